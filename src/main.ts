@@ -6,7 +6,7 @@ import { EmbeddedError } from "../simulator/src/base/embedded-error.ts";
 import type { EmbeddedClusterHandle } from "../simulator/src/open-embedded.ts";
 import { cronSchedule } from "./adapters/clock/cron-schedule.ts";
 import { createSystemClock } from "./adapters/clock/system-clock.ts";
-import { digests, sha256 } from "./adapters/digest/digests.ts";
+import { digests, sha256Base64Url } from "./adapters/digest/digests.ts";
 import { createExternalClient } from "./adapters/external/client.ts";
 import { createConfigFile, readConfigFile, watchConfigFile } from "./adapters/files/config-file.ts";
 import {
@@ -92,7 +92,7 @@ let connection: ReturnType<typeof connectKubernetes> | undefined;
 const clusterPins = new ClusterPins();
 const sources = new SourcePool();
 /** The embedded cluster, which is started on first use. */
-let embedded: Promise<EmbeddedClusterHandle> | undefined;
+let embeddedClusterPromise: Promise<EmbeddedClusterHandle> | undefined;
 
 export function rejectArguments(problems: readonly Problem[]): number {
   screen.write(renderValidationErrors(problems, screen.palette));
@@ -120,7 +120,7 @@ export async function main(
     return handleError(error, command.output);
   } finally {
     await connection?.cluster.close();
-    await embedded?.then(
+    await embeddedClusterPromise?.then(
       async (cluster) => cluster.close(),
       // A failure to start has already been reported.
       () => undefined,
@@ -203,7 +203,7 @@ function createCommandContext(
       checkPushAccess(stack.source, sourceOptionsOf(config, stack, configFolder)),
     createFile: createConfigFile,
     temporaryFolder,
-    sha256,
+    sha256: sha256Base64Url,
     isInPod: process.env["KUBERNETES_SERVICE_HOST"] !== undefined,
     version,
     openRenderers: (config, stack) =>
@@ -223,7 +223,7 @@ function createCommandContext(
     },
     openEmbedded: async (config) => {
       const { kubeconfig, isStartedHere } = await startEmbedded(config, configFolder);
-      return { kubeconfig: displayPath(kubeconfig, process.cwd()), isOwn: isStartedHere };
+      return { kubeconfig: displayPath(kubeconfig, process.cwd()), isStartedHere };
     },
     runDemoActs: async (options) => {
       const { runDemoActs } = await import("../simulator/src/demo/runner.ts");
@@ -233,14 +233,14 @@ function createCommandContext(
       return runDemoActs(options, openDemoEnvironment(folder), context);
     },
     // Starts the HTTP servers for probes, the status page and webhooks.
-    serve: async ({ agent }, live) => {
+    serve: async ({ agent }, liveState) => {
       const readSecret = openWebhookSecret(agent.hooks, {
         configFolder,
         read: (variable) => process.env[variable],
         mask: (secret) => log.maskSecrets([secret]),
       });
-      metrics.observeStacks(live.readHealth);
-      return serveAgent(agent, { ...live, metrics, log, now: () => clock.now(), readSecret });
+      metrics.observeStacks(liveState.readHealth);
+      return serveAgent(agent, { ...liveState, metrics, log, now: () => clock.now(), readSecret });
     },
     schedule: cronSchedule,
     log,
@@ -309,7 +309,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       ...digests,
     },
     version,
-    sha256,
+    sha256: sha256Base64Url,
     memos: registry.memos,
     clusterAs,
     openRenderers: (each) =>
@@ -418,7 +418,7 @@ async function startEmbedded(
   const { listen, podStartMs } = config.cluster.embedded;
   // Loaded lazily, because it is large and commands on a real cluster never need it.
   const { startOrJoinCluster: openEmbedded } = await import("../simulator/src/open-embedded.ts");
-  embedded ??= openEmbedded({
+  embeddedClusterPromise ??= openEmbedded({
     workDir: resolve(configFolder, config.agent.workDir),
     listen,
     podStartMs,
@@ -427,7 +427,7 @@ async function startEmbedded(
     },
     report: log.warn.bind(log),
   });
-  return embedded;
+  return embeddedClusterPromise;
 }
 
 /** Reads a token from its environment variable, and masks it in the log from then on. */

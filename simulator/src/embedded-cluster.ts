@@ -87,8 +87,8 @@ async function startWithStore(
   seedCluster(context);
   const server = await startApiServer({ context, listen, token, certificate, onInternalError });
   try {
-    const client = { url: urlOf(listen.host, server.port), token, ca: certificate.cert };
-    if (kubeconfig !== undefined) writeKubeconfig(kubeconfig, client);
+    const clusterAddress = { url: urlOf(listen.host, server.port), token, ca: certificate.cert };
+    if (kubeconfig !== undefined) writeKubeconfig(kubeconfig, clusterAddress);
     const controllers = startControllers({
       context,
       timers: systemTimers(),
@@ -98,7 +98,7 @@ async function startWithStore(
       onInternalError,
     });
     return {
-      ...client,
+      ...clusterAddress,
       async close() {
         controllers.stop();
         await server.close();

@@ -52,10 +52,13 @@ async function runOnSource(
   context: CommandContext,
 ): Promise<number> {
   const { source, mayBeStack } = command;
-  const file = mayBeStack === true ? await context.readConfig(command.config) : undefined;
+  const configFileResult =
+    mayBeStack === true ? await context.readConfig(command.config) : undefined;
   // An argument that looks like a stack name is one if the configuration file exists.
   const isStack =
-    source === undefined || (file !== undefined && (!file.ok || file.value !== undefined));
+    source === undefined ||
+    (configFileResult !== undefined &&
+      (!configFileResult.ok || configFileResult.value !== undefined));
   const options = isStack ? { ...command, stack: source?.location ?? command.stack } : command;
   const loaded = await (isStack
     ? loadConfig(options, context)

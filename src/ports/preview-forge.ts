@@ -3,7 +3,7 @@ export interface PreviewForge {
   /** The open pull requests into a branch, without those from forks. */
   listOpen(base: string): Promise<readonly OpenPullRequest[]>;
   /** The newest commit that a pull request shares with `tip`, a commit of its base branch. */
-  findMergeBase(pull: OpenPullRequest, tip: string): Promise<string>;
+  findMergeBase(pullRequest: OpenPullRequest, tip: string): Promise<string>;
   /** The newest comment that starts with `prefix`, excluding those known to have another author. */
   findComment(number: number, prefix: string): Promise<ForgeComment | undefined>;
   editComment(number: number, comment: ForgeComment): Promise<void>;

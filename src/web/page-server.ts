@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import type { LiveView } from "../agent/manager/live-view.ts";
-import type { Listen } from "../core/config/agent-config.ts";
+import type { ListenAddress } from "../core/config/agent-config.ts";
 import { isLoopback } from "../core/config/values/network.ts";
 import { openFrameSeries } from "./events/frames.ts";
-import { EventHub, type HubTiming } from "./events/hub.ts";
+import { EventHub, type HubLimits } from "./events/hub.ts";
 import type { RunningServer } from "./http/listener.ts";
 import { type HttpResponse, textResponse } from "./http/response.ts";
 import { type Request, type StreamingResponse, startServer } from "./http/server.ts";
@@ -37,7 +37,7 @@ export interface PageOptions {
   readonly assets: ReadonlyMap<string, PageAsset>;
   /** Returns the time in epoch milliseconds. */
   readonly now: () => number;
-  readonly timing?: Partial<HubTiming>;
+  readonly timing?: Partial<HubLimits>;
 }
 
 /**
@@ -45,7 +45,7 @@ export interface PageOptions {
  * read-only. Throws `ListenError`.
  */
 export async function startPageServer(
-  listen: Listen,
+  listen: ListenAddress,
   options: PageOptions,
 ): Promise<RunningServer> {
   const { view, now, timing = {} } = options;
@@ -138,7 +138,7 @@ const WILDCARD_HOSTS: readonly string[] = ["0.0.0.0", "[::]"];
  * any is allowed on a wildcard listener. Ports are not compared, because a port-forward changes
  * them.
  */
-export function isAllowedHost(header: string, listen: Listen): boolean {
+export function isAllowedHost(header: string, listen: ListenAddress): boolean {
   const match = /^(\[[0-9a-f:.]+\]|[a-z0-9.-]+)(?::\d{1,5})?$/i.exec(header);
   const host = match?.[1]?.toLowerCase();
   if (host === undefined) return false;

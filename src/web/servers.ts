@@ -1,5 +1,5 @@
 import type { LiveView } from "../agent/manager/live-view.ts";
-import type { AgentConfig, Listen } from "../core/config/agent-config.ts";
+import type { AgentConfig, ListenAddress } from "../core/config/agent-config.ts";
 import type { RunningServer } from "./http/listener.ts";
 import { type HttpResponse, textResponse } from "./http/response.ts";
 import { startServer } from "./http/server.ts";
@@ -58,7 +58,10 @@ interface Probes {
  * Unlike the page, it accepts any Host header, because the names that the kubelet and Prometheus
  * use are not known here. DNS rebinding could expose only metrics, and no objects.
  */
-export async function startProbesServer(listen: Listen, probes: Probes): Promise<RunningServer> {
+export async function startProbesServer(
+  listen: ListenAddress,
+  probes: Probes,
+): Promise<RunningServer> {
   return startServer({
     listen,
     key: "agent.probes",

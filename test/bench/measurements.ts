@@ -81,13 +81,16 @@ async function measureFirstSync(
   row: Row,
   rawMs: number | undefined,
 ): Promise<AgentProcess> {
-  const created = await cluster.recordRequests(
+  const readCreateTimes = await cluster.recordRequests(
     (line) => line.includes('"code":201') && /"requestURI":"[^"]*\/app-(?![^"]*dryRun)/.test(line),
   );
   const agent = await cluster.startAgent(run, row === "sync");
   // The times come from the audit log, because frequent polling would slow down the agent but not the raw applies.
-  await agent.until(async () => (await created()).length >= run.size.files * OBJECTS_PER_FILE, 500);
-  const timesMs = (await created()).toSorted((a, b) => a - b);
+  await agent.until(
+    async () => (await readCreateTimes()).length >= run.size.files * OBJECTS_PER_FILE,
+    500,
+  );
+  const timesMs = (await readCreateTimes()).toSorted((a, b) => a - b);
   const [firstMs, elapsedMs] = [timesMs[0], timesMs[timesMs.length - 1]].map(
     (atMs) => atMs - agent.startedAtMs,
   );
@@ -186,14 +189,14 @@ async function measureLatency(
 }
 
 async function measureRestart(run: Run, cluster: BenchCluster): Promise<string> {
-  const requests = await cluster.recordRequests(() => true);
+  const readRequestTimes = await cluster.recordRequests(() => true);
   const agent = await cluster.startAgent(run, true);
   await agent.untilInSync(run.size.stacks);
   const elapsedMs = performance.now() - agent.startedAtMs;
   await agent.untilIdle(500);
   const { cpuMs, peakMiB } = await agent.usage();
   await agent.restartProfile("restart");
-  return `${(await requests()).length} in ${seconds(elapsedMs)} (CPU ${seconds(cpuMs)}, ${Math.round(peakMiB)} MiB)`;
+  return `${(await readRequestTimes()).length} in ${seconds(elapsedMs)} (CPU ${seconds(cpuMs)}, ${Math.round(peakMiB)} MiB)`;
 }
 
 export function measureVersion(main: string): string {

@@ -11,7 +11,7 @@ import { objectsOf, range } from "./workload.ts";
 
 const FILES = 20;
 const PUSHES = 5;
-const OPEN = 50;
+const OPEN_PULL_REQUESTS = 50;
 
 function fileOf(index: number, mode?: string): Record<string, string> {
   return { [`shop/app-${index}.yaml`]: manifestText(...objectsOf(index, mode)) };
@@ -33,33 +33,33 @@ async function measure(shop: Awaited<ReturnType<typeof openPreviewedStack>>): Pr
     Object.assign({}, ...range(FILES).map((index) => fileOf(index))),
   );
   shop.start();
-  await shop.synced(first);
-  const { number } = await shop.propose("timed", fileOf(0, "opened"));
+  await shop.waitUntilInSync(first);
+  const { number } = await shop.openPullRequest("timed", fileOf(0, "opened"));
   async function push(mode: string): Promise<number> {
     const head = await shop.commit("timed", fileOf(0, mode));
     return timeMs(async () => shop.previewOf({ number, head }));
   }
 
-  const previews: number[] = [];
-  const plans: number[] = [];
+  const previewTimesMs: number[] = [];
+  const planTimesMs: number[] = [];
   for (const index of range(PUSHES)) {
     await delay(2_000);
-    previews.push(await push(`push-${index}`));
-    plans.push(
+    previewTimesMs.push(await push(`push-${index}`));
+    planTimesMs.push(
       await timeMs(async () => {
         const { stdout, stderr } = await shop.run("plan", "--ref", "timed");
         if (!stdout.includes(`push-${index}`)) throw new Error(stdout + stderr);
       }),
     );
   }
-  print("push to comment, ms", `${median(previews)} (${previews.join(", ")})`);
-  print("plan --ref, ms", `${median(plans)} (${plans.join(", ")})`);
-  print("ratio", (median(previews) / median(plans)).toFixed(2));
+  print("push to comment, ms", `${median(previewTimesMs)} (${previewTimesMs.join(", ")})`);
+  print("plan --ref, ms", `${median(planTimesMs)} (${planTimesMs.join(", ")})`);
+  print("ratio", (median(previewTimesMs) / median(planTimesMs)).toFixed(2));
 
   const pulls = [];
-  for (const index of range(OPEN)) {
+  for (const index of range(OPEN_PULL_REQUESTS)) {
     const isAffecting = index % 2 === 0;
-    const pull = await shop.propose(
+    const pull = await shop.openPullRequest(
       `open-${index}`,
       isAffecting ? fileOf(1, `open-${index}`) : { "notes.md": String(index) },
     );
@@ -77,9 +77,12 @@ async function measure(shop: Awaited<ReturnType<typeof openPreviewedStack>>): Pr
     await push(`${label}-2`);
     return shop.countRenders() - before - 2;
   }
-  print(`renders of ${OPEN} unchanged pull requests`, await countOtherRenders("running"));
+  print(
+    `renders of ${OPEN_PULL_REQUESTS} unchanged pull requests`,
+    await countOtherRenders("running"),
+  );
   await shop.stop();
-  await rm(join(shop.location.folder, ".lockstep"), { recursive: true });
+  await rm(join(shop.workspace.folder, ".lockstep"), { recursive: true });
   shop.start();
   print(
     "the same after a restart with an empty work directory",

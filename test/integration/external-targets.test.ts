@@ -32,8 +32,11 @@ describe("querying a target outside the cluster", () => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
     // `keys` is the data of the Secret that has the address and credentials of the target.
-    const keys = { url: `https://127.0.0.1:${server.port}/kibana/`, "api-key": "aGVsbG8=\n" };
-    expect(await queryServer(server, { kind: KIBANA, keys })).toEqual(VERSION_RESULT);
+    const secretValues = {
+      url: `https://127.0.0.1:${server.port}/kibana/`,
+      "api-key": "aGVsbG8=\n",
+    };
+    expect(await queryServer(server, { kind: KIBANA, secretValues })).toEqual(VERSION_RESULT);
     expect(server.requests).toEqual(["/kibana/api/status ApiKey aGVsbG8="]);
   });
 
@@ -117,8 +120,11 @@ describe("TLS", () => {
   ] as const)("%s", async (_name, caOf, errorCode) => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
-    const keys = { "ca.crt": await caOf() };
-    expect(await queryServer(server, { keys })).toEqual({ kind: "unreachable", error: errorCode });
+    const secretValues = { "ca.crt": await caOf() };
+    expect(await queryServer(server, { secretValues })).toEqual({
+      kind: "unreachable",
+      error: errorCode,
+    });
     expect(server.requests).toEqual([]);
   });
 
@@ -128,7 +134,7 @@ describe("TLS", () => {
       vi.unstubAllEnvs();
     });
     const server = await startVersionServer();
-    expect(await queryServer(server, { keys: { "ca.crt": "" } })).toMatchObject({
+    expect(await queryServer(server, { secretValues: { "ca.crt": "" } })).toMatchObject({
       error: "tls-failed",
     });
   });
@@ -155,7 +161,9 @@ describe("TLS", () => {
     const address = plain.address();
     const port = typeof address === "object" && address !== null ? address.port : 0;
     const url = `https://127.0.0.1:${port}`;
-    expect(await queryServer(server, { keys: { url }, allow: ["127.0.0.1"] })).toMatchObject({
+    expect(
+      await queryServer(server, { secretValues: { url }, allow: ["127.0.0.1"] }),
+    ).toMatchObject({
       error: "tls-failed",
     });
   });
@@ -193,14 +201,14 @@ describe("the allow list", () => {
       { ...resolvingTo(), resolve: hangLookup, timeoutMs: 300 },
       "timed-out",
     ],
-    ["a plain HTTP URL", { keys: { url: "http://127.0.0.1" } }, "bad-url"],
-    ["credentials in the URL", { keys: { url: "https://a:b@127.0.0.1" } }, "bad-url"],
-    ["a URL with a query", { keys: { url: "https://127.0.0.1/?a" } }, "bad-url"],
-    ["no URL", { keys: { url: "" } }, "no-credentials"],
-    ["no password", { keys: { password: "" } }, "no-credentials"],
+    ["a plain HTTP URL", { secretValues: { url: "http://127.0.0.1" } }, "bad-url"],
+    ["credentials in the URL", { secretValues: { url: "https://a:b@127.0.0.1" } }, "bad-url"],
+    ["a URL with a query", { secretValues: { url: "https://127.0.0.1/?a" } }, "bad-url"],
+    ["no URL", { secretValues: { url: "" } }, "no-credentials"],
+    ["no password", { secretValues: { password: "" } }, "no-credentials"],
     [
       "an API key that is invalid in a header",
-      { keys: { "api-key": "a\r\nb", password: "" } },
+      { secretValues: { "api-key": "a\r\nb", password: "" } },
       "no-credentials",
     ],
     ["a kind that has no version", { kind: "Deployment.apps" }, "unknown-kind"],

@@ -14,7 +14,7 @@ const DRIFT = {
 } as const;
 
 /** Opens a receiver whose timers fire at once and record their delays. */
-function open(config: Partial<ReceiverConfig>, variables = {}) {
+function openReceiver(config: Partial<ReceiverConfig>, variables = {}) {
   const [delays, outcomes, warnings] = [[], [], []];
   function after(delayMs: number, callback: () => void): () => void {
     delays.push(delayMs);
@@ -45,7 +45,7 @@ test("a webhook is signed, filtered by event, and repeated unchanged after Retry
   const { url, requests } = await startReceiver((response, count) =>
     response.writeHead(count === 1 ? 429 : 204, { "retry-after": "7" }).end(),
   );
-  const { receiver, deliver, delays } = open(
+  const { receiver, deliver, delays } = openReceiver(
     { type: "webhook", url, secretEnv: "KEY" },
     { KEY: "key\n" },
   );
@@ -66,7 +66,7 @@ test("a webhook is signed, filtered by event, and repeated unchanged after Retry
 
 test("text from the cluster cannot mention, link or leave its code block in Slack", async () => {
   const { url, requests } = await startReceiver();
-  await open({ url }).deliver({ ...DRIFT, details: ["``` <!channel> & <x|y>"] });
+  await openReceiver({ url }).deliver({ ...DRIFT, details: ["``` <!channel> & <x|y>"] });
   expect(JSON.parse(requests[0].body).text).toBe(
     "shop on prod: drift\n```\n''' &lt;!channel&gt; &amp; &lt;x|y&gt;\n```",
   );
@@ -83,7 +83,7 @@ test.each([
     const { url, requests } = await startReceiver((response) =>
       status === 0 ? response.destroy() : response.writeHead(status, { location: "/other" }).end(),
     );
-    const { deliver, warnings } = open({ url });
+    const { deliver, warnings } = openReceiver({ url });
     expect([await deliver(), requests.length, warnings.length]).toEqual(["dropped", attempts, 1]);
     expect(warnings[0]).not.toContain("s3cret");
   },
@@ -96,7 +96,7 @@ test.each([
 ])(
   "a receiver with the unusable URL setting %o logs a warning and does not retry",
   async (config, warning) => {
-    const { deliver, warnings, delays } = open(config, { INVALID_URL: "s3cret" });
+    const { deliver, warnings, delays } = openReceiver(config, { INVALID_URL: "s3cret" });
     expect([await deliver(), warnings, delays]).toEqual([
       "dropped",
       [expect.stringContaining(warning)],
@@ -107,7 +107,7 @@ test.each([
 
 test("at most 100 notifications are queued for an unresponsive receiver, and they do not block shutdown", async () => {
   const { url } = await startReceiver(() => undefined);
-  const { receiver, warnings } = open({ url });
+  const { receiver, warnings } = openReceiver({ url });
   for (let count = 0; count < 102; count += 1) receiver.send(DRIFT);
   expect(warnings).toEqual(["dropped a notification: the queue is full"]);
   await receiver.close();

@@ -22,7 +22,7 @@ const PATCH = "apiVersion: builtin\nkind: PatchTransformer\npath: https://files.
 /**
  * Opens a render stack in which a shell script replaces kustomize and helm, and counts its starts.
  */
-async function withScript(
+async function openScriptedStack(
   script: string,
   timeoutMs = 60_000,
 ): Promise<RenderStack & { bin: string; starts: () => Promise<number> }> {
@@ -35,13 +35,13 @@ async function withScript(
   return { ...stack, bin, starts: async () => (await readFile(join(bin, "starts"))).length };
 }
 
-async function pass({ stack }: FakeStack): Promise<PassOutcome> {
+async function fetchAndPass({ stack }: FakeStack): Promise<PassOutcome> {
   await stack.source.fetch();
   return stack.pass();
 }
 
 test("a program sees only its inputs, in a private folder that is then removed", async () => {
-  const { render } = await withScript(
+  const { render } = await openScriptedStack(
     '{ pwd; ls -ld . | cut -c1-10; find . -type f | sort; echo "$GIT_TOKEN"; } | sed "s/^/#/"',
   );
   const { files } = await render({ ...APP, "app/unused.yaml": "", "README.md": "" });
@@ -57,13 +57,13 @@ test("a program sees only its inputs, in a private folder that is then removed",
 test.each<[string, Files, string, number]>([
   ["a kustomization", APP, "app/a.yaml", 1],
   ["a chart", { ...chart("app", "words"), "app/.helmignore": "*.md" }, "app/values.yaml", 2],
-])("%s is rendered again only when an input changes", async (_, files, input, runs) => {
-  const { render, starts } = await withScript("");
+])("%s is rendered again only when an input changes", async (_, files, input, startsPerRender) => {
+  const { render, starts } = await openScriptedStack("");
   await render(files);
   await render({ ...files, "other/a.yaml": "a: 1", "app/README.md": "new" });
-  expect(await starts()).toBe(runs);
+  expect(await starts()).toBe(startsPerRender);
   await render({ ...files, [input]: "a: 2" });
-  expect(await starts()).toBe(2 * runs);
+  expect(await starts()).toBe(2 * startsPerRender);
 });
 
 test.each([
@@ -83,7 +83,7 @@ test.each([
   ["helmCharts: [{ name: a }]\nhelmGlobals: { chartHome: /other }", "leaves the repository"],
   ["helmCharts: [{ name: a }]\nhelmGlobals: { configHome: . }", "configHome is not supported"],
 ])("%s is rejected before any program starts", async (kustomization, reason) => {
-  const { render, starts } = await withScript("");
+  const { render, starts } = await openScriptedStack("");
   const { errors } = await render({
     "app/kustomization.yaml": kustomization,
     "app/plugins/kustomization.yaml": "resources: [p.yaml]",
@@ -101,7 +101,7 @@ test.each([
 ])(
   "a program that runs `%s` causes an error, and its partial output is discarded",
   async (script, reason) => {
-    const { render } = await withScript(script);
+    const { render } = await openScriptedStack(script);
     expect(await render(APP)).toMatchObject({
       files: [],
       errors: [`app/kustomization.yaml: kustomize ${reason}`],
@@ -110,7 +110,7 @@ test.each([
 );
 
 test("the exit handler kills a running program", async () => {
-  const { render, starts } = await withScript("sleep 100");
+  const { render, starts } = await openScriptedStack("sleep 100");
   const rendering = render(APP);
   await expect.poll(starts, { timeout: 30_000 }).toBe(1);
   abortRenders();
@@ -118,26 +118,34 @@ test("the exit handler kills a running program", async () => {
 });
 
 test("a hanging program keeps the last good revision active, and is retried with back-off", async () => {
-  const { renderers, bin } = await withScript("sleep 100", 200);
+  const { renderers, bin } = await openScriptedStack("sleep 100", 200);
   const fake = openFakeStack({ renderers });
-  const good = fake.source.commit({ "old.yaml": configMapText("old", "1") });
-  await pass(fake);
+  const goodCommit = fake.source.commit({ "old.yaml": configMapText("old", "1") });
+  await fetchAndPass(fake);
   fake.source.commit(APP);
   // The status lists failed operations under `refusals`.
   const refusals = [
     { code: "timed-out", message: "app/kustomization.yaml: kustomize timed out after 0.2s" },
   ];
-  await pass(fake);
-  await fake.clock.pass(5_000);
-  await pass(fake);
+  await fetchAndPass(fake);
+  await fake.clock.advance(5_000);
+  await fetchAndPass(fake);
   // From here on, an attempt would give a different error.
   await rename(join(bin, "kustomize"), join(bin, "away"));
-  await fake.clock.pass(9_999);
-  expect((await pass(fake)).status).toMatchObject({ revision: good, inSync: false, refusals });
+  await fake.clock.advance(9_999);
+  expect((await fetchAndPass(fake)).status).toMatchObject({
+    revision: goodCommit,
+    inSync: false,
+    refusals,
+  });
   await fake.stack.source.fetch();
   expect(fake.stack.errors.has("source")).toBe(true);
-  await fake.clock.pass(1);
-  expect((await pass(fake)).status).toMatchObject({ revision: good, inSync: false, refusals: [] });
+  await fake.clock.advance(1);
+  expect((await fetchAndPass(fake)).status).toMatchObject({
+    revision: goodCommit,
+    inSync: false,
+    refusals: [],
+  });
   expect(fake.cluster.writes().join()).not.toContain("delete");
 });
 
@@ -145,10 +153,10 @@ test("a commit is applied once its missing program is installed", async () => {
   const bin = await folderWith({});
   const fake = openFakeStack(await openRenderStack({ variables: { PATH: bin } }));
   const tip = fake.source.commit(APP);
-  const { status, requeueAtMs } = await pass(fake);
+  const { status, requeueAtMs } = await fetchAndPass(fake);
   expect(status.problems[0]?.what).toMatch(/^kustomize is not installed; get it from https:\S+$/);
   expect(requeueAtMs).toBe(fake.clock.now() + 5_000);
   await writeFile(join(bin, "kustomize"), '#!/bin/sh\n/bin/cat "$2/a.yaml"', { mode: 0o700 });
-  await fake.clock.pass(5_000);
-  expect((await pass(fake)).status).toMatchObject({ revision: tip, problems: [] });
+  await fake.clock.advance(5_000);
+  expect((await fetchAndPass(fake)).status).toMatchObject({ revision: tip, problems: [] });
 });

@@ -44,7 +44,7 @@ async function startStacks({ isSharedWatchForbidden = false } = {}) {
   function watch(applySetId: string) {
     return pool.watch({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${applySetId}` }, () => {});
   }
-  function add(applySetId: string, name: string, resourceVersion: string): void {
+  function sendAddedEvent(applySetId: string, name: string, resourceVersion: string): void {
     const object = {
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -53,22 +53,22 @@ async function startStacks({ isSharedWatchForbidden = false } = {}) {
     server.watches.at(-1)?.write(`${JSON.stringify({ type: "ADDED", object })}\n`);
   }
   const stacks = ["a", "b", "c", "d", "e", "f"].map(watch);
-  async function allAt(version: string): Promise<void> {
+  async function waitForResourceVersion(version: string): Promise<void> {
     await eventually(`all are at ${version}`, () =>
       stacks.every((each) => each.state().resourceVersion === version),
     );
   }
-  await allAt("10");
-  return { server, stacks, watch, add, allAt };
+  await waitForResourceVersion("10");
+  return { server, stacks, watch, add: sendAddedEvent, allAt: waitForResourceVersion };
 }
 
 test("a stack that joins a shared watch gets only the events that are newer than its list", async () => {
-  const { server, watch, add, allAt } = await startStacks();
+  const { server, watch, add: sendAddedEvent, allAt: waitForResourceVersion } = await startStacks();
   server.version = "12";
   server.beforeList = async () => {
-    add("late", "older", "11");
-    add("late", "newer", "13");
-    await allAt("13");
+    sendAddedEvent("late", "older", "11");
+    sendAddedEvent("late", "newer", "13");
+    await waitForResourceVersion("13");
   };
   const lateWatch = watch("late");
   await eventually("synced", () => lateWatch.state().kind === "synced");
@@ -76,13 +76,18 @@ test("a stack that joins a shared watch gets only the events that are newer than
 });
 
 test("when one stack's list shows a rebuilt cluster, all stacks list again", async () => {
-  const { server, stacks, add, allAt } = await startStacks();
-  add("b", "lost", "11");
-  await allAt("11");
+  const {
+    server,
+    stacks,
+    add: sendAddedEvent,
+    allAt: waitForResourceVersion,
+  } = await startStacks();
+  sendAddedEvent("b", "lost", "11");
+  await waitForResourceVersion("11");
   server.version = "3";
   stacks[0].relist();
-  await allAt("3");
-  add("b", "new", "4");
+  await waitForResourceVersion("3");
+  sendAddedEvent("b", "new", "4");
   await eventually("the new watch delivers", () => stacks[1].state().resourceVersion === "4");
   expect(namesIn(stacks[1])).toEqual(["new"]);
 });
@@ -93,11 +98,11 @@ test("stacks watch separately if the shared watch is forbidden", async () => {
 });
 
 test("equal selections share one cache, which remains when the first watch stops", async () => {
-  const { stacks, watch, add, allAt } = await startStacks();
+  const { stacks, watch, add: sendAddedEvent, allAt: waitForResourceVersion } = await startStacks();
   const secondWatch = watch("a");
   expect(secondWatch.state().objects).toBe(stacks[0].state().objects);
   stacks[0].stop();
-  add("a", "x", "11");
-  await allAt("11");
+  sendAddedEvent("a", "x", "11");
+  await waitForResourceVersion("11");
   expect(namesIn(secondWatch)).toEqual(["x"]);
 });

@@ -19,7 +19,7 @@ function objectOf(kind: Kind, name: string, fields: JsonObject = {}): JsonObject
   return { ...kind, metadata, ...fields };
 }
 
-function event(type: string, object: JsonObject): string {
+function eventLine(type: string, object: JsonObject): string {
   return `${JSON.stringify({ type, object })}\n`;
 }
 
@@ -32,10 +32,10 @@ async function serve(kind: Kind, count: number): Promise<ScriptedApi> {
       return;
     }
     for (let index = 0; index < count; index += 1) {
-      response.write(event("ADDED", objectOf(kind, `j${index}`)));
-      response.write(event("DELETED", objectOf(kind, `j${index}`, { status: "ended" })));
+      response.write(eventLine("ADDED", objectOf(kind, `j${index}`)));
+      response.write(eventLine("DELETED", objectOf(kind, `j${index}`, { status: "ended" })));
     }
-    response.write(event("ADDED", objectOf(kind, "last")));
+    response.write(eventLine("ADDED", objectOf(kind, "last")));
   });
 }
 

@@ -32,7 +32,7 @@ describe("Informer", () => {
   test("backs off from a server that closes each watch at once", async () => {
     const watchedAtMs: number[] = [];
     const api = await startScriptedApi(
-      serve({
+      handlerOf({
         list: () => [configMap("a", "1")],
         watch: (response) => {
           watchedAtMs.push(Date.now());
@@ -51,23 +51,23 @@ describe("Informer", () => {
   });
 
   test("a watch that ends cleanly resumes where it was, without a list", async () => {
-    let watches = 0;
+    let watchCount = 0;
     const api = await startScriptedApi(
-      serve({
+      handlerOf({
         list: () => [configMap("a", "1")],
         watch: (response) => {
-          watches += 1;
-          if (watches > 1) return;
-          response.write(event("ADDED", configMap("b", "12")));
+          watchCount += 1;
+          if (watchCount > 1) return;
+          response.write(eventLine("ADDED", configMap("b", "12")));
           response.write(
-            event("BOOKMARK", { kind: "ConfigMap", metadata: { resourceVersion: "40" } }),
+            eventLine("BOOKMARK", { kind: "ConfigMap", metadata: { resourceVersion: "40" } }),
           );
           setTimeout(() => response.end(), TIMINGS.shortWatchMs * 2);
         },
       }),
     );
     const informer = startInformer(api);
-    await eventually("the second watch", () => watches === 2);
+    await eventually("the second watch", () => watchCount === 2);
     expect(watchUrls(api).map((url) => url.searchParams.get("resourceVersion"))).toEqual([
       "10",
       "40",
@@ -83,34 +83,36 @@ describe("Informer", () => {
     { how: "in the stream", status: 200 },
     { how: "as the HTTP status", status: 410 },
   ])("410 $how causes a new list, which drops deleted objects", async ({ status }) => {
-    let lists = 0;
+    let listCount = 0;
     const expired = { kind: "Status", code: 410, message: "too old resource version" };
     const api = await startScriptedApi(
-      serve({
+      handlerOf({
         list: () => {
-          lists += 1;
-          return lists === 1 ? [configMap("a", "1"), configMap("b", "2")] : [configMap("b", "2")];
+          listCount += 1;
+          return listCount === 1
+            ? [configMap("a", "1"), configMap("b", "2")]
+            : [configMap("b", "2")];
         },
         watch: (response) => {
-          if (lists > 1) return;
+          if (listCount > 1) return;
           if (status === 410) sendJson(response, { status, body: expired });
-          else response.end(event("ERROR", expired));
+          else response.end(eventLine("ERROR", expired));
         },
       }),
     );
     const informer = startInformer(api);
     await eventually("only b is left", () => namesIn(informer).join() === "b");
-    expect([lists, informer.state().kind]).toEqual([2, "synced"]);
+    expect([listCount, informer.state().kind]).toEqual([2, "synced"]);
   });
 
   test("the deletion of an earlier object with the same name does not remove the current one", async () => {
     const api = await startScriptedApi(
-      serve({
+      handlerOf({
         list: () => [configMap("a", "1")],
         watch: (response) => {
-          response.write(event("ADDED", configMap("a", "2", "new")));
-          response.write(event("DELETED", configMap("a", "3", "old")));
-          response.write(event("ADDED", configMap("b", "4")));
+          response.write(eventLine("ADDED", configMap("a", "2", "new")));
+          response.write(eventLine("DELETED", configMap("a", "3", "old")));
+          response.write(eventLine("ADDED", configMap("b", "4")));
         },
       }),
     );
@@ -120,14 +122,14 @@ describe("Informer", () => {
   });
 
   test("an event that is split inside a character is read as one event", async () => {
-    const text = Buffer.from(event("ADDED", configMap("ü", "2")));
-    const cut = text.indexOf(Buffer.from("ü")) + 1;
+    const text = Buffer.from(eventLine("ADDED", configMap("ü", "2")));
+    const splitOffset = text.indexOf(Buffer.from("ü")) + 1;
     const api = await startScriptedApi(
-      serve({
+      handlerOf({
         list: () => [],
         watch: (response) => {
-          response.write(text.subarray(0, cut));
-          setTimeout(() => response.write(text.subarray(cut)), 30);
+          response.write(text.subarray(0, splitOffset));
+          setTimeout(() => response.write(text.subarray(splitOffset)), 30);
         },
       }),
     );
@@ -137,13 +139,13 @@ describe("Informer", () => {
   });
 
   test("an idle connection is replaced by a new one", async () => {
-    let watches = 0;
+    let watchCount = 0;
     const api = await startScriptedApi(
-      serve({
+      handlerOf({
         list: () => [],
         watch: (response) => {
-          watches += 1;
-          if (watches === 2) response.write(event("ADDED", configMap("late", "12")));
+          watchCount += 1;
+          if (watchCount === 2) response.write(eventLine("ADDED", configMap("late", "12")));
           else response.flushHeaders();
         },
       }),
@@ -157,7 +159,7 @@ describe("Informer", () => {
     "a silent watch that %s leads to a new list",
     async (how) => {
       const api = await startScriptedApi(
-        serve({
+        handlerOf({
           list: () => [configMap(countLists(api) === 1 ? "old" : "rebuilt", "1")],
           watch: (response) => {
             response.flushHeaders();
@@ -181,16 +183,16 @@ describe("Informer", () => {
 
   test("a server error keeps the last known objects and reports the reason until it recovers", async () => {
     let isBroken = false;
-    const healthyHandler = serve({
+    const healthyHandler = handlerOf({
       list: () => [configMap("a", "1")],
       watch: (response) => {
         response.flushHeaders();
         setTimeout(() => response.destroy(), 20);
       },
     });
-    const broken = { status: 500, body: { message: "etcd is gone" } };
+    const errorResponse = { status: 500, body: { message: "etcd is gone" } };
     const api = await startScriptedApi((request, response) => {
-      if (isBroken) sendJson(response, broken);
+      if (isBroken) sendJson(response, errorResponse);
       else healthyHandler(request, response);
     });
     const informer = startInformer(api);
@@ -209,9 +211,9 @@ describe("Informer", () => {
     const errors: string[] = [];
     const log: LogPort = { ...SILENT_LOG, error: (message) => errors.push(message) };
     const api = await startScriptedApi(
-      serve({
+      handlerOf({
         list: () => [],
-        watch: (response) => response.write(event("ADDED", configMap("a", "2"))),
+        watch: (response) => response.write(eventLine("ADDED", configMap("a", "2"))),
       }),
     );
     const informer = startInformer(api, {
@@ -226,10 +228,10 @@ describe("Informer", () => {
 
   test("the informer updates its map of objects in place, and increases the state's version", async () => {
     const api = await startScriptedApi(
-      serve({
+      handlerOf({
         list: () => [configMap("a", "1")],
         watch: (response) =>
-          setTimeout(() => response.write(event("ADDED", configMap("b", "2"))), 100),
+          setTimeout(() => response.write(eventLine("ADDED", configMap("b", "2"))), 100),
       }),
     );
     const informer = startInformer(api);
@@ -246,7 +248,7 @@ interface Script {
   readonly watch: (response: ServerResponse) => void;
 }
 
-function serve(script: Script): (request: IncomingMessage, response: ServerResponse) => void {
+function handlerOf(script: Script): (request: IncomingMessage, response: ServerResponse) => void {
   return (request, response) => {
     if (request.url?.includes("watch=true") === true) {
       script.watch(response);
@@ -285,7 +287,7 @@ function configMap(name: string, resourceVersion: string, uid = `uid-${name}`): 
   };
 }
 
-function event(type: string, object: JsonObject): string {
+function eventLine(type: string, object: JsonObject): string {
   return `${JSON.stringify({ type, object })}\n`;
 }
 

@@ -120,7 +120,8 @@ test("with several edits of one file, exactly those reported as edited are appli
       const appliedEdits = plan.edited
         .map(({ drift }) => drift.edit)
         .toSorted(
-          (a, b) => Number(a.live === undefined) - Number(b.live === undefined) || compare(b, a),
+          (a, b) =>
+            Number(a.live === undefined) - Number(b.live === undefined) || compareListIndexes(b, a),
         );
       const expected = appliedEdits.reduce((all, edit) => applyEdit(all, edit), values);
       expect(documentsOf(plan.files.get(FILE) ?? text)).toEqual(expected);
@@ -132,7 +133,7 @@ test("with several edits of one file, exactly those reported as edited are appli
 
 const NO_ID: Manifest["id"] = { group: "", kind: "", namespace: "", name: "" };
 
-function compare(a: LiveEdit, b: LiveEdit): number {
+function compareListIndexes(a: LiveEdit, b: LiveEdit): number {
   return Number(a.steps.at(-1)) - Number(b.steps.at(-1)) || 0;
 }
 
@@ -149,7 +150,7 @@ function withoutOverlaps(edits: readonly LiveEdit[]): readonly LiveEdit[] {
 }
 
 test("a formatted path parses back to itself", () => {
-  const atom = fc.oneof(
+  const scalar = fc.oneof(
     fc.string(),
     fc.integer(),
     fc.boolean(),
@@ -159,15 +160,15 @@ test("a formatted path parses back to itself", () => {
     fc.string().map((name): PathElement => ({ kind: "field", name })),
     fc.constantFrom("[x", "a/b", "~", "").map((name): PathElement => ({ kind: "field", name })),
     fc
-      .array(fc.tuple(fc.string(), atom), { minLength: 1, maxLength: 3 })
+      .array(fc.tuple(fc.string(), scalar), { minLength: 1, maxLength: 3 })
       .map((keys): PathElement => ({ kind: "key", keys: new Map(keys) })),
-    atom.map((value): PathElement => ({ kind: "value", value })),
+    scalar.map((value): PathElement => ({ kind: "value", value })),
   );
   fc.assert(
     fc.property(fc.array(element), (path) => {
-      const read = parsePath(formatPath(path));
-      expect(read === undefined ? undefined : formatPath(read)).toBe(formatPath(path));
-      expect(read?.map(({ kind }) => kind)).toEqual(path.map(({ kind }) => kind));
+      const parsedPath = parsePath(formatPath(path));
+      expect(parsedPath === undefined ? undefined : formatPath(parsedPath)).toBe(formatPath(path));
+      expect(parsedPath?.map(({ kind }) => kind)).toEqual(path.map(({ kind }) => kind));
     }),
     runs(200),
   );

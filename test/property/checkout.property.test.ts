@@ -168,27 +168,27 @@ it("a cached checkout equals an uncached one after any history, and reuses uncha
       for (const each of [{}, ...changes]) {
         const next = { ...state, ...each };
         const commit = source.commit(filesOf(next));
-        const warm = await checkOut(commit, optionsOf(next, source, cache));
-        expect(warm).toEqual(await checkOut(commit, optionsOf(next, source)));
-        if (!warm.ok) continue;
-        const { desired } = warm.value;
-        const copies = desired.manifests.filter((manifest) =>
+        const cachedCheckout = await checkOut(commit, optionsOf(next, source, cache));
+        expect(cachedCheckout).toEqual(await checkOut(commit, optionsOf(next, source)));
+        if (!cachedCheckout.ok) continue;
+        const { desired } = cachedCheckout.value;
+        const duplicatedManifests = desired.manifests.filter((manifest) =>
           active?.manifests.some((old) => old !== manifest && isDeepStrictEqual(old, manifest)),
         );
-        expect(copies).toEqual([]);
-        const earlier =
+        expect(duplicatedManifests).toEqual([]);
+        const cachedActiveManifests =
           active &&
           (await readManifests(
             active.revision,
             optionsOf({ ...state, digestKey: next.digestKey }, source, cache),
           ));
-        const cold =
+        const uncachedActiveCheckout =
           active &&
           (await checkOut(
             active.revision,
             optionsOf({ ...state, digestKey: next.digestKey }, source),
           ));
-        expect(earlier).toEqual(cold?.value.desired.manifests);
+        expect(cachedActiveManifests).toEqual(uncachedActiveCheckout?.value.desired.manifests);
         [state, active] = [next, desired];
       }
     }),
@@ -205,13 +205,13 @@ it.each([
   [{ podLabel: "api" }, false],
   [{ serviceSelects: "api" }, false],
   [{ elasticsearch: "two" }, false],
-])("reads one manifest file for the change %j (graph reused: %s)", async (edit, isKept) => {
+])("reads one manifest file for the change %j (graph reused: %s)", async (edit, isGraphReused) => {
   const source = new FakeSource();
   const options = optionsOf(INITIAL, source);
   const before = await checkOut(source.commit(filesOf(INITIAL)), options);
   source.requests.length = 0;
   const after = await checkOut(source.commit(filesOf({ ...INITIAL, ...edit })), options);
-  expect(after.value.desired.graph === before.value.desired.graph).toBe(isKept);
+  expect(after.value.desired.graph === before.value.desired.graph).toBe(isGraphReused);
   // The second blob is .lockstepignore.
   expect(source.requests.filter((line) => line === "blob")).toHaveLength(2);
 });

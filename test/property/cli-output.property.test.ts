@@ -17,7 +17,7 @@ import { NOW_MS } from "../support/documents/status-builder.ts";
 /** Characters that move the cursor, or that colour, hide or reverse text. */
 const HARMFUL = /[\p{Cc}\p{Cf}\p{Co}\p{Cs}\u2028\u2029]/u;
 
-const hostile = fc.oneof(
+const hostileString = fc.oneof(
   fc.string({ unit: "binary", maxLength: 8 }),
   fc.constantFrom(
     "",
@@ -31,57 +31,59 @@ const hostile = fc.oneof(
     "\u{E0041}",
   ),
 );
-const hostileStrings = fc.array(hostile, { maxLength: 2 });
-const revision = fc.oneof(hostile, fc.constant("1a2b3c4d"));
+const hostileStrings = fc.array(hostileString, { maxLength: 2 });
+const revision = fc.oneof(hostileString, fc.constant("1a2b3c4d"));
 
 const blocker = fc.record({
-  to: hostile,
-  gate: hostile,
-  origin: hostile,
+  to: hostileString,
+  gate: hostileString,
+  origin: hostileString,
   reason: fc.oneof(
-    hostile,
+    hostileString,
     fc.constantFrom("VersionBehind", "OwnedByOther", "RollingOut", "VersionUnsatisfiable"),
   ),
   // What the gate requires of the target, and what the target has.
-  want: hostile,
-  have: hostile,
-  since: hostile,
+  want: hostileString,
+  have: hostileString,
+  since: hostileString,
 });
 
 const object = fc.record({
-  id: hostile,
+  id: hostileString,
   tier: fc.nat(3),
   phase: fc.constantFrom("Ready", "Stalled", "DelayingChanges", "ApplyingChanges", "Done"),
   action: fc.constantFrom("apply", "hold", "keep", "revert", "restart", "prune", "skip"),
   conditions: fc.array(
-    fc.record({ type: fc.constant("Drifted"), since: hostile, message: hostile }),
+    fc.record({ type: fc.constant("Drifted"), since: hostileString, message: hostileString }),
     { maxLength: 1 },
   ),
-  version: fc.record({ declared: fc.option(hostile), running: hostileStrings }),
+  version: fc.record({ declared: fc.option(hostileString), running: hostileStrings }),
   blockers: fc.array(blocker, { maxLength: 2 }),
   appliedRevision: revision,
   takesOver: hostileStrings,
-  cause: fc.record({ pod: hostile, reason: hostile, message: hostile }),
+  cause: fc.record({ pod: hostileString, reason: hostileString, message: hostileString }),
 });
 
-const value = fc.oneof(hostile, fc.dictionary(hostile, hostile, { maxKeys: 2 })).map(redactStored);
+const value = fc
+  .oneof(hostileString, fc.dictionary(hostileString, hostileString, { maxKeys: 2 }))
+  .map(redactStored);
 
 const drift = fc.record({
-  id: hostile,
-  class: fc.oneof(hostile, fc.constantFrom("changed", "added", "removed", "missing")),
-  path: hostile,
+  id: hostileString,
+  class: fc.oneof(hostileString, fc.constantFrom("changed", "added", "removed", "missing")),
+  path: hostileString,
   desired: value,
   live: value,
-  manager: hostile,
-  operation: hostile,
-  at: hostile,
-  attribution: hostile,
+  manager: hostileString,
+  operation: hostileString,
+  at: hostileString,
+  attribution: hostileString,
   sharedWith: hostileStrings,
-  action: hostile,
+  action: hostileString,
 });
 
 const stack: fc.Arbitrary<StackStatus> = fc.record({
-  name: hostile,
+  name: hostileString,
   revision,
   tip: revision,
   inSync: fc.boolean(),
@@ -89,14 +91,23 @@ const stack: fc.Arbitrary<StackStatus> = fc.record({
   objects: fc.array(object, { maxLength: 4 }),
   drift: fc.array(drift, { maxLength: 2 }),
   fights: fc.constant([]),
-  orphans: fc.array(fc.record({ id: hostile, action: hostile, reason: hostile }), { maxLength: 2 }),
+  orphans: fc.array(
+    fc.record({ id: hostileString, action: hostileString, reason: hostileString }),
+    { maxLength: 2 },
+  ),
   cycles: fc.array(hostileStrings, { maxLength: 1 }),
-  problems: fc.array(fc.record({ where: hostile, what: hostile, expected: hostile }), {
-    maxLength: 2,
-  }),
+  problems: fc.array(
+    fc.record({ where: hostileString, what: hostileString, expected: hostileString }),
+    {
+      maxLength: 2,
+    },
+  ),
   // `lints` are warnings, and `refusals` are errors from the API server, Git or the forge.
-  lints: fc.array(fc.record({ where: hostile, what: hostile }), { maxLength: 2 }),
-  refusals: fc.array(fc.record({ id: hostile, code: hostile, message: hostile }), { maxLength: 2 }),
+  lints: fc.array(fc.record({ where: hostileString, what: hostileString }), { maxLength: 2 }),
+  refusals: fc.array(
+    fc.record({ id: hostileString, code: hostileString, message: hostileString }),
+    { maxLength: 2 },
+  ),
 });
 
 const view = { nowMs: NOW_MS, palette: PLAIN };
@@ -110,15 +121,19 @@ const TIMES = { nowMs: NOW_MS, startedAtMs: 0 };
 test("no control or invisible character reaches the output, whatever names and values are", () => {
   fc.assert(
     fc.property(stack, stack, (previous, next) => {
-      const rendered = [
+      const outputLines = [
         renderStatus({ stacks: [previous, next] }, view),
         renderPlan({ stacks: [next] }, view),
         renderValidationErrors(next.problems, PLAIN),
         renderJson({ stacks: [next] }),
       ].flatMap((text) => text.split("\n"));
-      const frame = progressFrame([next], { ...view, columns: 60, rows: 12 });
+      const displayLines = progressFrame([next], { ...view, columns: 60, rows: 12 });
       expect(
-        findHarmfulLines([...rendered, ...progressLines(previous, next, TIMES), ...frame]),
+        findHarmfulLines([
+          ...outputLines,
+          ...progressLines(previous, next, TIMES),
+          ...displayLines,
+        ]),
       ).toEqual([]);
     }),
   );
@@ -129,9 +144,9 @@ test("with colours, the palette's codes are the only control characters", () => 
   fc.assert(
     fc.property(stack, (next) => {
       // oxlint-disable-next-line no-control-regex -- the codes of the palette
-      const coloured = /\u001B\[(?:31|32|33|2|1)m([^\u001B]*)\u001B\[0m/g;
+      const colourCodePattern = /\u001B\[(?:31|32|33|2|1)m([^\u001B]*)\u001B\[0m/g;
       const text = renderStatus({ stacks: [next] }, { ...view, palette });
-      expect(findHarmfulLines(text.replaceAll(coloured, "$1").split("\n"))).toEqual([]);
+      expect(findHarmfulLines(text.replaceAll(colourCodePattern, "$1").split("\n"))).toEqual([]);
     }),
   );
 });
@@ -146,15 +161,15 @@ test("JSON output parses back to the same document", () => {
 
 test("a truncated line never exceeds the width, and a line that fits is complete", () => {
   const span: fc.Arbitrary<Span> = fc.oneof(
-    hostile,
-    hostile.map((text) => ({ text, tone: "bad" as const })),
+    hostileString,
+    hostileString.map((text) => ({ text, tone: "bad" as const })),
   );
   fc.assert(
     fc.property(fc.array(span, { maxLength: 4 }), fc.nat(40), (line: Line, columns) => {
-      const fitted = paintLine(fitLine(line, columns), PLAIN);
-      const whole = paintLine(line, PLAIN);
-      expect(textWidth(fitted)).toBeLessThanOrEqual(columns);
-      expect(fitted === whole || fitted.endsWith("…") || columns === 0).toBe(true);
+      const truncatedLine = paintLine(fitLine(line, columns), PLAIN);
+      const fullLine = paintLine(line, PLAIN);
+      expect(textWidth(truncatedLine)).toBeLessThanOrEqual(columns);
+      expect(truncatedLine === fullLine || truncatedLine.endsWith("…") || columns === 0).toBe(true);
     }),
   );
 });
@@ -163,9 +178,9 @@ test("the progress display fits in the terminal", () => {
   fc.assert(
     fc.property(fc.array(stack, { maxLength: 3 }), fc.nat(80), fc.nat(12), (stacks, ...size) => {
       const [columns, rows] = size;
-      const frame = progressFrame(stacks, { ...view, columns, rows });
-      expect(frame.length).toBeLessThanOrEqual(Math.max(1, rows - 1));
-      for (const line of frame) {
+      const displayLines = progressFrame(stacks, { ...view, columns, rows });
+      expect(displayLines.length).toBeLessThanOrEqual(Math.max(1, rows - 1));
+      for (const line of displayLines) {
         expect(textWidth(line)).toBeLessThanOrEqual(Math.max(1, columns - 1));
       }
     }),
@@ -174,7 +189,7 @@ test("the progress display fits in the terminal", () => {
 
 test("no command line makes the parser throw", () => {
   const word = fc.oneof(
-    hostile,
+    hostileString,
     fc.constantFrom("run", "sync", "plan", "graph", "validate", "help", "--help", "--version"),
     fc.constantFrom("--one-pass", "--timeout", "10m", "--output", "json", "--stack=a", "--", "-x"),
   );

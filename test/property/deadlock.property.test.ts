@@ -47,7 +47,7 @@ function manifestSpec(version: string): fc.Arbitrary<ManifestSpec> {
   });
 }
 
-interface Member {
+interface ObjectVersions {
   /** The manifest at the previous commit, or `undefined` for a new object. */
   readonly before: ManifestSpec | undefined;
   readonly current: ManifestSpec;
@@ -57,7 +57,7 @@ interface Member {
  * Each object in two commits. Usually all change from one version to another, and ConfigMaps are
  * new.
  */
-const members: fc.Arbitrary<readonly Member[]> = fc
+const objectVersions: fc.Arbitrary<readonly ObjectVersions[]> = fc
   .tuple(fc.constantFrom("9.0.0", "9.2.0", "9.2.0"), fc.constantFrom("9.0.0", "9.1.0"))
   .chain(([previous, nextVersion]) =>
     fc.tuple(
@@ -81,14 +81,14 @@ function manifestOf(index: number, { version, reference, after }: ManifestSpec):
     const hasEdge = gate !== undefined && !(target.startsWith("Config") && /\d/.test(gate));
     return hasEdge ? [`${withElasticGroup(target)}${gate}`] : [];
   });
-  const order = edges.length === 0 ? {} : { after: edges.join(", ") };
+  const afterOption = edges.length === 0 ? {} : { after: edges.join(", ") };
   if (name.startsWith("Config")) {
-    return manifest(name, { extraFields: `data: {x: '${version}'}`, ...order });
+    return manifest(name, { extraFields: `data: {x: '${version}'}`, ...afterOption });
   }
   const referenceField = name.startsWith("Kibana")
     ? `, elasticsearchRef: {name: ${reference}}`
     : "";
-  return manifest(name, { spec: `{version: ${version}${referenceField}}`, ...order });
+  return manifest(name, { spec: `{version: ${version}${referenceField}}`, ...afterOption });
 }
 
 /** The live object after its rollout. */
@@ -110,18 +110,18 @@ function liveDuringRollout(desired: Manifest, previous: JsonObject | undefined):
 }
 
 /** Creates a model cluster in which a write is rolled out two passes later. */
-function openFixture(stackMembers: readonly Member[]): {
+function openFixture(stackObjects: readonly ObjectVersions[]): {
   readonly snapshot: () => ReturnType<typeof snapshotOf>;
   readonly write: (keys: readonly string[]) => void;
   readonly isRollingOut: () => boolean;
 } {
-  const git = stackMembers.map(({ current }, index) => manifestOf(index, current));
-  const before = stackMembers.map(({ before: previous, current }, index) =>
+  const gitManifests = stackObjects.map(({ current }, index) => manifestOf(index, current));
+  const before = stackObjects.map(({ before: previous, current }, index) =>
     manifestOf(index, previous ?? current),
   );
   const live = new Map<string, JsonObject>();
   for (const [index, desired] of before.entries()) {
-    const previous = stackMembers[index]?.before;
+    const previous = stackObjects[index]?.before;
     if (previous !== undefined) {
       live.set(objectKey(desired.id), liveAfterRollout(desired, OLD, previous.version));
     }
@@ -129,14 +129,14 @@ function openFixture(stackMembers: readonly Member[]): {
   let rollingKeys = new Set<string>();
   return {
     snapshot: () => {
-      const absent = git.map(({ id }) => objectKey(id)).filter((key) => !live.has(key));
-      return snapshotOf({ git, before, live: [...live.values()], absent });
+      const absent = gitManifests.map(({ id }) => objectKey(id)).filter((key) => !live.has(key));
+      return snapshotOf({ git: gitManifests, before, live: [...live.values()], absent });
     },
     write: (keys) => {
-      for (const [index, desired] of git.entries()) {
+      for (const [index, desired] of gitManifests.entries()) {
         const key = objectKey(desired.id);
         if (rollingKeys.has(key)) {
-          live.set(key, liveAfterRollout(desired, NEW, stackMembers[index]?.current.version ?? ""));
+          live.set(key, liveAfterRollout(desired, NEW, stackObjects[index]?.current.version ?? ""));
         }
         if (keys.includes(key)) live.set(key, liveDuringRollout(desired, live.get(key)));
       }
@@ -148,34 +148,34 @@ function openFixture(stackMembers: readonly Member[]): {
 
 test("an object reported as deadlocked is never written, and every permanent hold traces back to a deadlock or to a target that is not held", () => {
   fc.assert(
-    fc.property(members, (stackMembers) => {
-      expect(runScenario(stackMembers)).toEqual({ falseDeadlocks: [], unexplained: [] });
+    fc.property(objectVersions, (stackObjects) => {
+      expect(runScenario(stackObjects)).toEqual({ falseDeadlocks: [], unexplained: [] });
     }),
     RUNS,
   );
 });
 
 /** Runs passes until nothing changes. */
-function runScenario(stackMembers: readonly Member[]): {
+function runScenario(stackObjects: readonly ObjectVersions[]): {
   /** Reported as deadlocked, but written later. */
   readonly falseDeadlocks: readonly string[];
   /** Held forever without an explanation. */
   readonly unexplained: readonly string[];
 } {
-  const cluster = openFixture(stackMembers);
+  const cluster = openFixture(stackObjects);
   const deadlockedKeys = new Set<string>();
   const falseDeadlocks: string[] = [];
   for (let pass = 0; pass < PASSES_MAX; pass += 1) {
     const { objects } = decide(cluster.snapshot()).plan;
-    const steps = objects.flatMap(({ ref, step }) => (step ? [objectKey(ref.id)] : []));
-    falseDeadlocks.push(...steps.filter((key) => deadlockedKeys.has(key)));
+    const writtenKeys = objects.flatMap(({ ref, step }) => (step ? [objectKey(ref.id)] : []));
+    falseDeadlocks.push(...writtenKeys.filter((key) => deadlockedKeys.has(key)));
     for (const { conditions, ref } of objects) {
       if (conditions.some(({ type }) => type === "Deadlock")) deadlockedKeys.add(objectKey(ref.id));
     }
-    if (steps.length === 0 && !cluster.isRollingOut()) {
+    if (writtenKeys.length === 0 && !cluster.isRollingOut()) {
       return { falseDeadlocks, unexplained: findUnexplained(objects, deadlockedKeys) };
     }
-    cluster.write(steps);
+    cluster.write(writtenKeys);
   }
   throw new Error("the scenario never settles");
 }

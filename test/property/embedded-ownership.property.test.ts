@@ -113,7 +113,7 @@ describe("typed values", () => {
         expect(pathStrings(forward.added)).toEqual(pathStrings(backward.removed));
         expect(pathStrings(forward.removed)).toEqual(pathStrings(backward.added));
         expect(pathStrings(forward.modified)).toEqual(pathStrings(backward.modified));
-        expect(everyPathText(b)).toEqual(
+        expect(allPathStrings(b)).toEqual(
           pathStrings(
             unionSets(differenceSets(allPaths(a, schema), forward.removed), forward.added),
           ),
@@ -136,12 +136,12 @@ describe("typed values", () => {
 describe("sequences of writes", () => {
   test("an applier owns exactly what it applied last, and all of those fields exist", () => {
     fc.assert(
-      fc.property(HISTORY, WRITE, (history, last) => {
-        if (last.apply === undefined) return;
-        const { object } = runWrites(WIDGET, [...history, last]);
-        const ownedFields = fieldsOf(object, `${last.by}/Apply`);
+      fc.property(HISTORY, WRITE, (history, lastWrite) => {
+        if (lastWrite.apply === undefined) return;
+        const { object } = runWrites(WIDGET, [...history, lastWrite]);
+        const ownedFields = fieldsOf(object, `${lastWrite.by}/Apply`);
         expect(pathStrings(ownedFields)).toEqual(
-          pathStrings(toFieldSet({ spec: last.apply["spec"] ?? {} }, schema)),
+          pathStrings(toFieldSet({ spec: lastWrite.apply["spec"] ?? {} }, schema)),
         );
         expect(isEmptySet(differenceSets(ownedFields, allPaths(object, schema)))).toBe(true);
       }),
@@ -151,14 +151,14 @@ describe("sequences of writes", () => {
 
   test("repeating an apply changes nothing, not even timestamps", () => {
     fc.assert(
-      fc.property(HISTORY, WRITE, (history, last) => {
-        if (last.apply === undefined) return;
-        const once = runWrites(WIDGET, [...history, last]).object;
+      fc.property(HISTORY, WRITE, (history, lastWrite) => {
+        if (lastWrite.apply === undefined) return;
+        const afterOneApply = runWrites(WIDGET, [...history, lastWrite]).object;
         // Skips objects in which an emptied map or list became null. The server rejects or omits
         // those.
-        if (JSON.stringify(once).includes(":null")) return;
-        const twice = runWrites(WIDGET, [...history, last, last]).object;
-        expect(twice).toEqual(once);
+        if (JSON.stringify(afterOneApply).includes(":null")) return;
+        const afterTwoApplies = runWrites(WIDGET, [...history, lastWrite, lastWrite]).object;
+        expect(afterTwoApplies).toEqual(afterOneApply);
       }),
       runs(60),
     );
@@ -166,17 +166,17 @@ describe("sequences of writes", () => {
 
   test("an update replaces the object, and the updater owns what it changed", () => {
     fc.assert(
-      fc.property(HISTORY, WRITE, (history, last) => {
-        if (last.update === undefined) return;
+      fc.property(HISTORY, WRITE, (history, lastWrite) => {
+        if (lastWrite.update === undefined) return;
         const before = runWrites(WIDGET, history).object;
-        const { object } = runWrites(WIDGET, [...history, last]);
-        expect(object["spec"]).toEqual(last.update["spec"]);
+        const { object } = runWrites(WIDGET, [...history, lastWrite]);
+        expect(object["spec"]).toEqual(lastWrite.update["spec"]);
         const changes = compareValues(specOf(before), specOf(object), schema);
         const changed = unionSets(changes.added, changes.modified);
-        const ownedFields = fieldsOf(object, `${last.by}/Update`);
+        const ownedFields = fieldsOf(object, `${lastWrite.by}/Update`);
         expect(pathStrings(differenceSets(changed, ownedFields))).toEqual([]);
         for (const entry of listAt(object, "metadata", "managedFields")) {
-          if (managerKey(entry) === `${last.by}/Update`) continue;
+          if (managerKey(entry) === `${lastWrite.by}/Update`) continue;
           const others = fieldsIn(entry);
           expect(pathStrings(differenceSets(others, differenceSets(others, changed)))).toEqual([]);
         }
@@ -208,7 +208,7 @@ function pathStrings(set: FieldSet): readonly string[] {
   return pathsOf(set).map(formatFieldPath);
 }
 
-function everyPathText(object: JsonObject): readonly string[] {
+function allPathStrings(object: JsonObject): readonly string[] {
   return pathStrings(allPaths(object, schema));
 }
 

@@ -1,7 +1,10 @@
 import * as fc from "fast-check";
 import { test } from "vitest";
 import { scanJson } from "../../simulator/src/requests/body/json-scan.ts";
-import { jsonPatch, type PatchOperation } from "../../simulator/src/requests/patch/json-patch.ts";
+import {
+  applyJsonPatch,
+  type PatchOperation,
+} from "../../simulator/src/requests/patch/json-patch.ts";
 import { mergePatch } from "../../simulator/src/requests/patch/patch-formats.ts";
 import { isJsonEqual, isJsonObject, type Json } from "../../src/core/model/object/json.ts";
 import { runs } from "../support/runner/property-runs.ts";
@@ -24,8 +27,8 @@ test("a merge patch is idempotent, and adds no null to an object", () => {
   fc.assert(
     fc.property(json, json, (target, patch) => {
       const once = mergePatch(target, patch);
-      const isClean = !isJsonObject(patch) || hasNull(target) || !hasNull(once);
-      return isClean && isJsonEqual(mergePatch(once, patch), once);
+      const addsNoNull = !isJsonObject(patch) || hasNull(target) || !hasNull(once);
+      return addsNoNull && isJsonEqual(mergePatch(once, patch), once);
     }),
   );
 });
@@ -47,11 +50,11 @@ test("a JSON patch adds a value, and removing it restores the original", () => {
       );
       const path = pointer("inner", name);
       const document = { inner: withoutKey };
-      const added = jsonPatch(document, [
+      const added = applyJsonPatch(document, [
         operation("add", { path, value }),
         operation("test", { path, value }),
       ]);
-      return isJsonEqual(jsonPatch(added, [operation("remove", { path })]), document);
+      return isJsonEqual(applyJsonPatch(added, [operation("remove", { path })]), document);
     }),
   );
 });
@@ -61,7 +64,7 @@ test("moving an item of a list there and back changes nothing", () => {
     fc.property(fc.array(json, { minLength: 1 }), fc.nat(), fc.nat(), (list, a, b) => {
       const from = `/list/${String(a % list.length)}`;
       const path = `/list/${String(b % list.length)}`;
-      const moved = jsonPatch({ list }, [
+      const moved = applyJsonPatch({ list }, [
         operation("move", { from, path }),
         operation("move", { from: path, path: from }),
       ]);
@@ -71,13 +74,13 @@ test("moving an item of a list there and back changes nothing", () => {
 });
 
 test("the scanner rejects a string exactly when it is not JSON", () => {
-  const broken = fc
+  const corruptedJson = fc
     .tuple(fc.json(), fc.nat(), fc.constantFrom(...TOKENS))
     .map(([text, at, token]) => {
       const position = at % (text.length + 1);
       return text.slice(0, position) + token + text.slice(position);
     });
-  const text = fc.oneof(fc.json(), fc.string({ unit: fc.constantFrom(...TOKENS) }), broken);
+  const text = fc.oneof(fc.json(), fc.string({ unit: fc.constantFrom(...TOKENS) }), corruptedJson);
   fc.assert(
     fc.property(text, (input) => {
       const { error } = scanJson(input, { withOffsets: false });
@@ -87,8 +90,8 @@ test("the scanner rejects a string exactly when it is not JSON", () => {
   );
 });
 
-function operation(op: string, more: Partial<PatchOperation>): PatchOperation {
-  return { op, path: undefined, from: undefined, value: undefined, ...more };
+function operation(op: string, fields: Partial<PatchOperation>): PatchOperation {
+  return { op, path: undefined, from: undefined, value: undefined, ...fields };
 }
 
 function pointer(...steps: readonly string[]): string {

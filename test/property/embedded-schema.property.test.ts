@@ -90,11 +90,11 @@ const schemaWithValues = fc
 test("decoding is idempotent", () => {
   fc.assert(
     fc.property(schemaWithValues, ([schema, value]) => {
-      const once = decodeObject(isJsonObject(value) ? value : {}, schema);
-      if (once.decodeError !== undefined) return;
-      const again = decodeObject(once.object, schema);
-      expect(again.object).toEqual(once.object);
-      expect(again.unknownFields).toEqual([]);
+      const firstDecode = decodeObject(isJsonObject(value) ? value : {}, schema);
+      if (firstDecode.decodeError !== undefined) return;
+      const secondDecode = decodeObject(firstDecode.object, schema);
+      expect(secondDecode.object).toEqual(firstDecode.object);
+      expect(secondDecode.unknownFields).toEqual([]);
     }),
     { numRuns: 200 },
   );
@@ -125,9 +125,9 @@ test("defaulting is idempotent, and validation never throws", () => {
   fc.assert(
     fc.property(matchingValue(CRD, 0), (value) => {
       const { object } = decodeObject(isJsonObject(value) ? value : {}, CRD);
-      const filled = fillDefaults(object, CRD);
-      expect(fillDefaults(filled, CRD)).toEqual(filled);
-      expect(Array.isArray(validateCustomResource(filled, CRD))).toBe(true);
+      const defaulted = fillDefaults(object, CRD);
+      expect(fillDefaults(defaulted, CRD)).toEqual(defaulted);
+      expect(Array.isArray(validateCustomResource(defaulted, CRD))).toBe(true);
     }),
     { numRuns: 200 },
   );

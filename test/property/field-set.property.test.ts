@@ -40,7 +40,7 @@ const element: fc.Arbitrary<PathElement> = fc.oneof(
 const path: fc.Arbitrary<FieldPath> = fc.array(element, { minLength: 1, maxLength: 4 });
 const paths = fc.array(path, { maxLength: 8 });
 
-function wireText(set: FieldSet): string {
+function fieldsV1Text(set: FieldSet): string {
   return JSON.stringify(formatFieldSet(set));
 }
 
@@ -50,9 +50,9 @@ describe("field sets", () => {
       fc.property(paths, (list) => {
         const set = fieldSetOf(list);
         const parsed = parseFieldSet(formatFieldSet(set));
-        expect(parsed.ok && wireText(parsed.value)).toBe(wireText(set));
-        expect(wireText(fieldSetOf(list.toReversed()))).toBe(wireText(set));
-        expect(wireText(fieldSetOf(pathsOf(set)))).toBe(wireText(set));
+        expect(parsed.ok && fieldsV1Text(parsed.value)).toBe(fieldsV1Text(set));
+        expect(fieldsV1Text(fieldSetOf(list.toReversed()))).toBe(fieldsV1Text(set));
+        expect(fieldsV1Text(fieldSetOf(pathsOf(set)))).toBe(fieldsV1Text(set));
       }),
     );
   });
@@ -61,14 +61,16 @@ describe("field sets", () => {
     fc.assert(
       fc.property(paths, paths, (left, right) => {
         const [a, b] = [fieldSetOf(left), fieldSetOf(right)];
-        const all = [...left, ...right];
-        for (const each of all) {
+        const allPaths = [...left, ...right];
+        for (const each of allPaths) {
           expect(hasPath(unionSets(a, b), each)).toBe(true);
           expect(hasPath(differenceSets(a, b), each)).toBe(hasPath(a, each) && !hasPath(b, each));
           expect(hasPath(intersectSets(a, b), each)).toBe(hasPath(a, each) && hasPath(b, each));
         }
-        expect(wireText(unionSets(differenceSets(a, b), intersectSets(a, b)))).toBe(wireText(a));
-        expect(wireText(unionSets(a, b))).toBe(wireText(unionSets(b, a)));
+        expect(fieldsV1Text(unionSets(differenceSets(a, b), intersectSets(a, b)))).toBe(
+          fieldsV1Text(a),
+        );
+        expect(fieldsV1Text(unionSets(a, b))).toBe(fieldsV1Text(unionSets(b, a)));
       }),
     );
   });
@@ -93,9 +95,9 @@ describe("field sets", () => {
 
   test("parsing never throws on any JSON", () => {
     fc.assert(
-      fc.property(fc.dictionary(fc.string(), fc.jsonValue()), fc.string(), (noise, key) => {
+      fc.property(fc.dictionary(fc.string(), fc.jsonValue()), fc.string(), (randomFields, key) => {
         const json: unknown = JSON.parse(
-          JSON.stringify({ ...noise, [`k:${key}`]: {}, [`v:${key}`]: {} }),
+          JSON.stringify({ ...randomFields, [`k:${key}`]: {}, [`v:${key}`]: {} }),
         );
         // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- any JSON at all is what the test is about
         expect(typeof parseFieldSet(json as Json).ok).toBe("boolean");

@@ -25,11 +25,11 @@ const foreignChanges: fc.Arbitrary<readonly TimedChange[]> = fc
     }),
     { minLength: 1, maxLength: 200 },
   )
-  .map((moves) => {
+  .map((changes) => {
     let atMs = 0;
-    return moves.map(({ waitMs, ...move }) => {
+    return changes.map(({ waitMs, ...change }) => {
       atMs += waitMs;
-      return { atMs, ...move };
+      return { atMs, ...change };
     });
   });
 
@@ -49,11 +49,11 @@ function maxPerWindow(times: readonly number[], windowMs: number): number {
 
 test("the number of reverts per window never exceeds the budget plus what slow mode allows", () => {
   fc.assert(
-    fc.property(foreignChanges, rules, (moves, fightRules) => {
-      const { reverts } = simulateFight(moves, 12 * HOUR_MS, fightRules);
+    fc.property(foreignChanges, rules, (changes, fightRules) => {
+      const { revertTimesMs } = simulateFight(changes, 12 * HOUR_MS, fightRules);
       // After the budget, the waits are 1, 2 and 5 minutes, so four more reverts start within ten
       // minutes.
-      expect(maxPerWindow(reverts, WINDOW_MS)).toBeLessThanOrEqual(fightRules.budget * 4 + 4);
+      expect(maxPerWindow(revertTimesMs, WINDOW_MS)).toBeLessThanOrEqual(fightRules.budget * 4 + 4);
     }),
     runs(200),
   );
@@ -61,10 +61,10 @@ test("the number of reverts per window never exceeds the budget plus what slow m
 
 test("in slow mode, every foreign change is still reverted within half a window", () => {
   fc.assert(
-    fc.property(foreignChanges, fc.integer({ min: 1, max: 8 }), (moves, budget) => {
-      const { reverts } = simulateFight(moves, 12 * HOUR_MS, { ...FIGHT_RULES, budget });
-      for (const { atMs } of moves) {
-        const isReverted = reverts.some((at) => at >= atMs && at <= atMs + WINDOW_MS / 2);
+    fc.property(foreignChanges, fc.integer({ min: 1, max: 8 }), (changes, budget) => {
+      const { revertTimesMs } = simulateFight(changes, 12 * HOUR_MS, { ...FIGHT_RULES, budget });
+      for (const { atMs } of changes) {
+        const isReverted = revertTimesMs.some((at) => at >= atMs && at <= atMs + WINDOW_MS / 2);
         expect(isReverted).toBe(true);
       }
     }),
@@ -74,10 +74,15 @@ test("in slow mode, every foreign change is still reverted within half a window"
 
 test("an object is no longer contested after one window without foreign changes", () => {
   fc.assert(
-    fc.property(foreignChanges, fc.integer({ min: 1, max: 8 }), (moves, budget) => {
-      const { contested, reverts } = simulateFight(moves, 24 * HOUR_MS, { ...FIGHT_RULES, budget });
-      const lastMs = Math.max(...reverts);
-      expect(Math.max(0, ...contested.map(([, to]) => to))).toBeLessThanOrEqual(lastMs + WINDOW_MS);
+    fc.property(foreignChanges, fc.integer({ min: 1, max: 8 }), (changes, budget) => {
+      const { contestedSpans, revertTimesMs } = simulateFight(changes, 24 * HOUR_MS, {
+        ...FIGHT_RULES,
+        budget,
+      });
+      const lastMs = Math.max(...revertTimesMs);
+      expect(Math.max(0, ...contestedSpans.map(([, to]) => to))).toBeLessThanOrEqual(
+        lastMs + WINDOW_MS,
+      );
     }),
     runs(200),
   );

@@ -101,7 +101,7 @@ function parseCondition(text: string): Expression {
 
 describe("health", () => {
   test("never throws on any JSON, and gives a message whenever an object is not ready", () => {
-    const reading = fc.record({
+    const healthInput = fc.record({
       object: body,
       pods: fc.array(body, { maxLength: 2 }),
       replicaSets: fc.array(body, { maxLength: 2 }),
@@ -121,7 +121,7 @@ describe("health", () => {
     });
     const options = { paths: new Map(), trust: "pods" } as const;
     fc.assert(
-      fc.property(reading, (generated) => {
+      fc.property(healthInput, (generated) => {
         const verdict = assessHealth(generated);
         fingerprintProgress(generated, options);
         readVersions(generated, options);
@@ -132,7 +132,7 @@ describe("health", () => {
   });
 
   test("a condition on missing fields always evaluates to unknown", () => {
-    const bare = { apiVersion: "example.com/v1", kind: "Thing", metadata: {} };
+    const emptyObject = { apiVersion: "example.com/v1", kind: "Thing", metadata: {} };
     const operators = fc.constantFrom("==", "!=", "<", "<=", ">", ">=");
     const leaf = fc.tuple(
       fc.constantFrom("status.a", "spec.b[0]", "status.c[type=x].d"),
@@ -145,15 +145,15 @@ describe("health", () => {
         tie("text").map((inner) => `!(${inner})`),
         fc
           .tuple(tie("text"), fc.constantFrom("&&", "||"), tie("text"))
-          .map(([left, sign, right]) => `(${left} ${sign} ${right})`),
+          .map(([left, logicalOperator, right]) => `(${left} ${logicalOperator} ${right})`),
       ),
     }));
     fc.assert(
       fc.property(text, (generated) => {
         const parsed = parseExpression(generated);
         // Only expressions that are nested too deeply are rejected.
-        const truth = parsed.ok ? evaluateExpression(parsed.value, bare) : "unknown";
-        expect(truth).toBe("unknown");
+        const result = parsed.ok ? evaluateExpression(parsed.value, emptyObject) : "unknown";
+        expect(result).toBe("unknown");
       }),
       runs(500),
     );

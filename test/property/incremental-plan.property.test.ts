@@ -18,24 +18,24 @@ test.each(SEEDS)(
     const stack = new RandomStack(seededRandom(seed));
     const replan = checkedPlanner();
     const summarizer = new StatusSummarizer();
-    let previous = emptyStatus("shop");
+    let previousStatus = emptyStatus("shop");
     for (let pass = 0; pass < PASSES; pass += 1) {
       stack.changeSomething();
       const { plan, snapshot } = decide(stack.observe(), { live: stack.live }, replan);
       if (plan.queries.length > 0) continue;
       const results = stack.execute(plan, snapshot);
       // Only `active` objects are processed again, so listing all forces a full computation.
-      const everything = { ...plan, active: plan.objects };
+      const fullPlan = { ...plan, active: plan.objects };
       expect(findHistoryUpdates(plan, results, snapshot)).toEqual(
-        findHistoryUpdates(everything, results, snapshot),
+        findHistoryUpdates(fullPlan, results, snapshot),
       );
-      const record = passResultOf(plan, {
+      const passResult = passResultOf(plan, {
         results,
-        previous,
+        previous: previousStatus,
         now: new Date(snapshot.nowMs).toISOString(),
       });
-      previous = summarizer.summarize(record).status;
-      expect(previous).toEqual(summarizePass({ ...record, plan: everything }).status);
+      previousStatus = summarizer.summarize(passResult).status;
+      expect(previousStatus).toEqual(summarizePass({ ...passResult, plan: fullPlan }).status);
     }
   },
 );

@@ -38,9 +38,11 @@ describe("nothing throws on arbitrary YAML text", () => {
       fc.property(mixedCaseKeys, ([apiVersion = "", kind = "", metadata = ""]) => {
         const text = `${apiVersion}: v1\n${kind}: A\n${metadata}: {name: a}\n`;
         const parsed = parseFile({ path: "f.yaml", text });
-        const wrong = keys.filter((key, index) => [apiVersion, kind, metadata][index] !== key);
+        const miscasedKeys = keys.filter(
+          (key, index) => [apiVersion, kind, metadata][index] !== key,
+        );
         expect(parsed.ok ? [] : parsed.problems.map(({ expected }) => expected)).toEqual(
-          wrong.map((key) => `did you mean "${key}"?`),
+          miscasedKeys.map((key) => `did you mean "${key}"?`),
         );
       }),
       runs(100),
@@ -53,7 +55,7 @@ describe("nothing throws on arbitrary YAML text", () => {
         const parsed = parseFile({ path: "f.yaml", text });
         // `leftOut` lists the skipped files.
         const outputs = parsed.ok
-          ? [...parsed.value.manifests, ...parsed.value.warnings, ...parsed.value.leftOut]
+          ? [...parsed.value.manifests, ...parsed.value.warnings, ...parsed.value.skippedInputs]
           : parsed.problems;
         expect(outputs).not.toEqual([]);
       }),
@@ -102,10 +104,10 @@ describe("nothing throws on arbitrary YAML text", () => {
             reportsPath: "reports",
             textOf: (each) => (each.includes("link") ? target : text),
           });
-          const unknown = selected.plain.filter(
+          const unexpectedFiles = selected.plain.filter(
             ({ path: each }) => !paths.some((inputPath) => inputPath === each),
           );
-          expect(unknown).toEqual([]);
+          expect(unexpectedFiles).toEqual([]);
         },
       ),
       runs(200),
@@ -151,11 +153,11 @@ const parsedManifest: fc.Arbitrary<ParsedManifest> = fc
   }));
 
 test("the desired state does not depend on the order of files", () => {
-  const revision = fc.uniqueArray(parsedManifest, {
+  const manifestList = fc.uniqueArray(parsedManifest, {
     maxLength: 6,
     selector: ({ location }) => `${location.file}:${String(location.line)}`,
   });
-  const shuffled = revision.chain((manifests) =>
+  const shuffled = manifestList.chain((manifests) =>
     fc.tuple(
       fc.constant(manifests),
       fc.shuffledSubarray([...manifests], {

@@ -70,8 +70,10 @@ function applyWrite(live: JsonObject, { manager, operation, config }: Write): Js
     case "update":
       return updateAs(manager, live, mergeJson(bodyOf(live), config));
     case "delete": {
-      const kept = Object.entries(bodyOf(live)).filter(([name]) => !Object.hasOwn(config, name));
-      return updateAs(manager, live, Object.fromEntries(kept));
+      const remainingEntries = Object.entries(bodyOf(live)).filter(
+        ([name]) => !Object.hasOwn(config, name),
+      );
+      return updateAs(manager, live, Object.fromEntries(remainingEntries));
     }
   }
 }
@@ -102,9 +104,12 @@ function transferOwnership(live: JsonObject, drifts: readonly FoundDrift[]): Jso
     moves,
   });
   expect(skipped).toEqual([]);
-  const [list] = patch;
-  if (list === undefined) return live;
-  return { ...live, metadata: { ...objectAt(live, "metadata"), managedFields: list.value } };
+  const [managedFieldsPatch] = patch;
+  if (managedFieldsPatch === undefined) return live;
+  return {
+    ...live,
+    metadata: { ...objectAt(live, "metadata"), managedFields: managedFieldsPatch.value },
+  };
 }
 
 /** Sorts lists by item name, except `args`, so that comparisons ignore the order of additions. */
@@ -162,13 +167,15 @@ describe("drift and its revert, on a model of the API server", () => {
         const live = writes.reduce(applyWrite, applyAs("lockstep", {}, desired));
         const drifts = detectDrift(live, desired).found;
         const after = fieldsByManager(transferOwnership(live, drifts));
-        const ours = after.get("lockstep/Apply") ?? EMPTY_SET;
+        const lockstepFields = after.get("lockstep/Apply") ?? EMPTY_SET;
         for (const [managerKey, fields] of fieldsByManager(live)) {
           const remainingFields = after.get(managerKey) ?? EMPTY_SET;
           expect(formatFieldSet(remainingFields)).toEqual(
             formatFieldSet(expectedAfter(managerKey, fields, drifts)),
           );
-          expect(isEmptySet(differenceSets(fields, unionSets(remainingFields, ours)))).toBe(true);
+          expect(
+            isEmptySet(differenceSets(fields, unionSets(remainingFields, lockstepFields))),
+          ).toBe(true);
         }
       }),
     );

@@ -4,7 +4,7 @@ import type { Manifest } from "../../src/core/manifests/manifest.ts";
 import type { JsonObject } from "../../src/core/model/object/json.ts";
 import { objectKey } from "../../src/core/model/object/object-id.ts";
 import type { WriteStep } from "../../src/core/plan/model/plan.ts";
-import { applyObject, editObject, patchOwners } from "../support/agent/server-side-apply.ts";
+import { applyObject, editObject, applyJsonPatch } from "../support/agent/server-side-apply.ts";
 import { decide } from "../support/plan/decide.ts";
 import { historyAfterPass, planPass } from "../support/plan/full-pass.ts";
 import { manifest, yaml } from "../support/plan/graph-builders.ts";
@@ -74,7 +74,7 @@ function liveOf(each: ObjectCase): readonly JsonObject[] {
   }
 }
 
-function contextOf(cases: readonly ObjectCase[]): SnapshotOptions {
+function snapshotOptionsOf(cases: readonly ObjectCase[]): SnapshotOptions {
   return {
     git: cases.map(manifestOf),
     live: cases.flatMap(liveOf),
@@ -90,18 +90,18 @@ describe("planPass", () => {
   test("the plan and its queries do not depend on the order of the manifests", () => {
     fc.assert(
       fc.property(objectCases, fc.nat(), (cases, rotation) => {
-        const context = contextOf(cases);
+        const options = snapshotOptionsOf(cases);
         const pivot = rotation % cases.length;
         const reordered = [
-          ...context.git.slice(pivot),
-          ...context.git.slice(0, pivot),
+          ...options.git.slice(pivot),
+          ...options.git.slice(0, pivot),
         ].toReversed();
-        const [one, other] = [
-          decide(snapshotOf(context)),
-          decide(snapshotOf({ ...context, git: reordered })),
+        const [originalResult, reorderedResult] = [
+          decide(snapshotOf(options)),
+          decide(snapshotOf({ ...options, git: reordered })),
         ];
-        expect(other.lines).toEqual(one.lines);
-        expect(other.queries).toEqual(one.queries);
+        expect(reorderedResult.lines).toEqual(originalResult.lines);
+        expect(reorderedResult.queries).toEqual(originalResult.queries);
       }),
       RUNS,
     );
@@ -110,7 +110,7 @@ describe("planPass", () => {
   test("no query is sent twice in one pass", () => {
     fc.assert(
       fc.property(objectCases, (cases) => {
-        const { queries } = decide(snapshotOf(contextOf(cases)));
+        const { queries } = decide(snapshotOf(snapshotOptionsOf(cases)));
         expect(queries).toEqual([...new Set(queries)]);
       }),
       RUNS,
@@ -120,8 +120,8 @@ describe("planPass", () => {
   test("after a pass whose writes all succeeded, the next one has no queries and no writes", () => {
     fc.assert(
       fc.property(objectCases, (cases) => {
-        const context = contextOf(cases);
-        const first = decide(snapshotOf(context));
+        const options = snapshotOptionsOf(cases);
+        const first = decide(snapshotOf(options));
         const results = new Map(
           first.plan.objects.flatMap(({ ref, step }) =>
             step === undefined ? [] : [[objectKey(ref.id), writeResult(step)] as const],
@@ -129,12 +129,12 @@ describe("planPass", () => {
         );
         const history = historyAfterPass(first.plan, results, first.snapshot);
         const live = new Map([
-          ...(context.live ?? []).map((object) => [keyOf(object), object] as const),
+          ...(options.live ?? []).map((object) => [keyOf(object), object] as const),
           ...[...results].map(([key, { object }]) => [key, object] as const),
         ]);
-        const absent = (context.absent ?? []).filter((id) => !live.has(keyFrom(id)));
+        const absent = (options.absent ?? []).filter((id) => !live.has(keyFrom(id)));
         const next = planPass(
-          snapshotOf({ ...context, live: [...live.values()], absent, history }),
+          snapshotOf({ ...options, live: [...live.values()], absent, history }),
         );
         expect(planLines(next).filter((line) => !/^(?:keep|hold) /.test(line))).toEqual([]);
         expect(next.objects).toHaveLength(cases.length);
@@ -145,7 +145,7 @@ describe("planPass", () => {
 });
 
 function writeResult(step: WriteStep): { readonly kind: "written"; readonly object: JsonObject } {
-  const isMoved = step.live !== undefined && step.transfer.length > 0;
-  const base = isMoved ? patchOwners(step.live, step.transfer) : step.live;
+  const hasTransfer = step.live !== undefined && step.transfer.length > 0;
+  const base = hasTransfer ? applyJsonPatch(step.live, step.transfer) : step.live;
   return { kind: "written", object: applyObject(base, step.desired) };
 }

@@ -108,8 +108,8 @@ const driftFields = fc.uniqueArray(
 test("a report matches its schema, does not depend on the order of detection, and has no duplicates", () => {
   const id = { group: "apps", kind: "Deployment", namespace: "shop", name: "web" };
   fc.assert(
-    fc.property(driftFields, (fieldSets) => {
-      const drifts = fieldSets.map((each) =>
+    fc.property(driftFields, (fieldChanges) => {
+      const drifts = fieldChanges.map((each) =>
         describeDrift({ ...DRIFT_DEFAULTS, ...each, id, desired: 1 }, { action: "observed" }),
       );
       const input = { ...baseInput, previous: undefined };
@@ -117,10 +117,14 @@ test("a report matches its schema, does not depend on the order of detection, an
       expect(filesOf(planReport({ ...input, drifts: drifts.toReversed() }))).toEqual(files);
       const json = files.get("r/demo/shop.json");
       expect(json === undefined).toBe(drifts.length === 0);
-      const tip: unknown = json === undefined ? undefined : JSON.parse(json);
-      expect(tip === undefined || driftReportSchema.safeParse(tip).success).toBe(true);
+      const committedReport: unknown = json === undefined ? undefined : JSON.parse(json);
+      expect(
+        committedReport === undefined || driftReportSchema.safeParse(committedReport).success,
+      ).toBe(true);
       // `keep` means that the report is unchanged, so no commit is needed.
-      expect(planReport({ ...input, previous: parseReport(tip), drifts }).kind).toBe("keep");
+      expect(planReport({ ...input, previous: parseReport(committedReport), drifts }).kind).toBe(
+        "keep",
+      );
     }),
     runs(100),
   );

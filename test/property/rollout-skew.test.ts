@@ -35,7 +35,7 @@ const spec: fc.Arbitrary<ModelSpec> = fc.record({
   version: fc.integer({ min: 1, max: 4 }),
   config: fc.integer({ min: 0, max: 1 }),
   // Whether the rollout of this spec never finishes.
-  bad: fc.oneof({ weight: 4, arbitrary: fc.constant(false) }, fc.boolean()),
+  isBroken: fc.oneof({ weight: 4, arbitrary: fc.constant(false) }, fc.boolean()),
 });
 const specs = fc.array(spec, { minLength: SIZE_MAX, maxLength: SIZE_MAX });
 const order = fc.shuffledSubarray(indexes, { minLength: SIZE_MAX });
@@ -91,10 +91,12 @@ const graph: fc.Arbitrary<() => ModelObject[]> = fc
         kind: generated.kinds[index] ?? "StatefulSet",
         targets: indexes
           .slice(0, index)
-          .filter((at) =>
-            generated.isChain ? at === index - 1 : generated.edges[index * SIZE_MAX + at],
+          .filter((targetIndex) =>
+            generated.isChain
+              ? targetIndex === index - 1
+              : generated.edges[index * SIZE_MAX + targetIndex],
           ),
-        git: generated.edits[index] ?? { version: 1, config: 0, bad: false },
+        git: generated.edits[index] ?? { version: 1, config: 0, isBroken: false },
         applied: undefined,
         live: undefined,
         pods: [],
@@ -108,9 +110,9 @@ function commit(
 ): void {
   for (const each of model) {
     const requestedSpec = generated[each.index] ?? each.git;
-    const highest = Math.min(...each.targets.map((index) => model[index]?.git.version ?? 0));
+    const versionLimit = Math.min(...each.targets.map((index) => model[index]?.git.version ?? 0));
     each.git = isSatisfiable
-      ? { ...requestedSpec, version: Math.min(requestedSpec.version, highest) }
+      ? { ...requestedSpec, version: Math.min(requestedSpec.version, versionLimit) }
       : requestedSpec;
   }
 }
@@ -128,7 +130,7 @@ function applyEvent(
       runPass(model, event.order, onWrite);
       return;
     case "rollout":
-      for (const index of event.objects) rollTimes(model[index], event.times);
+      for (const index of event.objects) stepControllerTimes(model[index], event.times);
       return;
     case "edit":
       editLiveSpec(model[event.object], event.spec);
@@ -138,7 +140,7 @@ function applyEvent(
   }
 }
 
-function rollTimes(object: ModelObject | undefined, times: number): void {
+function stepControllerTimes(object: ModelObject | undefined, times: number): void {
   if (object === undefined) return;
   for (let time = 0; time < times; time += 1) stepController(object);
 }
@@ -147,7 +149,7 @@ function rollTimes(object: ModelObject | undefined, times: number): void {
  * Finds the edges on which this write raised a dependent above its target, or lowered a target
  * below its dependent.
  */
-function violations(
+function findViolations(
   model: readonly ModelObject[],
   { object: written, before }: ModelWrite,
 ): string[] {
@@ -156,8 +158,8 @@ function violations(
       const target = model[index];
       if (target === undefined || dependent.live === undefined) return [];
       const isAbove = highestVersion(dependent) > lowestVersion(target);
-      const isRaised = written === dependent && highestVersion(dependent) > before.ceil;
-      const isLowered = written === target && lowestVersion(target) < before.floor;
+      const isRaised = written === dependent && highestVersion(dependent) > before.highest;
+      const isLowered = written === target && lowestVersion(target) < before.lowest;
       return isAbove && (isRaised || isLowered) ? [`${dependent.index} above ${index}`] : [];
     }),
   );
@@ -168,11 +170,11 @@ describe("the version skew rule in a small model", () => {
 
   test("no write by the agent puts a dependent's version above its target's lowest version", () => {
     fc.assert(
-      fc.property(graph, scenario, (start, events) => {
-        const model = start();
+      fc.property(graph, scenario, (createModel, events) => {
+        const model = createModel();
         const skewViolations: string[] = [];
         for (const event of events) {
-          applyEvent(model, event, (write) => skewViolations.push(...violations(model, write)));
+          applyEvent(model, event, (write) => skewViolations.push(...findViolations(model, write)));
         }
         expect(skewViolations).toEqual([]);
       }),
@@ -182,20 +184,26 @@ describe("the version skew rule in a small model", () => {
 
   test("every satisfiable stack converges when commits stop", () => {
     fc.assert(
-      fc.property(graph, scenario, specs, order, (start, events, ...[last, passOrder]) => {
-        const model = start();
-        for (const event of events) applyEvent(model, event, () => undefined);
-        commit(
-          model,
-          last.map((each) => ({ ...each, bad: false })),
-          true,
-        );
-        for (let round = 0; round < 80 && !model.every(isConverged); round += 1) {
-          runPass(model, passOrder, () => undefined);
-          for (const each of model) stepController(each);
-        }
-        expect(model.filter((each) => !isConverged(each)).map((each) => each.index)).toEqual([]);
-      }),
+      fc.property(
+        graph,
+        scenario,
+        specs,
+        order,
+        (createModel, events, ...[finalSpecs, passOrder]) => {
+          const model = createModel();
+          for (const event of events) applyEvent(model, event, () => undefined);
+          commit(
+            model,
+            finalSpecs.map((each) => ({ ...each, isBroken: false })),
+            true,
+          );
+          for (let round = 0; round < 80 && !model.every(isConverged); round += 1) {
+            runPass(model, passOrder, () => undefined);
+            for (const each of model) stepController(each);
+          }
+          expect(model.filter((each) => !isConverged(each)).map((each) => each.index)).toEqual([]);
+        },
+      ),
       { seed: 2, ...runs(80) },
     );
   });

@@ -66,7 +66,7 @@ const movedManifest = fc
     put(`moved${suffix}`, encode(content.replaceAll("\n", lineEnding))),
   );
 
-const ORDINARY: Tree = {
+const UNRELATED_FILES: Tree = {
   "kept.yaml": configMapText("kept", "1"),
   "README.md": `# Example\n\n${YAML}`,
   LICENSE: "Permission is granted.\n",
@@ -91,7 +91,7 @@ async function replaceManifest(
   const { stack, source, cluster } = openFakeStack();
   cluster.namespaces.add("shop");
   for (const files of [{ "data.yaml": YAML }, tree, tree]) {
-    source.commit({ ...ORDINARY, ".lockstepignore": "store/", ...files });
+    source.commit({ ...UNRELATED_FILES, ".lockstepignore": "store/", ...files });
     await stack.source.fetch();
     await stack.pass();
   }

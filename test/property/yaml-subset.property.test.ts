@@ -9,20 +9,20 @@ import { runs } from "../support/runner/property-runs.ts";
 const WORDS = "a b web on No ~ null 1 010 0x1f 1e3 1.50 -1 --x=1 web:1.0 a/b.c __proto__".split(
   " ",
 );
-const MARKS = [
+const SYNTAX_FRAGMENTS = [
   " \n\t\r:-#\"'\\[]{},|>&*!%?@\u00A0\u2028\uFEFFé".split(""),
   [": ", "- ", " #", "  ", "\n  ", "\n\n", "\n# c\n", "\n   # c\n", "---", "\n---\n", "\n...\n"],
   ["|-", "|+", "<<: ", "a: ", "''", "\\n", ".inf", "9007199254740993"],
 ].flat();
 
 const word = fc.constantFrom(...WORDS);
-const mark = fc.constantFrom(...MARKS);
+const syntaxFragment = fc.constantFrom(...SYNTAX_FRAGMENTS);
 const phrase = fc
   .array(
     fc.oneof(
       { arbitrary: word, weight: 8 },
       { arbitrary: fc.constantFrom(" ", " ", "\n"), weight: 6 },
-      mark,
+      syntaxFragment,
     ),
   )
   .map((parts) => parts.join(""));
@@ -52,7 +52,11 @@ const documentText = fc.oneof(
   },
   map.map((value) => `a: ${stringify(value, { collectionStyle: "flow", lineWidth: 0 })}`),
 );
-const typo = fc.tuple(fc.noBias(fc.nat()), fc.nat(2), fc.oneof(mark, fc.constantFrom("", " ")));
+const typo = fc.tuple(
+  fc.noBias(fc.nat()),
+  fc.nat(2),
+  fc.oneof(syntaxFragment, fc.constantFrom("", " ")),
+);
 
 function summarize(documents: Iterable<YamlDocument>): unknown {
   const all = [...documents];
@@ -74,9 +78,9 @@ it("the fast YAML parser agrees with the full parser on values, positions and va
       fc.array(typo, { maxLength: 3 }),
       (documents, typos) => {
         let text = documents.join("---\n");
-        for (const [position, deleted, inserted] of typos) {
+        for (const [position, deletedCount, insertedText] of typos) {
           const at = position % (text.length + 1);
-          text = text.slice(0, at) + inserted + text.slice(at + deleted);
+          text = text.slice(0, at) + insertedText + text.slice(at + deletedCount);
         }
         expect(summarize(parseManifestYaml(text))).toEqual(summarize(parseYaml(text)));
       },

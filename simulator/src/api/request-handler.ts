@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { noSuchResource, StatusError } from "../base/status-error.ts";
 import type { ClusterContext } from "../kinds/model/resource.ts";
-import { deprecationOf } from "../requests/dispatch.ts";
+import { deprecationWarningOf } from "../requests/dispatch.ts";
 import { handleDiscovery } from "./discovery/discovery-documents.ts";
 import { handleOpenApi, type OpenApiCache } from "./discovery/open-api.ts";
 import { type ApiRequest, httpErrors, parseRequestHead, readBody } from "./http/api-request.ts";
@@ -134,7 +134,7 @@ async function handleTarget(
  * warnings replaces the header.
  */
 function warnOfDeprecation(response: ServerResponse, { resource }: ObjectsTarget): void {
-  const deprecationWarning = deprecationOf(resource);
+  const deprecationWarning = deprecationWarningOf(resource);
   if (deprecationWarning !== undefined) {
     response.setHeader("warning", warningHeaders([deprecationWarning]));
   }

@@ -25,7 +25,7 @@ function maxLengthErrors(text: string, max: number): readonly string[] {
 }
 
 /** The maximum length of a label's name part and of its value, in bytes. */
-const LENGTH_MAX = 63;
+const QUALIFIED_NAME_LENGTH_MAX = 63;
 
 const QUALIFIED_NAME = /^(?:[A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$/;
 const LABEL_VALUE = /^(?:(?:[A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$/;
@@ -55,7 +55,7 @@ export function labelKeyErrors(key: string): readonly string[] {
 
 export function labelValueErrors(value: string): readonly string[] {
   return [
-    ...maxLengthErrors(value, LENGTH_MAX),
+    ...maxLengthErrors(value, QUALIFIED_NAME_LENGTH_MAX),
     ...(LABEL_VALUE.test(value) ? [] : [LABEL_VALUE_MESSAGE]),
   ];
 }
@@ -67,7 +67,8 @@ function prefixErrors(prefix: string | undefined): string[] {
 }
 
 function nameErrors(name: string): string[] {
-  const errors = name === "" ? ["must be non-empty"] : maxLengthErrors(name, LENGTH_MAX);
+  const errors =
+    name === "" ? ["must be non-empty"] : maxLengthErrors(name, QUALIFIED_NAME_LENGTH_MAX);
   const all = QUALIFIED_NAME.test(name) ? errors : [...errors, QUALIFIED_NAME_MESSAGE];
   return all.map((error) => `name part ${error}`);
 }
@@ -81,7 +82,7 @@ const HEADER = /^[-A-Za-z0-9]+$/;
 const ENVIRONMENT_NAME = /^[ -<>-~]+$/;
 const CIDR = /^(?<address>[^/]+)\/(?<bits>\d{1,3})$/;
 
-const LABEL_MAX = 63;
+const DNS_LABEL_LENGTH_MAX = 63;
 const PORT_NAME_MAX = 15;
 
 const DNS_LABEL_MESSAGE =
@@ -105,13 +106,16 @@ const ENVIRONMENT_NAME_MESSAGE =
  */
 export function dnsLabelErrors(text: string): readonly string[] {
   const error = isSubdomain(text) ? "must not contain dots" : DNS_LABEL_MESSAGE;
-  return [...maxLengthErrors(text, LABEL_MAX), ...errorUnless(DNS_LABEL.test(text), error)];
+  return [
+    ...maxLengthErrors(text, DNS_LABEL_LENGTH_MAX),
+    ...errorUnless(DNS_LABEL.test(text), error),
+  ];
 }
 
 /** Validates a Service name, which must start with a letter. */
 export function dns1035LabelErrors(text: string): readonly string[] {
   return [
-    ...maxLengthErrors(text, LABEL_MAX),
+    ...maxLengthErrors(text, DNS_LABEL_LENGTH_MAX),
     ...errorUnless(DNS_1035_LABEL.test(text), DNS_1035_LABEL_MESSAGE),
   ];
 }
@@ -179,8 +183,11 @@ export function ipAddressErrors(text: string): readonly string[] {
 export function cidrErrors(text: string): readonly string[] {
   const parts = CIDR.exec(text)?.groups;
   const family = isIP(parts?.["address"] ?? "");
-  const isRange = family !== 0 && Number(parts?.["bits"]) <= (family === 4 ? 32 : 128);
-  return errorUnless(isRange, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
+  const isValidCidr = family !== 0 && Number(parts?.["bits"]) <= (family === 4 ? 32 : 128);
+  return errorUnless(
+    isValidCidr,
+    "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)",
+  );
 }
 
 /** Validates a path within a volume. */

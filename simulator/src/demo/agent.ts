@@ -17,10 +17,10 @@ export function openDemoAgent(
 ): DemoAgent {
   const stopController = new AbortController();
   const failureController = new AbortController();
-  let running: Promise<void> = Promise.resolve();
+  let runPromise: Promise<void> = Promise.resolve();
   return {
     start() {
-      running = runStack(stack, {
+      runPromise = runStack(stack, {
         signal: stopController.signal,
         schedule: context.schedule,
         lease,
@@ -28,7 +28,7 @@ export function openDemoAgent(
           feed.publish(status);
         },
       });
-      running.catch((error: unknown) => {
+      runPromise.catch((error: unknown) => {
         failureController.abort(error);
       });
     },
@@ -42,7 +42,7 @@ export function openDemoAgent(
       }),
     async stop() {
       stopController.abort();
-      await running;
+      await runPromise;
     },
   };
 }

@@ -34,10 +34,10 @@ export async function narrateUntil(
   lastPrinted: StackStatus | undefined,
   predicate: (status: StackStatus) => boolean,
 ): Promise<StackStatus> {
-  let last = lastPrinted;
+  let previousStatus = lastPrinted;
   function narrate(next: StackStatus): void {
-    if (next !== last) narrator.printEvents(findEvents(last, next));
-    last = next;
+    if (next !== previousStatus) narrator.printEvents(findEvents(previousStatus, next));
+    previousStatus = next;
   }
   const currentStatus = feed.current();
   if (currentStatus !== undefined) narrate(currentStatus);

@@ -6,16 +6,16 @@ import { type DemoContext, narrateUntil } from "./context.ts";
 
 const EDIT_MANAGER = "kubectl-edit";
 
-const BEFORE_EDIT = [
+const EDIT_INTRO = [
   "A user bypasses Git and edits the live web Deployment, changing the image and adding an environment variable.",
 ];
 
-const EDIT: readonly Line[] = [
+const EDIT_LINES: readonly Line[] = [
   ["image: registry.example/shop-web:hotfix"],
   ["env:   LOG_LEVEL=debug", { text: "    (env is not set in Git)", tone: "faint" }],
 ];
 
-const PATCH: JsonObject = {
+const EDIT_PATCH: JsonObject = {
   spec: {
     template: {
       spec: {
@@ -34,12 +34,12 @@ const PATCH: JsonObject = {
 /** Act 3: a manual edit of a live object is reverted. */
 export async function runManualEdit(demo: DemoContext): Promise<undefined> {
   const { narrator, feed } = demo;
-  await narrator.printParagraphs(BEFORE_EDIT);
+  await narrator.printParagraphs(EDIT_INTRO);
   narrator.printCommand("kubectl -n shop edit deployment web");
-  narrator.printLines(EDIT);
+  narrator.printLines(EDIT_LINES);
   narrator.resetClock();
   const before = feed.current();
-  const tookMs = await writeAndWait(demo, { manager: EDIT_MANAGER, patch: PATCH });
+  const tookMs = await writeAndWait(demo, { manager: EDIT_MANAGER, patch: EDIT_PATCH });
   await feed.until(({ drift }) => drift.some(({ manager }) => manager === EDIT_MANAGER));
   await narrateUntil(demo, before, ({ inSync }) => inSync);
   await narrator.printParagraphs([
@@ -59,11 +59,11 @@ const WRITE_COUNT = 6;
 /** The pause between two writes, about as fast as a controller reacts to a revert. */
 const WRITE_INTERVAL_MS = 400;
 
-const BEFORE_FIGHT = [
+const FIGHT_INTRO = [
   `This time another controller, ${SCALER_MANAGER}, makes the change. Git specifies three replicas of web, but the controller sets one, and does so again after every revert:`,
 ];
 
-const AFTER_FIGHT = [
+const FIGHT_SUMMARY = [
   "The first five writes were reverted immediately. After that, Lockstep treats it as a fight and backs off (2 seconds in this demo; normally 1, 2, then every 5 minutes), so that two controllers do not overload the API server. The object is marked Contested, and the report names the field manager:",
 ];
 
@@ -73,7 +73,7 @@ const AFTER_FIGHT = [
  */
 export async function runFight(demo: DemoContext): Promise<undefined> {
   const { narrator, feed, pause } = demo;
-  await narrator.printParagraphs(BEFORE_FIGHT);
+  await narrator.printParagraphs(FIGHT_INTRO);
   narrator.resetClock();
   for (let count = 1; count <= WRITE_COUNT; count += 1) {
     const tookMs = await writeAndWait(demo, {
@@ -90,7 +90,7 @@ export async function runFight(demo: DemoContext): Promise<undefined> {
     await pause(WRITE_INTERVAL_MS);
   }
   narrator.printLines([]);
-  await narrator.printParagraphs(AFTER_FIGHT);
+  await narrator.printParagraphs(FIGHT_SUMMARY);
   const { command, text } = await readReport(demo, SCALER_MANAGER);
   narrator.printCommand(command);
   narrator.printQuote(rowsForManager(SCALER_MANAGER, text).join("\n"));
@@ -112,7 +112,7 @@ async function writeAndWait(
 ): Promise<number> {
   const { environment, kubeconfig, now, pause } = demo;
   const before = await readWebSpec(demo);
-  await environment.patchAs({ ...write, kubeconfig, target: WEB_TARGET });
+  await environment.patchAs({ ...write, kubeconfig, target: WEB_API_PATH });
   const writtenAtMs = now();
   while (!isJsonEqual(await readWebSpec(demo), before)) {
     await pause(POLL_MS);
@@ -121,7 +121,7 @@ async function writeAndWait(
 }
 
 /** The object that the demo edits, as the parts of its API path. */
-const WEB_TARGET = {
+const WEB_API_PATH = {
   group: "apps",
   version: "v1",
   plural: "deployments",
@@ -129,14 +129,14 @@ const WEB_TARGET = {
   name: "web",
 } as const;
 
-const WEB: ObjectRef = {
+const WEB_DEPLOYMENT_REF: ObjectRef = {
   id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
   apiVersion: "apps/v1",
 };
 
 /** The live spec of the Deployment `web`, or `undefined` if it does not exist. */
 async function readWebSpec({ stack }: DemoContext): Promise<JsonObject | undefined> {
-  const observed = await stack.setup.ports.cluster.read(WEB);
+  const observed = await stack.setup.ports.cluster.read(WEB_DEPLOYMENT_REF);
   return observed.kind === "present" ? objectAt(observed.object, "spec") : undefined;
 }
 
@@ -144,13 +144,13 @@ async function readWebSpec({ stack }: DemoContext): Promise<JsonObject | undefin
 const REPORT_POLL_MS = 50;
 
 /** The Markdown report at the tip of the report branch, and the command that prints it. */
-interface ShownReport {
+interface DriftReportFile {
   readonly command: string;
   readonly text: string;
 }
 
 /** Waits until the report names a field manager. Only the act's time-out limits the wait. */
-async function readReport(demo: DemoContext, manager: string): Promise<ShownReport> {
+async function readReport(demo: DemoContext, manager: string): Promise<DriftReportFile> {
   const { config, clusterName, ports } = demo.stack.setup;
   const { branch, path } = config.reports;
   // `markdown` is the path of the Markdown report on the branch.

@@ -27,7 +27,7 @@ interface StatusChange {
   readonly before: ReadonlyMap<string, ObjectStatus>;
   readonly previous: StackStatus | undefined;
   readonly next: StackStatus;
-  readonly name: ObjectNamer;
+  readonly displayName: ObjectNamer;
 }
 
 /**
@@ -39,7 +39,7 @@ export function findEvents(
   next: StackStatus,
 ): readonly DemoEvent[] {
   const before = new Map(previous?.objects.map((each) => [each.id, each] as const));
-  const change: StatusChange = { before, previous, next, name: nameObjects(next) };
+  const change: StatusChange = { before, previous, next, displayName: nameObjects(next) };
   return [
     ...settledEvents(change),
     ...appliedEvents(change),
@@ -51,7 +51,7 @@ export function findEvents(
 }
 
 /** One `running` event per tier, for the objects that have just finished rolling out. */
-function settledEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
+function settledEvents({ before, next, displayName }: StatusChange): readonly DemoEvent[] {
   return groupByTier(next.objects).flatMap(([, members]) => {
     const settled = members.filter((object) => {
       const previousObject = before.get(object.id);
@@ -60,7 +60,7 @@ function settledEvents({ before, next, name }: StatusChange): readonly DemoEvent
     return combinedEvent(
       "running",
       "good",
-      settled.map(({ id, version }) => withVersion(name(id), version)),
+      settled.map(({ id, version }) => withVersion(displayName(id), version)),
     );
   });
 }
@@ -69,7 +69,7 @@ function withVersion(name: string, { declared }: ObjectStatus["version"]): strin
   return declared === null ? name : `${name} ${declared}`;
 }
 
-function appliedEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
+function appliedEvents({ before, next, displayName }: StatusChange): readonly DemoEvent[] {
   return groupByTier(next.objects).flatMap(([, members]) => {
     const applied = members.filter(
       ({ id, appliedRevision }) => appliedRevision !== (before.get(id)?.appliedRevision ?? ""),
@@ -77,7 +77,9 @@ function appliedEvents({ before, next, name }: StatusChange): readonly DemoEvent
     return combinedEvent(
       "applied",
       "strong",
-      applied.map((object) => withVersionChange(name(object.id), object, before.get(object.id))),
+      applied.map((object) =>
+        withVersionChange(displayName(object.id), object, before.get(object.id)),
+      ),
     );
   });
 }
@@ -101,34 +103,34 @@ function combinedEvent(
   return names.length === 0 ? [] : [{ label, tone, text: names.join(", ") }];
 }
 
-function waitEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
+function waitEvents({ before, next, displayName }: StatusChange): readonly DemoEvent[] {
   return next.objects
     .filter(({ id }) => (before.get(id)?.blockers.length ?? 0) === 0)
     .flatMap(({ id, blockers }) =>
       blockers.map((each) => ({
         label: "waits",
         tone: "wait",
-        text: `${name(id)} for ${name(each.to)}: ${explainBlocker(each)}`,
+        text: `${displayName(id)} for ${displayName(each.to)}: ${explainBlocker(each)}`,
       })),
     );
 }
 
-function stallEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
+function stallEvents({ before, next, displayName }: StatusChange): readonly DemoEvent[] {
   const stalled = next.objects.filter(
     ({ id, phase }) => phase === "Stalled" && before.get(id)?.phase !== "Stalled",
   );
   return stalled.map(({ id, cause }) => ({
     label: "stalled",
     tone: "bad",
-    text: `${name(id)} is not progressing${cause === undefined ? "" : `: ${cause.reason}`}`,
+    text: `${displayName(id)} is not progressing${cause === undefined ? "" : `: ${cause.reason}`}`,
   }));
 }
 
-function driftEvents({ previous, next, name }: StatusChange): readonly DemoEvent[] {
+function driftEvents({ previous, next, displayName }: StatusChange): readonly DemoEvent[] {
   return findNew(next.drift, previous?.drift, driftKey).map((each) => ({
     label: "drift",
     tone: "bad",
-    text: `${name(each.id)}: ${explainChange(each)}: ${explainAction(each)}`,
+    text: `${displayName(each.id)}: ${explainChange(each)}: ${explainAction(each)}`,
   }));
 }
 

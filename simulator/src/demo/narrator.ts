@@ -46,9 +46,9 @@ export function openNarrator({ print, palette, columns, now, pause }: NarratorOp
   }
 
   function quoted(text: string): readonly Line[] {
-    const bar = "    │ ";
-    const [first = "", ...more] = wrapText(text, columns - bar.length - 2);
-    return [[bar, first], ...more.map((line): Line => [bar, "  ", line])];
+    const quotePrefix = "    │ ";
+    const [first = "", ...otherLines] = wrapText(text, columns - quotePrefix.length - 2);
+    return [[quotePrefix, first], ...otherLines.map((line): Line => [quotePrefix, "  ", line])];
   }
 
   function eventLines({ label, text, tone }: DemoEvent): readonly Line[] {
@@ -59,8 +59,8 @@ export function openNarrator({ print, palette, columns, now, pause }: NarratorOp
       " ",
     ];
     const indent = " ".repeat(TIME_COLUMNS + LABEL_COLUMNS + 2);
-    const [first = "", ...more] = wrapText(text, columns - indent.length);
-    return [[...head, first], ...more.map((line): Line => [`${indent}${line}`])];
+    const [first = "", ...otherLines] = wrapText(text, columns - indent.length);
+    return [[...head, first], ...otherLines.map((line): Line => [`${indent}${line}`])];
   }
 
   return {

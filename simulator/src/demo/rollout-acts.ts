@@ -14,7 +14,7 @@ import {
 import type { EditedFile } from "../../../src/ports/demo-environment.ts";
 import { type DemoContext, narrateUntil } from "./context.ts";
 
-const BEFORE_INSTALL = [
+const INSTALL_INTRO = [
   "The agent starts on an empty cluster. The repository contains two small applications; an arrow means “depends on”:",
 ];
 
@@ -27,26 +27,26 @@ const INSTALL_HINT = [
   "Watch the order. An object is applied only once its dependencies are running; each “waits” line shows what it waits for, and why.",
 ];
 
-const AFTER_INSTALL = [
+const INSTALL_SUMMARY = [
   "The two applications rolled out independently, each in the order of its own dependencies.",
 ];
 
 /** Act 1: the agent installs the example on an empty cluster. */
 export async function runInstall(demo: DemoContext): Promise<undefined> {
   const { agent, narrator } = demo;
-  await narrator.printParagraphs(BEFORE_INSTALL);
+  await narrator.printParagraphs(INSTALL_INTRO);
   narrator.printLines(DEPENDENCY_DIAGRAM);
   await narrator.printParagraphs(INSTALL_HINT);
   narrator.resetClock();
   agent.start();
   await narrateUntil(demo, undefined, ({ inSync }) => inSync);
-  await narrator.printParagraphs(AFTER_INSTALL);
+  await narrator.printParagraphs(INSTALL_SUMMARY);
   return undefined;
 }
 
 const COMMIT_MESSAGE = "Upgrade every component";
 
-const BEFORE_UPGRADE = [
+const UPGRADE_INTRO = [
   "One commit upgrades every component. If all were applied at once, the new web would run against the old db.",
   "Watch the order. Each object waits for the version that the pods of its dependency actually run, not just the version in its spec.",
 ];
@@ -54,7 +54,7 @@ const BEFORE_UPGRADE = [
 /** Act 2: everything gets a new version in one commit. */
 export async function runUpgrade(demo: DemoContext): Promise<string | undefined> {
   const { environment, narrator, repository, feed } = demo;
-  await narrator.printParagraphs(BEFORE_UPGRADE);
+  await narrator.printParagraphs(UPGRADE_INTRO);
   const edges = edgesOf(demo);
   const skewedIds = new Set<string>();
   let checkCount = 0;
@@ -130,11 +130,14 @@ export function findVersionSkew(
   const byId = new Map(objects.map((each) => [each.id, each] as const));
   return edges
     .filter(({ gate, informational }) => gate === "lockstep" && !informational)
-    .filter(({ from, to }) => isAbove(byId.get(from), byId.get(to)))
+    .filter(({ from, to }) => runsHigherVersion(byId.get(from), byId.get(to)))
     .map(({ from }) => from);
 }
 
-function isAbove(dependent: ObjectStatus | undefined, target: ObjectStatus | undefined): boolean {
+function runsHigherVersion(
+  dependent: ObjectStatus | undefined,
+  target: ObjectStatus | undefined,
+): boolean {
   const highest = highestOf(versionsOf(dependent));
   const lowest = lowestOf(versionsOf(target));
   return (

@@ -27,11 +27,11 @@ const ACTS: readonly Act[] = [
   { title: "Act 4: a fight with another controller", run: runFight },
 ];
 
-const OPENING = [
+const OPENING_TEXT = [
   "Lockstep keeps a Kubernetes cluster in sync with a Git repository. This demo has four acts and takes about a minute. It runs the real agent against a small embedded cluster and a copy of the example repository. Both are removed when it ends.",
 ];
 
-const CLOSING = [
+const CLOSING_TEXT = [
   "The demo is complete. Next, “npm start” runs the same example until you stop it, with a status page and commands to try. See README.md for more.",
 ];
 
@@ -59,7 +59,7 @@ export async function runDemoActs(
   const [failure] = await withStacks({ config, stacks: [stack] }, context, async (opened) => {
     const feed = openStatusFeed();
     const agent = openDemoAgent(opened, { feed, context });
-    const pause = pauseUntil(context.signal, opened.stack.setup.ports.clock);
+    const pause = createAbortablePause(context.signal, opened.stack.setup.ports.clock);
     const narrator = openNarrator({
       print: context.stdout,
       palette: context.palette,
@@ -93,9 +93,9 @@ export async function runDemoActs(
 
 async function runActs(demo: DemoContext, signal: AbortSignal): Promise<string | undefined> {
   const stopped = whenAborted(signal);
-  await Promise.race([demo.narrator.printParagraphs(OPENING), stopped]);
+  await Promise.race([demo.narrator.printParagraphs(OPENING_TEXT), stopped]);
   for (const { title, run } of ACTS) {
-    if (signal.aborted) return STOPPED;
+    if (signal.aborted) return STOPPED_MESSAGE;
     demo.narrator.printTitle(title);
     const failure = await Promise.race([
       run(demo),
@@ -103,13 +103,14 @@ async function runActs(demo: DemoContext, signal: AbortSignal): Promise<string |
       demo.agent.waitForFailure(),
       actTimeout(demo),
     ]);
-    if (failure !== undefined) return failure === STOPPED ? failure : `${title}: ${failure}`;
+    if (failure !== undefined)
+      return failure === STOPPED_MESSAGE ? failure : `${title}: ${failure}`;
   }
-  await Promise.race([demo.narrator.printParagraphs(CLOSING), stopped]);
+  await Promise.race([demo.narrator.printParagraphs(CLOSING_TEXT), stopped]);
   return undefined;
 }
 
-const STOPPED = "The demo was stopped and its temporary files were removed.";
+const STOPPED_MESSAGE = "The demo was stopped and its temporary files were removed.";
 
 async function actTimeout({ feed, stack }: DemoContext): Promise<string> {
   await new Promise<void>((resolve) => {
@@ -123,11 +124,14 @@ async function actTimeout({ feed, stack }: DemoContext): Promise<string> {
 
 async function whenAborted(signal: AbortSignal): Promise<string> {
   if (!signal.aborted) await once(signal, "abort");
-  return STOPPED;
+  return STOPPED_MESSAGE;
 }
 
 /** Returns a pause function that never resolves once the signal has aborted. */
-function pauseUntil(signal: AbortSignal, clock: ClockPort): (delayMs: number) => Promise<void> {
+function createAbortablePause(
+  signal: AbortSignal,
+  clock: ClockPort,
+): (delayMs: number) => Promise<void> {
   return async (delayMs) =>
     new Promise((resolve) => {
       clock.after(delayMs, () => {

@@ -99,8 +99,8 @@ const withStorageClass = withDefaultClass({
 });
 
 /** The strategy of a built-in kind: schema defaults, plus its overrides. */
-export function chooseStrategy(row: ApiResource, schema: Schema): Strategy {
-  const key = groupKind(row);
+export function builtInStrategy(apiResource: ApiResource, schema: Schema): Strategy {
+  const key = groupKind(apiResource);
   return createStrategy({
     setDefaults: (object) => applyBuiltInDefaults(object, schema),
     prepareCreate: schema.properties.has("status") ? withoutStatus : (object) => object,
@@ -122,7 +122,7 @@ function prepareClaim(object: JsonObject, context: ClusterContext): JsonObject {
 }
 
 function preparePersistentVolume(object: JsonObject, context: ClusterContext): JsonObject {
-  return withFinalizer("kubernetes.io/pv-protection")(prepareVolume(object, context), context);
+  return withFinalizer("kubernetes.io/pv-protection")(withPendingPhase(object, context), context);
 }
 
 type Prepare = Strategy["prepareCreate"];
@@ -161,7 +161,7 @@ function withDefaultClass(classKind: {
   };
 }
 
-function prepareVolume(object: JsonObject, context: ClusterContext): JsonObject {
+function withPendingPhase(object: JsonObject, context: ClusterContext): JsonObject {
   const status = { phase: "Pending", lastPhaseTransitionTime: formatTimestamp(context.now()) };
   return { ...object, status };
 }
@@ -185,13 +185,13 @@ function keepSpec(next: JsonObject, live: JsonObject): JsonObject {
 
 /** Adds the current storage version to `status.storedVersions`. */
 function addStoredVersion(next: JsonObject, live: JsonObject): JsonObject {
-  const stored = listAt(live, "status", "storedVersions");
+  const storedVersions = listAt(live, "status", "storedVersions");
   const version = listAt(next, "spec", "versions").find(
     (each) => objectAt(each)?.["storage"] === true,
   );
   const name = textAt(version, "name");
-  if (name === undefined || stored.includes(name)) return next;
-  const status = { ...objectAt(next, "status"), storedVersions: [...stored, name] };
+  if (name === undefined || storedVersions.includes(name)) return next;
+  const status = { ...objectAt(next, "status"), storedVersions: [...storedVersions, name] };
   return { ...next, status };
 }
 

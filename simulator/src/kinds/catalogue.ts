@@ -4,7 +4,7 @@ import { loadKubernetesTypes } from "../schema/kubernetes-types.ts";
 import type { ObjectStore } from "../store/object-store.ts";
 import { builtInColumns } from "../tables/built-in-columns.ts";
 import { readApiResources } from "./api-resources.ts";
-import { chooseStrategy } from "./built-in-strategies.ts";
+import { builtInStrategy } from "./built-in-strategies.ts";
 import { customResources } from "./custom-resources.ts";
 import { CRDS } from "./model/collections.ts";
 import type { ApiResource, Catalogue, Resource, ScalePaths } from "./model/resource.ts";
@@ -18,23 +18,23 @@ import { compareVersions } from "./version-order.ts";
  */
 export function openCatalogue(store: ObjectStore): Catalogue {
   const builtIn = builtInResources();
-  const custom = new Map<string, readonly Resource[]>();
+  const resourcesByCrd = new Map<string, readonly Resource[]>();
   let servedResources = builtIn;
   let index = indexOf(servedResources);
 
   function addCrd(crd: JsonObject): void {
-    custom.set(textAt(crd, "metadata", "name") ?? "", customResources(crd));
+    resourcesByCrd.set(textAt(crd, "metadata", "name") ?? "", customResources(crd));
   }
 
   function refresh(): void {
-    servedResources = [...builtIn, ...sortForDiscovery([...custom.values()].flat())];
+    servedResources = [...builtIn, ...sortForDiscovery([...resourcesByCrd.values()].flat())];
     index = indexOf(servedResources);
   }
 
   store.list(CRDS).items.forEach(addCrd);
   refresh();
   store.watch((change) => {
-    if (change.kind === "deleted") custom.delete(change.location.name);
+    if (change.kind === "deleted") resourcesByCrd.delete(change.location.name);
     else addCrd(change.object);
     refresh();
   }, CRDS);
@@ -60,19 +60,19 @@ function indexOf(resources: readonly Resource[]): ReadonlyMap<string, Resource> 
  * them by the name of their first APIService.
  */
 function sortForDiscovery(resources: readonly Resource[]): readonly Resource[] {
-  const firstServiceByGroup = new Map<string, string>();
+  const firstApiServiceByGroup = new Map<string, string>();
   for (const { group, version } of resources) {
-    const service = `${version}.${group}`;
-    const firstService = firstServiceByGroup.get(group);
-    if (firstService === undefined || service < firstService) {
-      firstServiceByGroup.set(group, service);
+    const apiServiceName = `${version}.${group}`;
+    const firstApiServiceName = firstApiServiceByGroup.get(group);
+    if (firstApiServiceName === undefined || apiServiceName < firstApiServiceName) {
+      firstApiServiceByGroup.set(group, apiServiceName);
     }
   }
   return resources.toSorted(
     (a, b) =>
       compareUtf16(
-        firstServiceByGroup.get(a.group) ?? "",
-        firstServiceByGroup.get(b.group) ?? "",
+        firstApiServiceByGroup.get(a.group) ?? "",
+        firstApiServiceByGroup.get(b.group) ?? "",
       ) ||
       compareVersions(a.version, b.version) ||
       compareUtf16(a.plural, b.plural),
@@ -93,20 +93,24 @@ function builtInResources(): readonly Resource[] {
   return readApiResources().map(resourceOf);
 }
 
-function resourceOf(row: ApiResource): Resource {
-  const schema = loadKubernetesTypes().ofKind(row);
+function resourceOf(apiResource: ApiResource): Resource {
+  const schema = loadKubernetesTypes().ofKind(apiResource);
   if (schema === undefined) {
-    throw new Error(`no type of ${row.kind} in ${row.group}/${row.version}`);
+    throw new Error(
+      `no type of ${apiResource.kind} in ${apiResource.group}/${apiResource.version}`,
+    );
   }
-  const handleReview = reviewHandlerOf(row.kind);
+  const handleReview = reviewHandlerOf(apiResource.kind);
   return {
-    ...row,
-    listKind: `${row.kind}List`,
-    scale: row.subresources.some((each) => each.name === "scale") ? WORKLOAD_SCALE : undefined,
+    ...apiResource,
+    listKind: `${apiResource.kind}List`,
+    scale: apiResource.subresources.some((each) => each.name === "scale")
+      ? WORKLOAD_SCALE
+      : undefined,
     schema,
     isCustom: false,
-    columns: builtInColumns(row),
-    strategy: chooseStrategy(row, schema),
+    columns: builtInColumns(apiResource),
+    strategy: builtInStrategy(apiResource, schema),
     ...(handleReview === undefined ? {} : { handleReview }),
   };
 }

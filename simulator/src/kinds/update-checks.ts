@@ -25,7 +25,7 @@ type Check = Strategy["validateUpdate"];
 const STATEFUL_SET_MESSAGE =
   "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden";
 
-const STATEFUL_SET_MUTABLE = new Set([
+const STATEFUL_SET_MUTABLE_FIELDS = new Set([
   "replicas",
   "ordinals",
   "template",
@@ -89,19 +89,19 @@ export function updateValidatorOf(kind: string): Check {
  */
 function nodeUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
-  const previous = objectAt(live, "spec") ?? {};
+  const liveSpec = objectAt(live, "spec") ?? {};
   return [
     ...nodeErrors(next),
     ...[
       ["podCIDRs", "podCIDR"],
       ["providerID", "providerID"],
-    ].flatMap(([field = "", name = ""]) =>
-      previous[field] === undefined || isJsonEqual(previous[field], spec[field])
+    ].flatMap(([field = "", nameInMessage = ""]) =>
+      liveSpec[field] === undefined || isJsonEqual(liveSpec[field], spec[field])
         ? []
         : [
             forbidden(
               `spec.${field}`,
-              `node updates may not change ${name} except from "" to valid`,
+              `node updates may not change ${nameInMessage} except from "" to valid`,
             ),
           ],
     ),
@@ -143,23 +143,23 @@ function secretErrors(next: JsonObject, live: JsonObject): readonly FieldError[]
 
 function statefulSetErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const isUnchanged = isJsonEqual(
-    omitFields(objectAt(next, "spec") ?? {}, STATEFUL_SET_MUTABLE),
-    omitFields(objectAt(live, "spec") ?? {}, STATEFUL_SET_MUTABLE),
+    omitFields(objectAt(next, "spec") ?? {}, STATEFUL_SET_MUTABLE_FIELDS),
+    omitFields(objectAt(live, "spec") ?? {}, STATEFUL_SET_MUTABLE_FIELDS),
   );
   return isUnchanged ? [] : [forbidden("spec", STATEFUL_SET_MESSAGE)];
 }
 
 function volumeErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
-  const previous = objectAt(live, "spec") ?? {};
+  const liveSpec = objectAt(live, "spec") ?? {};
   const isUnchanged = isJsonEqual(
     omitFields(spec, VOLUME_NON_SOURCE_FIELDS),
-    omitFields(previous, VOLUME_NON_SOURCE_FIELDS),
+    omitFields(liveSpec, VOLUME_NON_SOURCE_FIELDS),
   );
   const field = "spec.persistentvolumesource";
   return [
     ...(isUnchanged ? [] : [forbidden(field, `${field} is immutable after creation`)]),
-    ...(isJsonEqual(spec["volumeMode"], previous["volumeMode"])
+    ...(isJsonEqual(spec["volumeMode"], liveSpec["volumeMode"])
       ? []
       : [invalid("volumeMode", spec["volumeMode"] ?? null, "field is immutable")]),
   ];

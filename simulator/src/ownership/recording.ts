@@ -74,24 +74,24 @@ export function recordApply(before: Managers, apply: ApplyInput): ApplyResult {
   const comparison = compareValues(live, object, resource.schema);
   const changes = trackedChanges(comparison, apply);
   const changed = unionSets(changes.added, changes.modified);
-  const remaining = new Map(removeChangedFields(managersWithApplier, changes, identity));
+  const remainingManagers = new Map(removeChangedFields(managersWithApplier, changes, identity));
   const ownableFields = withoutNeverOwned(fields);
   const timeSeconds = isJsonEqual(live, object)
     ? previousEntry?.timeSeconds
     : Math.floor(now / 1000);
-  if (isEmptySet(ownableFields)) remaining.delete(identity);
-  else remaining.set(identity, { ...writerIdentity, timeSeconds, fields: ownableFields });
+  if (isEmptySet(ownableFields)) remainingManagers.delete(identity);
+  else remainingManagers.set(identity, { ...writerIdentity, timeSeconds, fields: ownableFields });
   return {
     object,
-    managers: remaining,
+    managers: remainingManagers,
     conflicts: findConflicts(managersWithApplier, { identity, changed }),
   };
 }
 
 function requireReconciledManagers(managers: Managers, resource: TrackedResource): Managers {
-  const current = reconcileWithSchema(managers, resource);
-  if (current.kind === "reconciled") return current.managers;
-  const message = `request to convert CR to an invalid group/version: ${current.apiVersion}`;
+  const reconciled = reconcileWithSchema(managers, resource);
+  if (reconciled.kind === "reconciled") return reconciled.managers;
+  const message = `request to convert CR to an invalid group/version: ${reconciled.apiVersion}`;
   throw unclassifiedError(message);
 }
 
@@ -120,20 +120,20 @@ interface UpdateInput extends Writer {
  */
 export function recordUpdate(managers: Managers, update: UpdateInput): Managers {
   const { live, next, resource, now } = update;
-  const current = reconcileWithSchema(managers, resource);
-  if (current.kind === "unknown-version") return NO_MANAGERS;
+  const reconciled = reconcileWithSchema(managers, resource);
+  if (reconciled.kind === "unknown-version") return NO_MANAGERS;
   const changes = trackedChanges(compareValues(live, next, resource.schema), update);
   // The empty identity exempts no manager, so the updater also loses the fields that it removed.
-  const remaining = removeChangedFields(current.managers, changes, "");
+  const remainingManagers = removeChangedFields(reconciled.managers, changes, "");
   const gainedFields = withoutNeverOwned(unionSets(changes.modified, changes.added));
-  if (isEmptySet(gainedFields)) return capUpdateManagers(remaining);
+  if (isEmptySet(gainedFields)) return capUpdateManagers(remainingManagers);
   const writerIdentity = identityOf(update, "Update");
   const identity = managerIdentity(writerIdentity);
-  const before = remaining.get(identity);
+  const before = remainingManagers.get(identity);
   const fields = before === undefined ? gainedFields : unionSets(gainedFields, before.fields);
   const timeSeconds = Math.floor(now / 1000);
   return capUpdateManagers(
-    new Map([...remaining, [identity, { ...writerIdentity, timeSeconds, fields }]]),
+    new Map([...remainingManagers, [identity, { ...writerIdentity, timeSeconds, fields }]]),
   );
 }
 
@@ -156,15 +156,15 @@ type ReconciledManagers =
  * unserved version are dropped. For a custom kind, a version that the CRD lacks is an error.
  */
 function reconcileWithSchema(managers: Managers, resource: TrackedResource): ReconciledManagers {
-  const current = new Map<string, Manager>();
+  const reconciled = new Map<string, Manager>();
   for (const [identity, manager] of managers) {
     const { apiVersion, fields } = manager;
     if (isKnownVersion(apiVersion, resource)) {
       const collapsed = collapseAtomicPaths(fields, resource.schema);
-      current.set(identity, collapsed === fields ? manager : { ...manager, fields: collapsed });
+      reconciled.set(identity, collapsed === fields ? manager : { ...manager, fields: collapsed });
     } else if (resource.isCustom) return { kind: "unknown-version", apiVersion };
   }
-  return { kind: "reconciled", managers: current };
+  return { kind: "reconciled", managers: reconciled };
 }
 
 /** Whether an entry may have this API version. */

@@ -100,7 +100,7 @@ export function trackScaleApply(apply: ScaleApply): JsonObject {
       : owners;
   const replicas = replicasOf(config, resource);
   const scaleConfig: JsonObject = replicas === undefined ? {} : { spec: { replicas } };
-  const applied = recordApply(initialOwners, {
+  const applyResult = recordApply(initialOwners, {
     resource: SCALE,
     subresource,
     manager,
@@ -108,12 +108,12 @@ export function trackScaleApply(apply: ScaleApply): JsonObject {
     live: liveScale,
     config: scaleConfig,
   });
-  if (applied.conflicts.length > 0 && !force) throw conflictError(applied.conflicts);
-  if (!isJsonEqual(liveScale, applied.object)) {
+  if (applyResult.conflicts.length > 0 && !force) throw conflictError(applyResult.conflicts);
+  if (!isJsonEqual(liveScale, applyResult.object)) {
     rejectCustomKind(resource, conversionFailure(config));
   }
-  const next = withReplicas(live, resource, valueAt(applied.object, "spec", "replicas") ?? 0);
-  const scale = applied.managers;
+  const next = withReplicas(live, resource, valueAt(applyResult.object, "spec", "replicas") ?? 0);
+  const scale = applyResult.managers;
   return withManagers(next, ownersAfterScale({ parent, scale }, resource));
 }
 
@@ -185,13 +185,13 @@ function ownersAfterScale(
     const fields = differenceSets(manager.fields, replicas);
     return isEmptySet(fields) ? [] : [{ ...manager, fields }];
   });
-  const added = [...scaleManagers.values()]
+  const newManagers = [...scaleManagers.values()]
     .filter(({ fields }) => hasPath(fields, SCALE_REPLICAS_PATH))
     .map((manager): Manager => {
       const apiVersion = apiVersionOf(resource);
       return { ...manager, apiVersion, timeSeconds: undefined, fields: replicas };
     });
-  return [...existingManagers, ...added];
+  return [...existingManagers, ...newManagers];
 }
 
 function managersOfKnownVersions(

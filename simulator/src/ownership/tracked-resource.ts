@@ -39,7 +39,7 @@ const SPEC = fieldSetOf([fieldPathOf("spec")]);
  * The fields that a status write cannot change, for kinds where that is more than `spec`. Keyed by
  * `group/kind`. The core group is empty.
  */
-const STATUS_RESET_PATHS: ReadonlyMap<string, FieldSet> = new Map([
+const UNOWNABLE_THROUGH_STATUS: ReadonlyMap<string, FieldSet> = new Map([
   ["apps/Deployment", fieldSetOf([fieldPathOf("spec"), fieldPathOf("metadata", "labels")])],
   [
     "/Pod",
@@ -58,12 +58,12 @@ const STATUS_RESET_PATHS: ReadonlyMap<string, FieldSet> = new Map([
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export function ownableFieldsOf(set: FieldSet, endpoint: Endpoint): FieldSet {
-  return excludePaths(set, resetPaths(endpoint));
+  return excludePaths(set, unownablePaths(endpoint));
 }
 
-function resetPaths({ resource, subresource }: Endpoint): FieldSet {
+function unownablePaths({ resource, subresource }: Endpoint): FieldSet {
   if (subresource === "status") {
-    return STATUS_RESET_PATHS.get(`${resource.group}/${resource.kind}`) ?? SPEC;
+    return UNOWNABLE_THROUGH_STATUS.get(`${resource.group}/${resource.kind}`) ?? SPEC;
   }
   const hasStatus = resource.subresources.some(({ name }) => name === "status");
   return hasStatus && subresource === "" ? STATUS : EMPTY_SET;

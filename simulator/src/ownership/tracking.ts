@@ -58,10 +58,10 @@ export function trackApply(apply: ApplyRequest): JsonObject {
     return trackScaleApply({ ...apply, live: apply.live });
   }
   const live = apply.live === undefined ? {} : withManagers(apply.live, []);
-  const applied = recordApply(initialManagers(apply, live), { ...apply, live });
-  const conflicts = apply.force ? [] : blockingConflicts(apply, applied.conflicts);
+  const applyResult = recordApply(initialManagers(apply, live), { ...apply, live });
+  const conflicts = apply.force ? [] : blockingConflicts(apply, applyResult.conflicts);
   if (conflicts.length > 0) throw conflictError(conflicts);
-  const object = withManagers(applied.object, [...applied.managers.values()]);
+  const object = withManagers(applyResult.object, [...applyResult.managers.values()]);
   return apply.manager === KUBECTL_APPLIER ? updateLastApplied(object, config) : object;
 }
 
@@ -103,13 +103,13 @@ function checkTypes(
 /** The managers of the live object. If it has none, `before-first-apply` gets all its fields. */
 function initialManagers(
   { live, resource, subresource, now }: ApplyRequest,
-  body: JsonObject,
+  liveWithoutManagers: JsonObject,
 ): Managers {
   const managers = managersOf(live);
   if (managers.size > 0 || live === undefined) return managers;
   return recordUpdate(managers, {
     live: zeroObject(resource),
-    next: body,
+    next: liveWithoutManagers,
     manager: UNKNOWN_MANAGER,
     resource,
     subresource,
@@ -126,10 +126,13 @@ function blockingConflicts(
   conflicts: readonly Conflict[],
 ): readonly Conflict[] {
   if (manager !== KUBECTL_APPLIER || live === undefined) return conflicts;
-  const allowed = lastAppliedSet(live, resource);
-  if (allowed === undefined) return conflicts;
+  const lastAppliedFields = lastAppliedSet(live, resource);
+  if (lastAppliedFields === undefined) return conflicts;
   return conflicts
-    .map((conflict) => ({ ...conflict, fields: differenceSets(conflict.fields, allowed) }))
+    .map((conflict) => ({
+      ...conflict,
+      fields: differenceSets(conflict.fields, lastAppliedFields),
+    }))
     .filter(({ fields }) => !isEmptySet(fields));
 }
 
@@ -178,9 +181,9 @@ function chooseManagers({ live, next, subresource, resource }: UpdateRequest): M
  */
 function isReset(requestedFields: Json | undefined, { isCustom }: TrackedResource): boolean {
   if (!isJsonList(requestedFields)) return false;
-  const [first, ...others] = requestedFields;
+  const [first, ...otherEntries] = requestedFields;
   if (first === undefined) return !isCustom;
-  return others.length === 0 && isJsonObject(first) && Object.keys(first).length === 0;
+  return otherEntries.length === 0 && isJsonObject(first) && Object.keys(first).length === 0;
 }
 
 /**
@@ -216,8 +219,8 @@ function lastAppliedSet(live: JsonObject, resource: TrackedResource): FieldSet |
   const { schema } = resource;
   if (findTypeErrors(lastApplied, schema, { isLive: false }).length > 0) return undefined;
   const { added, modified, removed } = compareValues(lastApplied, live, schema);
-  const differing = unionSets(unionSets(added, modified), removed);
-  return differenceSets(toFieldSet(lastApplied, schema), differing);
+  const differingFields = unionSets(unionSets(added, modified), removed);
+  return differenceSets(toFieldSet(lastApplied, schema), differingFields);
 }
 
 /** Updates the last-applied annotation as a client-side apply would, if the object has one. */
@@ -225,10 +228,13 @@ function updateLastApplied(object: JsonObject, config: JsonObject): JsonObject {
   if (lastAppliedAnnotation(object) === "") return object;
   const serializedConfig = `${marshalGoJson(withoutAnnotation(config))}\n`;
   const metadata = objectAt(object, "metadata") ?? {};
-  const { [LAST_APPLIED_ANNOTATION]: _, ...others } = objectAt(metadata, "annotations") ?? {};
-  const annotations = { ...others, [LAST_APPLIED_ANNOTATION]: serializedConfig };
-  const isTooLong = sizeOf(annotations) > ANNOTATIONS_MAX_BYTES;
-  return { ...object, metadata: { ...metadata, annotations: isTooLong ? others : annotations } };
+  const { [LAST_APPLIED_ANNOTATION]: _, ...otherEntries } = objectAt(metadata, "annotations") ?? {};
+  const annotations = { ...otherEntries, [LAST_APPLIED_ANNOTATION]: serializedConfig };
+  const isTooLong = annotationBytes(annotations) > ANNOTATIONS_MAX_BYTES;
+  return {
+    ...object,
+    metadata: { ...metadata, annotations: isTooLong ? otherEntries : annotations },
+  };
 }
 
 function lastAppliedAnnotation(object: JsonObject): string {
@@ -239,11 +245,11 @@ function withoutAnnotation(config: JsonObject): JsonObject {
   const metadata = objectAt(config, "metadata");
   const annotations = objectAt(metadata, "annotations");
   if (annotations === undefined) return config;
-  const { [LAST_APPLIED_ANNOTATION]: _, ...others } = annotations;
-  return { ...config, metadata: { ...metadata, annotations: others } };
+  const { [LAST_APPLIED_ANNOTATION]: _, ...otherEntries } = annotations;
+  return { ...config, metadata: { ...metadata, annotations: otherEntries } };
 }
 
-function sizeOf(annotations: JsonObject): number {
+function annotationBytes(annotations: JsonObject): number {
   return Object.entries(annotations).reduce(
     (sum, [name, value]) => sum + utf8Size(name) + utf8Size(typeof value === "string" ? value : ""),
     0,

@@ -19,7 +19,7 @@ import { finalizeNamespace, updateObject } from "./write/update.ts";
  * @throws {StatusError}
  */
 export function handleCall(call: ObjectCall, context: ClusterContext): CallResult {
-  const deprecationWarning = deprecationOf(call.resource);
+  const deprecationWarning = deprecationWarningOf(call.resource);
   return withWarnings(deprecationWarning === undefined ? [] : [deprecationWarning], () =>
     // All steps of a write share one time limit. A list needs a separate limit for each object.
     WRITE_VERBS.has(call.verb)
@@ -115,7 +115,7 @@ const DEPRECATION_WARNINGS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The warning for each request about a deprecated kind, or `undefined`. */
-export function deprecationOf(resource: Resource): string | undefined {
+export function deprecationWarningOf(resource: Resource): string | undefined {
   const { group, version, kind, deprecation } = resource;
   return deprecation ?? DEPRECATION_WARNINGS.get(`${group}/${version}/${kind}`);
 }

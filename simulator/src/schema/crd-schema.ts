@@ -36,28 +36,28 @@ const ANY_VALUE = createSchema({ type: "any" });
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
  */
 export function schemaOfCrd(openApi: JsonObject): Schema {
-  const declared = fromOpenApiSchema(openApi);
-  return { ...declared, ...withImplicitProperties(declared), type: "object" };
+  const crdSchema = fromOpenApiSchema(openApi);
+  return { ...crdSchema, ...withImplicitProperties(crdSchema), type: "object" };
 }
 
 /** Converts one OpenAPI schema of a CRD. */
-export function fromOpenApiSchema(declared: Json): Schema {
-  const type = typeOf(declared);
+export function fromOpenApiSchema(crdSchema: Json): Schema {
+  const type = typeOf(crdSchema);
   const schema = createSchema({
     type,
-    format: textAt(declared, "format") ?? "",
-    properties: propertiesOf(declared),
-    required: textsAt(declared, "required"),
-    values: valuesOf(declared),
-    items: itemsOf(declared),
-    listType: listTypeOf(textAt(declared, `${EXTENSION_PREFIX}list-type`)),
-    mapKeys: textsAt(declared, `${EXTENSION_PREFIX}list-map-keys`),
-    isAtomic: textAt(declared, `${EXTENSION_PREFIX}map-type`) === "atomic",
-    defaultValue: objectAt(declared)?.["default"],
-    preservesUnknownFields: isSet(declared, `${EXTENSION_PREFIX}preserve-unknown-fields`),
-    isEmbeddedObject: isSet(declared, `${EXTENSION_PREFIX}embedded-resource`),
-    isNullable: isSet(declared, "nullable"),
-    rules: rulesOf(declared),
+    format: textAt(crdSchema, "format") ?? "",
+    properties: propertiesOf(crdSchema),
+    required: textsAt(crdSchema, "required"),
+    values: mapValueSchemaOf(crdSchema),
+    items: itemSchemaOf(crdSchema),
+    listType: listTypeOf(textAt(crdSchema, `${EXTENSION_PREFIX}list-type`)),
+    mapKeys: textsAt(crdSchema, `${EXTENSION_PREFIX}list-map-keys`),
+    isAtomic: textAt(crdSchema, `${EXTENSION_PREFIX}map-type`) === "atomic",
+    defaultValue: objectAt(crdSchema)?.["default"],
+    preservesUnknownFields: isKeywordTrue(crdSchema, `${EXTENSION_PREFIX}preserve-unknown-fields`),
+    isEmbeddedObject: isKeywordTrue(crdSchema, `${EXTENSION_PREFIX}embedded-resource`),
+    isNullable: isKeywordTrue(crdSchema, "nullable"),
+    rules: rulesOf(crdSchema),
   });
   return schema.isEmbeddedObject ? { ...schema, ...withImplicitProperties(schema) } : schema;
 }
@@ -68,50 +68,50 @@ function withImplicitProperties(schema: Schema): Pick<Schema, "properties"> {
   const stringSchema = createSchema({ type: "string" });
   properties.set("apiVersion", schema.properties.get("apiVersion") ?? stringSchema);
   properties.set("kind", schema.properties.get("kind") ?? stringSchema);
-  properties.set("metadata", metadataOf(schema.properties.get("metadata")));
+  properties.set("metadata", metadataSchemaOf(schema.properties.get("metadata")));
   return { properties };
 }
 
 /** The `ObjectMeta` schema, with any constraints that the CRD adds to `name` and `generateName`. */
-function metadataOf(declared: Schema | undefined): Schema {
+function metadataSchemaOf(crdSchema: Schema | undefined): Schema {
   const objectMeta = loadKubernetesTypes().byName(OBJECT_META) ?? createSchema({ type: "object" });
   const properties = new Map(objectMeta.properties);
-  for (const [name, { rules, format }] of declared?.properties ?? []) {
+  for (const [name, { rules, format }] of crdSchema?.properties ?? []) {
     const field = properties.get(name);
     if (field !== undefined) properties.set(name, { ...field, rules, format });
   }
   return {
     ...objectMeta,
     properties,
-    rules: declared?.rules ?? {},
-    required: declared?.required ?? [],
+    rules: crdSchema?.rules ?? {},
+    required: crdSchema?.required ?? [],
   };
 }
 
-function typeOf(declared: Json): Schema["type"] {
-  if (isSet(declared, `${EXTENSION_PREFIX}int-or-string`)) return "int-or-string";
-  return basicTypeOf(textAt(declared, "type"));
+function typeOf(crdSchema: Json): Schema["type"] {
+  if (isKeywordTrue(crdSchema, `${EXTENSION_PREFIX}int-or-string`)) return "int-or-string";
+  return basicTypeOf(textAt(crdSchema, "type"));
 }
 
-function propertiesOf(declared: Json): ReadonlyMap<string, Schema> {
-  const properties = Object.entries(objectAt(declared, "properties") ?? {});
+function propertiesOf(crdSchema: Json): ReadonlyMap<string, Schema> {
+  const properties = Object.entries(objectAt(crdSchema, "properties") ?? {});
   return new Map(properties.map(([name, field]) => [name, fromOpenApiSchema(field)]));
 }
 
-function valuesOf(declared: Json): Schema | undefined {
-  const values = objectAt(declared)?.["additionalProperties"];
+function mapValueSchemaOf(crdSchema: Json): Schema | undefined {
+  const values = objectAt(crdSchema)?.["additionalProperties"];
   if (isJsonObject(values)) return fromOpenApiSchema(values);
   return values === true ? ANY_VALUE : undefined;
 }
 
-function itemsOf(declared: Json): Schema | undefined {
-  const items = objectAt(declared, "items");
+function itemSchemaOf(crdSchema: Json): Schema | undefined {
+  const items = objectAt(crdSchema, "items");
   return items === undefined ? undefined : fromOpenApiSchema(items);
 }
 
-function rulesOf(declared: Json): JsonObject {
+function rulesOf(crdSchema: Json): JsonObject {
   return Object.fromEntries(
-    Object.entries(objectAt(declared) ?? {}).filter(
+    Object.entries(objectAt(crdSchema) ?? {}).filter(
       ([keyword]) =>
         keyword === CEL_RULES_KEYWORD ||
         !(NON_RULE_KEYWORDS.has(keyword) || keyword.startsWith(EXTENSION_PREFIX)),
@@ -119,6 +119,6 @@ function rulesOf(declared: Json): JsonObject {
   );
 }
 
-function isSet(declared: Json, keyword: string): boolean {
-  return objectAt(declared)?.[keyword] === true;
+function isKeywordTrue(crdSchema: Json, keyword: string): boolean {
+  return objectAt(crdSchema)?.[keyword] === true;
 }

@@ -15,19 +15,21 @@ import type { Schema } from "./schema.ts";
  */
 export function fillDefaults(object: JsonObject, schema: Schema): JsonObject {
   const existingFields = Object.entries(object).map(([name, value]) => {
-    const field = schema.properties.get(name) ?? schema.values;
-    return [name, field === undefined ? value : fillField(value, field)] as const;
+    const fieldSchema = schema.properties.get(name) ?? schema.values;
+    return [name, fieldSchema === undefined ? value : fillField(value, fieldSchema)] as const;
   });
-  const defaultedFields = [...schema.properties].flatMap(([name, field]) => {
-    const defaultValue = Object.hasOwn(object, name) ? undefined : defaultOf(field);
-    return defaultValue === undefined ? [] : [[name, fillValue(defaultValue, field)] as const];
+  const defaultedFields = [...schema.properties].flatMap(([name, fieldSchema]) => {
+    const defaultValue = Object.hasOwn(object, name) ? undefined : defaultOf(fieldSchema);
+    return defaultValue === undefined
+      ? []
+      : [[name, fillValue(defaultValue, fieldSchema)] as const];
   });
   return Object.fromEntries([...existingFields, ...defaultedFields]);
 }
 
-function fillField(value: Json, field: Schema): Json {
-  const defaultValue = isPrunableNull(value, field) ? defaultOf(field) : undefined;
-  return fillValue(defaultValue ?? value, field);
+function fillField(value: Json, fieldSchema: Schema): Json {
+  const defaultValue = isPrunableNull(value, fieldSchema) ? defaultOf(fieldSchema) : undefined;
+  return fillValue(defaultValue ?? value, fieldSchema);
 }
 
 function fillValue(value: Json, schema: Schema): Json {

@@ -29,22 +29,25 @@ export interface KubernetesTypes {
 
 const TYPES_URL = new URL("./kubernetes-types.json", import.meta.url);
 
-const META = "io.k8s.apimachinery.pkg.apis.meta.v1";
-const EXTENSIONS = "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1";
+const META_PACKAGE = "io.k8s.apimachinery.pkg.apis.meta.v1";
+const EXTENSIONS_PACKAGE = "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1";
 
 /** Types with a custom JSON encoding, which the OpenAPI document does not describe fully. */
 const CUSTOM_ENCODED_TYPES: ReadonlyMap<string, Partial<Schema> & Pick<Schema, "type">> = new Map([
   ["io.k8s.apimachinery.pkg.api.resource.Quantity", { type: "string", format: "quantity" }],
   ["io.k8s.apimachinery.pkg.util.intstr.IntOrString", { type: "int-or-string" }],
   ["io.k8s.apimachinery.pkg.runtime.RawExtension", { type: "any", preservesUnknownFields: true }],
-  [`${META}.Time`, { type: "string", format: "date-time" }],
-  [`${META}.MicroTime`, { type: "string", format: "date-time-micro" }],
-  [`${META}.FieldsV1`, { type: "any", preservesUnknownFields: true }],
-  [`${META}.Patch`, { type: "any", preservesUnknownFields: true }],
-  [`${EXTENSIONS}.JSON`, { type: "any", preservesUnknownFields: true }],
-  [`${EXTENSIONS}.JSONSchemaPropsOrArray`, { type: "any", preservesUnknownFields: true }],
-  [`${EXTENSIONS}.JSONSchemaPropsOrBool`, { type: "any", preservesUnknownFields: true }],
-  [`${EXTENSIONS}.JSONSchemaPropsOrStringArray`, { type: "any", preservesUnknownFields: true }],
+  [`${META_PACKAGE}.Time`, { type: "string", format: "date-time" }],
+  [`${META_PACKAGE}.MicroTime`, { type: "string", format: "date-time-micro" }],
+  [`${META_PACKAGE}.FieldsV1`, { type: "any", preservesUnknownFields: true }],
+  [`${META_PACKAGE}.Patch`, { type: "any", preservesUnknownFields: true }],
+  [`${EXTENSIONS_PACKAGE}.JSON`, { type: "any", preservesUnknownFields: true }],
+  [`${EXTENSIONS_PACKAGE}.JSONSchemaPropsOrArray`, { type: "any", preservesUnknownFields: true }],
+  [`${EXTENSIONS_PACKAGE}.JSONSchemaPropsOrBool`, { type: "any", preservesUnknownFields: true }],
+  [
+    `${EXTENSIONS_PACKAGE}.JSONSchemaPropsOrStringArray`,
+    { type: "any", preservesUnknownFields: true },
+  ],
 ]);
 
 let cachedTypes: KubernetesTypes | undefined;
@@ -70,14 +73,14 @@ function buildTypes(table: JsonObject): KubernetesTypes {
   const kinds = new Map<string, Schema>();
   for (const [typeName, row] of Object.entries(table)) {
     const properties = new Map<string, Schema>();
-    const type = typeOf(row, { typeName, properties });
+    const type = schemaOfType(row, { typeName, properties });
     types.set(typeName, type);
     pendingTypes.push({ properties, row });
     for (const kind of listAt(row, "kinds")) kinds.set(JSON.stringify(kind), type);
   }
   for (const { properties, row } of pendingTypes) {
     for (const [name, field] of Object.entries(objectAt(row, "fields") ?? {})) {
-      properties.set(name, fieldOf(field, types));
+      properties.set(name, schemaOfField(field, types));
     }
   }
   return {
@@ -87,11 +90,11 @@ function buildTypes(table: JsonObject): KubernetesTypes {
   };
 }
 
-function typeOf(row: Json, base: Pick<Schema, "typeName" | "properties">): Schema {
-  const special = CUSTOM_ENCODED_TYPES.get(base.typeName);
+function schemaOfType(row: Json, base: Pick<Schema, "typeName" | "properties">): Schema {
+  const customEncoding = CUSTOM_ENCODED_TYPES.get(base.typeName);
   // `zero` is how a zero value is serialized (see `GoField`). "shown" means always present.
   const go: GoField = { type: goNameOf(base.typeName), zero: "shown" };
-  if (special !== undefined) return createSchema({ ...special, ...base, go });
+  if (customEncoding !== undefined) return createSchema({ ...customEncoding, ...base, go });
   return createSchema({
     type: "object",
     ...base,
@@ -101,61 +104,67 @@ function typeOf(row: Json, base: Pick<Schema, "typeName" | "properties">): Schem
   });
 }
 
-function fieldOf(field: Json, types: ReadonlyMap<string, Schema>): Schema {
-  const shape = shapeOf(field, types);
+function schemaOfField(field: Json, types: ReadonlyMap<string, Schema>): Schema {
+  const baseSchema = baseSchemaOf(field, types);
   const strategy = textAt(field, "strategy");
   return {
-    ...shape,
+    ...baseSchema,
     listType: listTypeOf(textAt(field, "listType")),
     mapKeys: textsAt(field, "mapKeys"),
-    isAtomic: shape.isAtomic || textAt(field, "mapType") === "atomic",
+    isAtomic: baseSchema.isAtomic || textAt(field, "mapType") === "atomic",
     patchStrategies: strategy === undefined ? [] : strategy.split(","),
     patchMergeKey: textAt(field, "mergeKey"),
     defaultValue: objectAt(field)?.["default"],
     go: {
-      type: textAt(field, "goType") ?? goTypeOf(shape),
+      type: textAt(field, "goType") ?? goTypeOf(baseSchema),
       zero: zeroHandlingOf(textAt(field, "zero")),
     },
-    ...elementGoTypes(shape, textAt(field, "goType")),
+    ...elementGoTypes(baseSchema, textAt(field, "goType")),
   };
 }
 
-function shapeOf(field: Json, types: ReadonlyMap<string, Schema>): Schema {
+function baseSchemaOf(field: Json, types: ReadonlyMap<string, Schema>): Schema {
   const ref = textAt(field, "ref");
   if (ref !== undefined) return types.get(ref) ?? createSchema({ type: "any", typeName: ref });
   const items = objectAt(field, "items");
   const values = objectAt(field, "values");
-  const shape = createSchema({
+  const baseSchema = createSchema({
     type: basicTypeOf(textAt(field, "type")),
     format: textAt(field, "format") ?? "",
-    items: items === undefined ? undefined : shapeOf(items, types),
-    values: values === undefined ? undefined : shapeOf(values, types),
+    items: items === undefined ? undefined : baseSchemaOf(items, types),
+    values: values === undefined ? undefined : baseSchemaOf(values, types),
   });
-  return { ...shape, go: { type: goTypeOf(shape), zero: "shown" } };
+  return { ...baseSchema, go: { type: goTypeOf(baseSchema), zero: "shown" } };
 }
 
 /** Derives the Go type of a list's items or a map's values from the field's Go type. */
-function elementGoTypes(shape: Schema, goType: string | undefined): Partial<Schema> {
+function elementGoTypes(baseSchema: Schema, goType: string | undefined): Partial<Schema> {
   if (goType === undefined) return {};
-  if (shape.items?.go !== undefined && goType.startsWith("[]")) {
+  if (baseSchema.items?.go !== undefined && goType.startsWith("[]")) {
     return {
-      items: { ...shape.items, go: { ...shape.items.go, type: goType.slice("[]".length) } },
+      items: {
+        ...baseSchema.items,
+        go: { ...baseSchema.items.go, type: goType.slice("[]".length) },
+      },
     };
   }
   const prefix = "map[string]";
-  if (shape.values?.go !== undefined && goType.startsWith(prefix)) {
+  if (baseSchema.values?.go !== undefined && goType.startsWith(prefix)) {
     return {
-      values: { ...shape.values, go: { ...shape.values.go, type: goType.slice(prefix.length) } },
+      values: {
+        ...baseSchema.values,
+        go: { ...baseSchema.values.go, type: goType.slice(prefix.length) },
+      },
     };
   }
   return {};
 }
 
-function goTypeOf(shape: Schema): string {
-  if (shape.typeName !== "") return goNameOf(shape.typeName);
-  if (shape.items !== undefined) return `[]${shape.items.go?.type ?? ""}`;
-  if (shape.values !== undefined) return `map[string]${shape.values.go?.type ?? ""}`;
-  return goScalarOf(shape);
+function goTypeOf(baseSchema: Schema): string {
+  if (baseSchema.typeName !== "") return goNameOf(baseSchema.typeName);
+  if (baseSchema.items !== undefined) return `[]${baseSchema.items.go?.type ?? ""}`;
+  if (baseSchema.values !== undefined) return `map[string]${baseSchema.values.go?.type ?? ""}`;
+  return goScalarOf(baseSchema);
 }
 
 function goNameOf(typeName: string): string {
@@ -166,7 +175,7 @@ function zeroHandlingOf(zero: string | undefined): GoField["zero"] {
   return zero === "kept" || zero === "shown" || zero === "null" ? zero : "dropped";
 }
 
-const SCALARS: ReadonlyMap<string, string> = new Map([
+const GO_SCALAR_NAMES: ReadonlyMap<string, string> = new Map([
   ["string", "string"],
   ["boolean", "bool"],
   ["number", "float64"],
@@ -174,5 +183,5 @@ const SCALARS: ReadonlyMap<string, string> = new Map([
 
 /** Go's name for a scalar type. Integers are named by their format. */
 export function goScalarOf({ type, format }: Pick<Schema, "type" | "format">): string {
-  return SCALARS.get(type) ?? format;
+  return GO_SCALAR_NAMES.get(type) ?? format;
 }

@@ -13,14 +13,14 @@ export type ReadFileResult =
  * system errors are thrown unchanged.
  */
 export function readRegularFile(path: string, bytesMax: number): ReadFileResult {
-  const file = openToRead(path);
-  if (typeof file !== "number") return file;
+  const descriptor = openToRead(path);
+  if (typeof descriptor !== "number") return descriptor;
   try {
-    const stats = fstatSync(file);
+    const stats = fstatSync(descriptor);
     if (!stats.isFile() || stats.size > bytesMax) return { kind: "unusable" };
-    return { kind: "file", bytes: readFileSync(file), modifiedMs: stats.mtimeMs };
+    return { kind: "file", bytes: readFileSync(descriptor), modifiedMs: stats.mtimeMs };
   } finally {
-    closeSync(file);
+    closeSync(descriptor);
   }
 }
 

@@ -47,9 +47,9 @@ export function lockFolder(folder: string): () => void {
 /** @returns `false` if a lock already exists. */
 function createLock(path: string, text: string): boolean {
   try {
-    const file = openSync(path, "wx", 0o600);
-    writeFileSync(file, text);
-    closeSync(file);
+    const descriptor = openSync(path, "wx", 0o600);
+    writeFileSync(descriptor, text);
+    closeSync(descriptor);
     return true;
   } catch (error) {
     if (systemCode(error) === "EEXIST") return false;

@@ -106,10 +106,10 @@ interface Line {
  * is incomplete. `state-older` or `state-newer` for another format version.
  */
 export function parseState(bytes: Buffer, path: string): ParsedState {
-  const unfiltered = linesOf(bytes);
-  const header = readHeader(unfiltered[0], path);
+  const allLines = linesOf(bytes);
+  const header = readHeader(allLines[0], path);
   const snapshotEnd = 1 + header.objects;
-  const lines = withoutCorruptTail(unfiltered, snapshotEnd);
+  const lines = withoutCorruptTail(allLines, snapshotEnd);
   if (lines.length < snapshotEnd) throw corruptStateError(path, bytes.length);
   const changes: StoredChange[] = [];
   let { revision } = header;

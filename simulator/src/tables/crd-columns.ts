@@ -26,24 +26,24 @@ const DEFAULT_COLUMNS: readonly Column[] = [
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#additional-printer-columns
  */
 export function columnsOfCrd(versionEntry: JsonObject): readonly Column[] {
-  const rawText = listAt(versionEntry, "additionalPrinterColumns");
-  return rawText.length === 0 ? DEFAULT_COLUMNS : [NAME_COLUMN, ...rawText.map(columnOf)];
+  const source = listAt(versionEntry, "additionalPrinterColumns");
+  return source.length === 0 ? DEFAULT_COLUMNS : [NAME_COLUMN, ...source.map(columnOf)];
 }
 
-function columnOf(rawText: Json): Column {
-  const path = textAt(rawText, "jsonPath") ?? "";
-  const type = textAt(rawText, "type") ?? "string";
+function columnOf(source: Json): Column {
+  const path = textAt(source, "jsonPath") ?? "";
+  const type = textAt(source, "type") ?? "string";
   const pathSteps = parseJsonPath(path);
-  const description = textAt(rawText, "description") ?? "";
+  const description = textAt(source, "description") ?? "";
   return {
-    name: textAt(rawText, "name") ?? "",
+    name: textAt(source, "name") ?? "",
     type,
-    format: textAt(rawText, "format") ?? "",
+    format: textAt(source, "format") ?? "",
     description:
       description === ""
         ? `Custom resource definition column (in JSONPath format): ${path}`
         : description,
-    priority: numberAt(rawText, "priority") ?? 0,
+    priority: numberAt(source, "priority") ?? 0,
     cell: (object, now) => {
       const [match] = pathSteps === undefined ? [] : findByPath(object, pathSteps);
       return match === undefined ? null : cellOf(match, { type, now });
@@ -100,7 +100,7 @@ type Operand =
 
 // The syntax of each kind of path step.
 const FIELD = /^\.((?:[^.[\]\\ ]|\\.)+)/;
-const ALL = /^(?:\.\*|\[\*\])/;
+const WILDCARD = /^(?:\.\*|\[\*\])/;
 const QUOTED = /^\[(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)")\]/;
 const INDEX = /^\[(-?\d+)\]/;
 const SLICE = /^\[(-?\d*):(-?\d*)\]/;
@@ -131,8 +131,8 @@ interface ParsedStep {
 }
 
 function readStep(text: string): ParsedStep | undefined {
-  const all = ALL.exec(text);
-  if (all !== null) return { step: { kind: "wildcard" }, length: all[0].length };
+  const wildcard = WILDCARD.exec(text);
+  if (wildcard !== null) return { step: { kind: "wildcard" }, length: wildcard[0].length };
   const field = FIELD.exec(text);
   if (field !== null) return fieldStep(field[0], field[1] ?? "");
   const quoted = QUOTED.exec(text);
@@ -140,8 +140,8 @@ function readStep(text: string): ParsedStep | undefined {
   return readSubscript(text);
 }
 
-function fieldStep(rawText: string, name: string): ParsedStep {
-  return { step: { kind: "field", name: unescapeText(name) }, length: rawText.length };
+function fieldStep(source: string, name: string): ParsedStep {
+  return { step: { kind: "field", name: unescapeText(name) }, length: source.length };
 }
 
 /** Parses an index, slice or filter. */
@@ -152,16 +152,16 @@ function readSubscript(text: string): ParsedStep | undefined {
   }
   const slice = SLICE.exec(text);
   if (slice !== null) {
-    const [rawText, from = "", to = ""] = slice;
+    const [source, from = "", to = ""] = slice;
     return {
       step: { kind: "slice", from: parseBound(from), to: parseBound(to) },
-      length: rawText.length,
+      length: source.length,
     };
   }
-  const written = FILTER.exec(text);
-  const filter = readFilter(written?.[1] ?? "");
-  if (written === null || filter === undefined) return undefined;
-  return { step: { kind: "filter", filter }, length: written[0].length };
+  const filterMatch = FILTER.exec(text);
+  const filter = readFilter(filterMatch?.[1] ?? "");
+  if (filterMatch === null || filter === undefined) return undefined;
+  return { step: { kind: "filter", filter }, length: filterMatch[0].length };
 }
 
 function parseBound(text: string): number | undefined {
@@ -192,8 +192,8 @@ function operatorOf(text: string): PathFilter["operator"] {
   }
 }
 
-function readOperand(rawText: string): Operand | undefined {
-  const text = rawText.trim();
+function readOperand(source: string): Operand | undefined {
+  const text = source.trim();
   if (text.startsWith("@")) {
     const pathSteps = parseJsonPath(text.slice(1));
     return pathSteps === undefined ? undefined : { kind: "path", steps: pathSteps };

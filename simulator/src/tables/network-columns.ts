@@ -82,7 +82,7 @@ function ingressColumns(): readonly Column[] {
     NAME_COLUMN,
     column("Class", (ingress) => textAt(ingress, "spec", "ingressClassName") ?? "<none>"),
     column("Hosts", hostsCell),
-    column("Address", balancerAddresses),
+    column("Address", loadBalancerAddresses),
     column("Ports", (ingress) => (listAt(ingress, "spec", "tls").length > 0 ? "80, 443" : "80")),
     AGE_COLUMN,
   ];
@@ -104,8 +104,8 @@ function externalAddress(service: JsonObject): string {
     case "NodePort":
       return externalIps.length === 0 ? "<none>" : externalIps.join(",");
     case "LoadBalancer": {
-      const balancer = balancerAddresses(service);
-      const all = [...(balancer === "" ? [] : [balancer]), ...externalIps].join(",");
+      const joinedAddresses = loadBalancerAddresses(service);
+      const all = [...(joinedAddresses === "" ? [] : [joinedAddresses]), ...externalIps].join(",");
       return all === "" ? "<pending>" : all;
     }
     case "ExternalName":
@@ -116,7 +116,7 @@ function externalAddress(service: JsonObject): string {
   }
 }
 
-function balancerAddresses(object: JsonObject): string {
+function loadBalancerAddresses(object: JsonObject): string {
   const addresses = listAt(object, "status", "loadBalancer", "ingress").flatMap((each) => {
     const address = textAt(each, "ip") ?? textAt(each, "hostname");
     return address === undefined ? [] : [address];

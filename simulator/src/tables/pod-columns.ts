@@ -20,7 +20,7 @@ export const POD_COLUMNS: readonly Column[] = [
   wideColumn("IP", (pod) => orNone(textAt(listAt(pod, "status", "podIPs")[0], "ip"))),
   wideColumn("Node", (pod) => orNone(textAt(pod, "spec", "nodeName"))),
   wideColumn("Nominated Node", (pod) => orNone(textAt(pod, "status", "nominatedNodeName"))),
-  wideColumn("Readiness Gates", gatesCell),
+  wideColumn("Readiness Gates", readinessGatesCell),
 ];
 
 function readyCell(pod: JsonObject): string {
@@ -34,7 +34,7 @@ function restartsCell(pod: JsonObject, now: number): string {
   return `${String(restarts)} (${ageSince(restartedAt, now)} ago)`;
 }
 
-function gatesCell(pod: JsonObject): string {
+function readinessGatesCell(pod: JsonObject): string {
   const gates = listAt(pod, "spec", "readinessGates");
   if (gates.length === 0) return "<none>";
   const passedGates = gates.filter((gate) =>
@@ -150,9 +150,9 @@ function terminationReason(status: Json): string | undefined {
 }
 
 function isRunning(status: Json): boolean {
-  const hasReason = waitingReason(status) ?? terminationReason(status);
+  const reason = waitingReason(status) ?? terminationReason(status);
   const hasRunningState = objectAt(status, "state", "running") !== undefined;
-  return hasReason === undefined && hasRunningState && valueAt(status, "ready") === true;
+  return reason === undefined && hasRunningState && valueAt(status, "ready") === true;
 }
 
 function addRestarts(totals: ContainerTotals, statuses: readonly Json[]): ContainerTotals {

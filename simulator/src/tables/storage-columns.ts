@@ -60,7 +60,7 @@ function volumeColumns(): readonly Column[] {
     column("Reclaim Policy", stringCell("spec", "persistentVolumeReclaimPolicy")),
     column("Status", phaseCell),
     column("Claim", claimCell),
-    column("StorageClass", className),
+    column("StorageClass", storageClassName),
     column("VolumeAttributesClass", stringOrUnsetCell("spec", "volumeAttributesClassName")),
     column("Reason", stringCell("status", "reason")),
     AGE_COLUMN,
@@ -79,7 +79,7 @@ function claimColumns(): readonly Column[] {
     column("Access Modes", (claim) =>
       isBound(claim) ? formatAccessModes(valueAt(claim, "status", "accessModes")) : "",
     ),
-    column("StorageClass", className),
+    column("StorageClass", storageClassName),
     column("VolumeAttributesClass", stringOrUnsetCell("spec", "volumeAttributesClassName")),
     AGE_COLUMN,
     wideColumn("VolumeMode", stringOrUnsetCell("spec", "volumeMode")),
@@ -88,7 +88,7 @@ function claimColumns(): readonly Column[] {
 
 function storageClassColumns(): readonly Column[] {
   return [
-    { ...NAME_COLUMN, cell: defaultMarkedName },
+    { ...NAME_COLUMN, cell: nameWithDefaultSuffix },
     column("Provisioner", stringCell("provisioner")),
     column("ReclaimPolicy", (object) => textAt(object, "reclaimPolicy") ?? "Delete"),
     column("VolumeBindingMode", (object) => textAt(object, "volumeBindingMode") ?? "Immediate"),
@@ -143,7 +143,7 @@ function isBound(claim: JsonObject): boolean {
   return (textAt(claim, "spec", "volumeName") ?? "") !== "";
 }
 
-function className(object: JsonObject): string {
+function storageClassName(object: JsonObject): string {
   const annotatedClass = textAt(object, "metadata", "annotations", CLASS_ANNOTATION);
   return annotatedClass ?? textAt(object, "spec", "storageClassName") ?? "";
 }
@@ -155,7 +155,7 @@ function formatAccessModes(modes: Json | undefined): string {
     .join(",");
 }
 
-function defaultMarkedName(object: JsonObject): string {
+function nameWithDefaultSuffix(object: JsonObject): string {
   const name = textAt(object, "metadata", "name") ?? "";
   const isDefault = DEFAULT_ANNOTATIONS.some(
     (annotation) => textAt(object, "metadata", "annotations", annotation) === "true",

@@ -22,9 +22,9 @@ import {
 import { ageSince, humanDuration } from "./cells/human-duration.ts";
 import { formatLabels, formatSelector } from "./cells/label-format.ts";
 
-const POD_SPEC = ["spec", "template", "spec"];
+const POD_SPEC_PATH = ["spec", "template", "spec"];
 
-const SELECTOR = wideColumn("Selector", (object) =>
+const SELECTOR_COLUMN = wideColumn("Selector", (object) =>
   formatSelector(valueAt(object, "spec", "selector")),
 );
 
@@ -34,13 +34,13 @@ const REPLICA_COLUMNS: readonly Column[] = [
   countColumn("Current", countCell("status", "replicas")),
   countColumn("Ready", countCell("status", "readyReplicas")),
   AGE_COLUMN,
-  ...containerColumns(...POD_SPEC),
+  ...containerColumns(...POD_SPEC_PATH),
 ];
 
 /** The columns of workload kinds, by `Kind` or `Kind.group`. */
 export const WORKLOAD_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
   ["Deployment.apps", deploymentColumns()],
-  ["ReplicaSet.apps", [...REPLICA_COLUMNS, SELECTOR]],
+  ["ReplicaSet.apps", [...REPLICA_COLUMNS, SELECTOR_COLUMN]],
   [
     "ReplicationController",
     [
@@ -50,7 +50,7 @@ export const WORKLOAD_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map(
   ],
   [
     "StatefulSet.apps",
-    [NAME_COLUMN, column("Ready", readyCell), AGE_COLUMN, ...containerColumns(...POD_SPEC)],
+    [NAME_COLUMN, column("Ready", readyCell), AGE_COLUMN, ...containerColumns(...POD_SPEC_PATH)],
   ],
   ["DaemonSet.apps", daemonSetColumns()],
   ["ControllerRevision.apps", controllerRevisionColumns()],
@@ -68,8 +68,8 @@ function deploymentColumns(): readonly Column[] {
     column("Up-to-date", countCell("status", "updatedReplicas")),
     column("Available", countCell("status", "availableReplicas")),
     AGE_COLUMN,
-    ...containerColumns(...POD_SPEC),
-    SELECTOR,
+    ...containerColumns(...POD_SPEC_PATH),
+    SELECTOR_COLUMN,
   ];
 }
 
@@ -82,11 +82,11 @@ function daemonSetColumns(): readonly Column[] {
     countColumn("Up-to-date", countCell("status", "updatedNumberScheduled")),
     countColumn("Available", countCell("status", "numberAvailable")),
     column("Node Selector", (object) =>
-      formatLabels(objectAt(object, ...POD_SPEC, "nodeSelector")),
+      formatLabels(objectAt(object, ...POD_SPEC_PATH, "nodeSelector")),
     ),
     AGE_COLUMN,
-    ...containerColumns(...POD_SPEC),
-    SELECTOR,
+    ...containerColumns(...POD_SPEC_PATH),
+    SELECTOR_COLUMN,
   ];
 }
 
@@ -106,8 +106,8 @@ function jobColumns(): readonly Column[] {
     column("Completions", completionsCell),
     column("Duration", durationCell),
     AGE_COLUMN,
-    ...containerColumns(...POD_SPEC),
-    SELECTOR,
+    ...containerColumns(...POD_SPEC_PATH),
+    SELECTOR_COLUMN,
   ];
 }
 
@@ -186,8 +186,8 @@ function jobStatus(job: JsonObject): string {
   if (isConditionTrue(job, "Complete")) return "Complete";
   if (isConditionTrue(job, "Failed")) return "Failed";
   if (valueAt(job, "metadata", "deletionTimestamp") !== undefined) return "Terminating";
-  const others = ["Suspended", "FailureTarget", "SuccessCriteriaMet"];
-  return others.find((type) => isConditionTrue(job, type)) ?? "Running";
+  const otherConditionTypes = ["Suspended", "FailureTarget", "SuccessCriteriaMet"];
+  return otherConditionTypes.find((type) => isConditionTrue(job, type)) ?? "Running";
 }
 
 function completionsCell(job: JsonObject): string {

@@ -229,15 +229,15 @@ test("input that is neither TLS nor HTTP does not affect the server", async () =
 });
 
 test("startup fails with an error code if the port is in use or the host is not loopback", async () => {
-  const blocker = createServer();
+  const portHolder = createServer();
   await new Promise<void>((resolve) => {
-    blocker.listen(0, "127.0.0.1", resolve);
+    portHolder.listen(0, "127.0.0.1", resolve);
   });
-  const address = blocker.address();
+  const address = portHolder.address();
   const port = typeof address === "object" && address !== null ? address.port : 0;
   const inUse = start({ listen: { host: "127.0.0.1", port } });
   await expect(inUse).rejects.toMatchObject({ code: "port-in-use" });
-  blocker.close();
+  portHolder.close();
   const nonLocal = start({ listen: { host: "0.0.0.0", port: 0 } });
   await expect(nonLocal).rejects.toMatchObject({ code: "no-such-address" });
 });

@@ -27,7 +27,7 @@ async function send(method: string, path: string, body?: JsonObject): Promise<nu
   return (await requestCluster(cluster, { path, method, headers, ...bodyOption })).status;
 }
 
-function definition(properties: JsonObject): JsonObject {
+function widgetCrd(properties: JsonObject): JsonObject {
   const spec = { type: "object", properties };
   const schema = { openAPIV3Schema: { type: "object", properties: { spec } } };
   return {
@@ -42,7 +42,7 @@ function definition(properties: JsonObject): JsonObject {
 }
 
 async function serveWidgets(): Promise<void> {
-  expect(await send("POST", CRDS, definition({ a: { type: "string" } }))).toBe(201);
+  expect(await send("POST", CRDS, widgetCrd({ a: { type: "string" } }))).toBe(201);
   await eventually("widgets are served", async () => (await send("GET", WIDGETS)) === 200);
   const wheel = { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "wheel" } };
   expect(await send("POST", WIDGETS, wheel)).toBe(201);
@@ -84,7 +84,7 @@ test("a watch ends when the CRD's schema changes, but not when its labels change
   const annotationPatch = { metadata: { annotations: { a: "1" } } };
   expect(await send("PATCH", `${WIDGETS}/wheel`, annotationPatch)).toBe(200);
   await watch.untilCount(2);
-  expect(await send("PATCH", path, definition({ b: { type: "string" } }))).toBe(200);
+  expect(await send("PATCH", path, widgetCrd({ b: { type: "string" } }))).toBe(200);
   expect(await watch.ended).toBe("ADDED wheel, MODIFIED wheel");
   await removeWidgets();
 });

@@ -31,7 +31,7 @@ function withNames(names: JsonObject): JsonObject {
 compareScenarios("custom resource definitions", [
   scenario("by server-side apply", async (actor) => {
     await actor.apply(SIMPLE_CRD, { as: "alice" });
-    await actor.until(WIDGETS);
+    await actor.untilServed(WIDGETS);
     await actor.apply(SIMPLE_CRD, { as: "alice" });
     await actor.apply(widgetCrd(objectOf({ a: STRING, b: STRING })), { as: "alice" });
     await actor.apply(widgetCrd(objectOf({ b: { type: "integer" } })), { as: "bob" });
@@ -52,14 +52,14 @@ compareScenarios("custom resource definitions", [
         },
       ],
     });
-    await actor.untilBody(`${WIDGETS}/x`, '"b":"new"');
+    await actor.untilBodyContains(`${WIDGETS}/x`, '"b":"new"');
     await actor.get(widget({}));
     await actor.patch(widget({}), { merge: { spec: { a: "2" } } }, { as: "bob" });
   }),
   scenario("an update without a resourceVersion", async (actor) => {
     const created = await actor.create(SIMPLE_CRD, { as: "alice" });
     await actor.update(SIMPLE_CRD, { as: "bob" });
-    await actor.until(WIDGETS);
+    await actor.untilServed(WIDGETS);
     const metadata = { name: "widgets.$ns.example.com", resourceVersion: "1" };
     await actor.update({ ...SIMPLE_CRD, metadata }, { as: "bob" });
     if (resourceVersionOf(created) === "") throw new Error("no version");
@@ -86,7 +86,7 @@ compareScenarios("custom resource definitions", [
     await actor.untilGone(WIDGETS);
     await actor.send({ method: "GET", path: WIDGETS });
     await actor.create(SIMPLE_CRD);
-    await actor.until(WIDGETS);
+    await actor.untilServed(WIDGETS);
     await actor.send({ method: "GET", path: WIDGETS });
   }),
   scenario("three versions, one not served, one deprecated", async (actor) => {
@@ -149,7 +149,7 @@ compareScenarios("custom resource definitions", [
       metadata: { name: "gadgets.$ns.example.com" },
     };
     await actor.create(other);
-    await actor.untilBody(
+    await actor.untilBodyContains(
       "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/gadgets.$ns.example.com",
       "NotAccepted",
     );

@@ -13,7 +13,7 @@ import { comparableSchema } from "./objects/comparable-schema.ts";
 
 /** The API groups that both servers serve. */
 const GROUPS = ["apps", "batch", "policy", "coordination.k8s.io", "rbac.authorization.k8s.io"];
-const AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
+const ACCEPT_AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 
 /**
  * Resources and subresources that the embedded cluster does not serve; see
@@ -42,8 +42,8 @@ function nameOf(item: Json, field: string): string {
 function comparableResources(document: Json): Json {
   const resources = selectSorted(listAt(document, "resources"), "name");
   return resources.filter(isServed).map((each) => {
-    const { storageVersionHash: _, ...extraFields } = objectAt(each) ?? {};
-    return { ...extraFields, verbs: sorted(listAt(each, "verbs")) };
+    const { storageVersionHash: _, ...comparedFields } = objectAt(each) ?? {};
+    return { ...comparedFields, verbs: sorted(listAt(each, "verbs")) };
   });
 }
 
@@ -78,13 +78,13 @@ function sorted(value: Json): Json {
 
 compareScenarios("discovery", [
   scenario("the versions of the core group", async (actor) => {
-    const { serverAddressByClientCIDRs: _, ...extraFields } =
-      objectAt(await actor.read("/api")) ?? {};
-    actor.record("/api", extraFields);
+    const { serverAddressByClientCIDRs: _, ...comparedFields } =
+      objectAt(await actor.getUnrecorded("/api")) ?? {};
+    actor.record("/api", comparedFields);
   }),
   scenario("the groups", async (actor) => {
-    const { groups = [], ...extraFields } = objectAt(await actor.read("/apis")) ?? {};
-    actor.record("/apis", extraFields);
+    const { groups = [], ...comparedFields } = objectAt(await actor.getUnrecorded("/apis")) ?? {};
+    actor.record("/apis", comparedFields);
     actor.record("groups", selectSorted(listAt(groups), "name", GROUPS));
   }),
   scenario("each group by itself", async (actor) => {
@@ -94,7 +94,7 @@ compareScenarios("discovery", [
   }),
   scenario("the resources of each group", async (actor) => {
     await forEachInOrder([...GROUPS.map((group) => `/apis/${group}/v1`), "/api/v1"], async (path) =>
-      actor.record(path, comparableResources(await actor.read(path))),
+      actor.record(path, comparableResources(await actor.getUnrecorded(path))),
     );
     await forEachInOrder(
       [
@@ -108,7 +108,7 @@ compareScenarios("discovery", [
         "/apis/authentication.k8s.io/v1",
       ],
       async (path) => {
-        const resources = listAt(comparableResources(await actor.read(path)));
+        const resources = listAt(comparableResources(await actor.getUnrecorded(path)));
         actor.record(
           path,
           resources.map((each) => textAt(each, "name") ?? ""),
@@ -117,7 +117,7 @@ compareScenarios("discovery", [
     );
   }),
   scenario("aggregated discovery", async (actor) => {
-    const document = await actor.read("/apis", AGGREGATED);
+    const document = await actor.getUnrecorded("/apis", ACCEPT_AGGREGATED);
     actor.record("kind", [textAt(document, "kind") ?? "", textAt(document, "apiVersion") ?? ""]);
     await forEachInOrder(selectSorted(listAt(document, "items"), "name", GROUPS), async (group) => {
       const versions = listAt(group, "versions").map((version) => ({
@@ -129,14 +129,14 @@ compareScenarios("discovery", [
     });
   }),
   scenario("aggregated discovery of the core group", async (actor) => {
-    const document = await actor.read("/api", AGGREGATED);
+    const document = await actor.getUnrecorded("/api", ACCEPT_AGGREGATED);
     await forEachInOrder(listAt(document, "items"), async (group) => {
       const [version] = listAt(group, "versions");
       actor.record("v1", servedResources(version));
     });
   }),
   scenario("the server's version", async (actor) => {
-    const version = objectAt(await actor.read("/version")) ?? {};
+    const version = objectAt(await actor.getUnrecorded("/version")) ?? {};
     actor.record("/version", keysOf(version));
     actor.record("major and minor", [version["major"] ?? "", version["minor"] ?? ""]);
   }),
@@ -147,11 +147,11 @@ compareScenarios("discovery", [
   }),
   scenario("the types of built-in kinds", async (actor) => {
     await forEachInOrder(["/openapi/v3/apis/apps/v1", "/openapi/v3/api/v1"], async (path) =>
-      actor.record(path, typesOf(await actor.read(path))),
+      actor.record(path, typesOf(await actor.getUnrecorded(path))),
     );
   }),
   scenario("the paths of apps/v1", async (actor) => {
-    const document = await actor.read("/openapi/v3/apis/apps/v1");
+    const document = await actor.getUnrecorded("/openapi/v3/apis/apps/v1");
     actor.record(
       "paths",
       Object.keys(objectAt(document, "paths") ?? {})

@@ -24,7 +24,7 @@ const EVENT = {
   reason: "R",
   message: "m",
 };
-const STATUS = { subresources: { status: {} } };
+const WITH_STATUS_SUBRESOURCE = { subresources: { status: {} } };
 
 /**
  * One example for each documented difference. If an example fails, the difference is gone: remove
@@ -55,15 +55,20 @@ const KNOWN_DIFFERENCES: readonly Scenario[] = [
   }),
   scenario("CRDs: an unchanged value that violates a new schema is rejected", async (actor) => {
     const crd = widgetCrd(objectOf({ a: STRING, b: STRING }));
-    const a = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/a";
+    const fieldSchemaPath = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/a";
     await serveWidgets(actor, crd);
     await actor.create(widget({ a: "short" }));
-    await actor.patch(crd, { json: [{ op: "add", path: `${a}/minLength`, value: 9 }] });
+    await actor.patch(crd, {
+      json: [{ op: "add", path: `${fieldSchemaPath}/minLength`, value: 9 }],
+    });
     await actor.untilRejected(widget({ a: "new" }, { metadata: { name: "y" } }));
     await actor.patch(widget({}), { merge: { spec: { b: "1" } } });
   }),
   scenario("CRDs: null labels from an apply are normalized by the next write", async (actor) => {
-    await serveWidgets(actor, widgetCrd(objectOf({ a: STRING }), { version: STATUS }));
+    await serveWidgets(
+      actor,
+      widgetCrd(objectOf({ a: STRING }), { version: WITH_STATUS_SUBRESOURCE }),
+    );
     const applied = widget({ a: "1" }, { metadata: { name: "x", labels: { b: null } } });
     await actor.apply(applied, { as: "alice" });
     await actor.patch(widget({}), { merge: {} });
@@ -154,7 +159,7 @@ describeBoth("known differences", (servers) => {
     const { real, embedded } = await runOnBoth({ title: `known: ${title}`, run }, servers());
     expect(embedded).not.toEqual(real);
     // The prefix of the title names a row in the table of differences.
-    const [part = ""] = title.split(":");
-    expect(await readFile(DOCS_PAGE, "utf8")).toMatch(new RegExp(`^\\| ${part} +\\|`, "m"));
+    const [rowName = ""] = title.split(":");
+    expect(await readFile(DOCS_PAGE, "utf8")).toMatch(new RegExp(`^\\| ${rowName} +\\|`, "m"));
   });
 });

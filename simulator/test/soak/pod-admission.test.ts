@@ -13,15 +13,15 @@ import {
 // `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object.
 // `as` is the field manager of a write.
 
-const PRIORITY = "scheduling.k8s.io/v1";
+const SCHEDULING_API_VERSION = "scheduling.k8s.io/v1";
 
-function classOf(value: number, extraFields: JsonObject = {}): JsonObject {
-  return clusterScopedObject(PRIORITY, "PriorityClass", { value, ...extraFields });
+function priorityClass(value: number, extraFields: JsonObject = {}): JsonObject {
+  return clusterScopedObject(SCHEDULING_API_VERSION, "PriorityClass", { value, ...extraFields });
 }
 
 compareScenarios("admission of pods", [
   scenario("a pod gets the value of its priority class", async (actor) => {
-    await actor.create(classOf(1000, { preemptionPolicy: "Never", description: "d" }));
+    await actor.create(priorityClass(1000, { preemptionPolicy: "Never", description: "d" }));
     await actor.create(pod([container("a")], { priorityClassName: "$ns-wide" }));
     await actor.create(
       {
@@ -44,14 +44,14 @@ compareScenarios("admission of pods", [
   scenario("invalid priority classes, and updates", async (actor) => {
     await forEachInOrder(
       [
-        classOf(1_000_000_001),
-        classOf(5, { preemptionPolicy: "Bogus" }),
-        { ...classOf(5), metadata: { name: "system-mine" } },
-        clusterScopedObject(PRIORITY, "PriorityClass", {}),
+        priorityClass(1_000_000_001),
+        priorityClass(5, { preemptionPolicy: "Bogus" }),
+        { ...priorityClass(5), metadata: { name: "system-mine" } },
+        clusterScopedObject(SCHEDULING_API_VERSION, "PriorityClass", {}),
       ],
       async (object) => actor.create(object, { dryRun: "All" }),
     );
-    await actor.create(classOf(5));
+    await actor.create(priorityClass(5));
     await forEachInOrder<JsonObject>(
       [
         { value: 6 },
@@ -59,7 +59,7 @@ compareScenarios("admission of pods", [
         { description: "new" },
         { globalDefault: false },
       ],
-      async (merge) => actor.patch(classOf(5), { merge }),
+      async (merge) => actor.patch(priorityClass(5), { merge }),
     );
   }),
   scenario("service accounts", async (actor) => {
@@ -102,12 +102,12 @@ compareScenarios("admission of pods", [
     await actor.create(pod([container("a")], { runtimeClassName: "$ns-wide" }));
   }),
   scenario("QoS classes", async (actor) => {
-    const both = { cpu: "1", memory: "1Gi" };
+    const cpuAndMemory = { cpu: "1", memory: "1Gi" };
     await forEachInOrder<JsonObject>(
       [
-        { requests: both, limits: both },
-        { limits: both },
-        { requests: { cpu: "1" }, limits: both },
+        { requests: cpuAndMemory, limits: cpuAndMemory },
+        { limits: cpuAndMemory },
+        { requests: { cpu: "1" }, limits: cpuAndMemory },
         { requests: { cpu: "1" } },
         { requests: { cpu: "0" } },
         { limits: { cpu: "1" } },

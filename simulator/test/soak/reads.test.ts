@@ -8,9 +8,9 @@ import { configMap, container, deployment, pod, secret } from "./objects/objects
 // `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
-const TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json";
-const PARTIAL_LIST = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
-const PARTIAL = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io";
+const ACCEPT_TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json";
+const ACCEPT_METADATA_LIST = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
+const ACCEPT_METADATA = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io";
 
 async function createThree(actor: Actor): Promise<void> {
   await actor.create(configMap({ a: "1" }, { name: "a", labels: { app: "x", tier: "1" } }));
@@ -156,14 +156,14 @@ compareScenarios("reads", [
   }),
   scenario("only metadata", async (actor) => {
     await createThree(actor);
-    await get(actor, `${CONFIG_MAPS_PATH}/a`, PARTIAL);
-    await get(actor, CONFIG_MAPS_PATH, PARTIAL_LIST);
+    await get(actor, `${CONFIG_MAPS_PATH}/a`, ACCEPT_METADATA);
+    await get(actor, CONFIG_MAPS_PATH, ACCEPT_METADATA_LIST);
   }),
   scenario("tables", async (actor) => {
     await createThree(actor);
-    await get(actor, `${CONFIG_MAPS_PATH}?includeObject=None`, TABLE);
-    await get(actor, `${CONFIG_MAPS_PATH}/a?includeObject=Metadata`, TABLE);
-    await get(actor, `${CONFIG_MAPS_PATH}?includeObject=Bogus`, TABLE);
+    await get(actor, `${CONFIG_MAPS_PATH}?includeObject=None`, ACCEPT_TABLE);
+    await get(actor, `${CONFIG_MAPS_PATH}/a?includeObject=Metadata`, ACCEPT_TABLE);
+    await get(actor, `${CONFIG_MAPS_PATH}?includeObject=Bogus`, ACCEPT_TABLE);
   }),
   scenario("unsupported Accept headers", async (actor) => {
     await actor.create(configMap({}));

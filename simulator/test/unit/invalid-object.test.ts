@@ -48,15 +48,17 @@ test("a duplicate error appears once in the message and twice in the causes", ()
   const fieldError: FieldError = { kind: "required", field: "spec.a", detail: "" };
   const other: FieldError = { kind: "forbidden", field: "spec.b", detail };
   const object = { group: "apps", kind: "Deployment", name: "web" };
-  const one = invalidObject(object, [fieldError, fieldError]);
-  expect([one.code, one.message, one.details?.["causes"]]).toEqual([
-    422,
-    'Deployment.apps "web" is invalid: spec.a: Required value',
+  const duplicateError = invalidObject(object, [fieldError, fieldError]);
+  expect([duplicateError.code, duplicateError.message, duplicateError.details?.["causes"]]).toEqual(
     [
-      { reason: "FieldValueRequired", message: "Required value", field: "spec.a" },
-      { reason: "FieldValueRequired", message: "Required value", field: "spec.a" },
+      422,
+      'Deployment.apps "web" is invalid: spec.a: Required value',
+      [
+        { reason: "FieldValueRequired", message: "Required value", field: "spec.a" },
+        { reason: "FieldValueRequired", message: "Required value", field: "spec.a" },
+      ],
     ],
-  ]);
+  );
   expect(invalidObject(object, [fieldError, other, fieldError]).message).toBe(
     'Deployment.apps "web" is invalid: [spec.a: Required value, spec.b: Forbidden: some detail]',
   );

@@ -105,13 +105,13 @@ function contentParts(object: JsonObject): readonly Buffer[] {
   return [
     Buffer.from(kind),
     Buffer.from(textAt(object, "type") ?? (kind === "Secret" ? "Opaque" : "")),
-    ...entriesOf(object["data"], encoding),
+    ...dataParts(object["data"], encoding),
     Buffer.from("binaryData"),
-    ...entriesOf(object["binaryData"], "base64"),
+    ...dataParts(object["binaryData"], "base64"),
   ];
 }
 
-function entriesOf(data: unknown, encoding: "base64" | "utf8"): readonly Buffer[] {
+function dataParts(data: unknown, encoding: "base64" | "utf8"): readonly Buffer[] {
   if (!isJsonObject(data)) return [Buffer.from("0")];
   const keys = Object.keys(data).toSorted();
   return [
@@ -135,6 +135,6 @@ export function sha256Hex(content: string | Uint8Array): string {
 }
 
 /** SHA-256 of a text in base64url without padding. */
-export function sha256(text: string): string {
+export function sha256Base64Url(text: string): string {
   return createHash("sha256").update(text).digest("base64url");
 }

@@ -102,26 +102,26 @@ export class FolderSource implements SourcePort {
       const stats = await lstat(file);
       if (path === "." || stats.isDirectory()) return await this.#listFolder(path, ignoreFiles);
       if (!stats.isFile() && !stats.isSymbolicLink()) return [];
-      const oid = await this.#limit(async () => sha256Hex(await contentOf(file, stats)));
+      const oid = await this.#limit(async () => sha256Hex(await hashInputOf(file, stats)));
       const entry: TreeEntry = { path, kind: stats.isFile() ? "file" : "symlink", oid };
       this.#entries.set(oid, entry);
       return [entry];
     });
   }
 
-  async #listFolder(path: string, inherited: IgnoreFiles): Promise<readonly TreeEntry[]> {
-    const isOutside = !isWithin(path, this.#stackPath) && !isWithin(this.#stackPath, path);
-    if (isOutside && buildIgnoreMatcher(inherited)(path, true)) return [];
+  async #listFolder(path: string, parentIgnoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
+    const isOutsideStack = !isWithin(path, this.#stackPath) && !isWithin(this.#stackPath, path);
+    if (isOutsideStack && buildIgnoreMatcher(parentIgnoreFiles)(path, true)) return [];
     const names = (await readdir(join(this.#root, path))).toSorted();
     if (path !== "." && (await this.#isSubmodule(path, names))) {
       return [{ path, kind: "submodule", oid: sha256Hex(path) }];
     }
     const ignoreFiles = names.includes(".gitignore")
       ? new Map([
-          ...inherited,
+          ...parentIgnoreFiles,
           [path, await readFile(join(this.#root, path, ".gitignore"), "utf8")],
         ])
-      : inherited;
+      : parentIgnoreFiles;
     const lists = names
       .filter((name) => !SKIPPED_FOLDERS.has(name))
       .map(async (name) => this.#list(posix.join(path, name), ignoreFiles));
@@ -154,7 +154,7 @@ async function withFileErrors<Result>(file: string, read: () => Promise<Result>)
  * The data to hash for a file's id. For a file over the size limit, which is never read, that is
  * its name and size.
  */
-async function contentOf(file: string, stats: Stats): Promise<Uint8Array | string> {
+async function hashInputOf(file: string, stats: Stats): Promise<Uint8Array | string> {
   if (stats.isSymbolicLink()) return await readlink(file);
   return stats.size > FILE_BYTES_MAX ? `${file}\0${stats.size}` : await readFile(file);
 }

@@ -12,7 +12,7 @@ import { errorCode } from "./errors.ts";
 export async function makeTemporaryFolder(prefix: string): Promise<string> {
   return await mkdtemp(join(tmpdir(), prefix)).catch((error: unknown) => {
     if (errorCode(error) === undefined) throw error;
-    const what = `${tmpdir()}: not writable; set TMPDIR to a writable folder`;
-    throw new SourceError("no-work-folder", what, error);
+    const message = `${tmpdir()}: not writable; set TMPDIR to a writable folder`;
+    throw new SourceError("no-work-folder", message, error);
   });
 }

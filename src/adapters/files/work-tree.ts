@@ -17,8 +17,8 @@ export async function chooseWorkTree(
   configFolder: string,
   workingFolder: string,
 ): Promise<Parsed<WorkTreePort>> {
-  const sources = stacks.map(async ({ source }) => findCheckout(source.url, configFolder));
-  const localCheckout = (await Promise.all(sources)).find((each) => each !== undefined);
+  const checkouts = stacks.map(async ({ source }) => findCheckout(source.url, configFolder));
+  const localCheckout = (await Promise.all(checkouts)).find((each) => each !== undefined);
   const found = await findFolder(argument ?? localCheckout ?? ".");
   return found.ok
     ? { ok: true, value: openWorkTree(found.value, displayPath(found.value, workingFolder)) }

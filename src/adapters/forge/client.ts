@@ -105,9 +105,10 @@ export class ForgeClient {
         body: body === undefined ? undefined : JSON.stringify(body),
         signal: AbortSignal.timeout(limits.timeoutMs),
         idleTimeoutMs: limits.idleTimeoutMs,
-        followRedirect: async (each, redirects) => {
-          const target = redirects < REDIRECTS_MAX ? chooseRedirect(each, method, api) : undefined;
-          if (target !== undefined) await this.#readText(each);
+        followRedirect: async (redirect, redirectCount) => {
+          const target =
+            redirectCount < REDIRECTS_MAX ? chooseRedirect(redirect, method, api) : undefined;
+          if (target !== undefined) await this.#readText(redirect);
           return target;
         },
       });

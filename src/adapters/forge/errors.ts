@@ -1,6 +1,6 @@
 import { ForgeError, type ForgeErrorCode } from "../../core/model/base/errors.ts";
 import { maskCredentials as maskShapes } from "../../core/model/base/masking.ts";
-import { truncate, visibleText } from "../../core/model/base/text.ts";
+import { truncate, escapeInvisibleCharacters } from "../../core/model/base/text.ts";
 import { type Json, listAt, objectAt, textAt, textsAt } from "../../core/model/object/json.ts";
 import { maskCredentials } from "../http/credential-mask.ts";
 
@@ -176,7 +176,7 @@ const LENGTH_MAX = 200;
  */
 export function forgeErrorText(json: Json | undefined, secrets: readonly string[]): string {
   const detail = [...messagesOf(json), ...errorsOf(json)].join("; ");
-  const masked = visibleText(maskShapes(maskCredentials(detail, secrets)));
+  const masked = escapeInvisibleCharacters(maskShapes(maskCredentials(detail, secrets)));
   return truncate(masked, LENGTH_MAX);
 }
 

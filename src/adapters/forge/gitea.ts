@@ -29,10 +29,10 @@ export function createGiteaForge(
     filePathPrefix: "src/branch",
     find: async (criteria, read) => await findPullRequest({ http, root, read }, criteria),
     chooseLabels: async (names, action) => {
-      const known = await readLabels(http, root, action);
+      const labelIds = await readLabels(http, root, action);
       const ids: number[] = [];
       for (const name of names) {
-        ids.push(known.get(name) ?? (await createLabel(http, { root, name, action })));
+        ids.push(labelIds.get(name) ?? (await createLabel(http, { root, name, action })));
       }
       return ids;
     },
@@ -65,8 +65,8 @@ async function findPullRequest(
     anyMatch &&
     ((await searchList({ state: "closed", base_branch: base }, search, criteria)) ?? anyMatch);
   // A pull request that was recorded earlier (`knownNumber`) wins if it is newer.
-  const isNewestFound = knownNumber <= (newest?.number ?? 0);
-  return isNewestFound
+  const isAtLeastKnownNumber = knownNumber <= (newest?.number ?? 0);
+  return isAtLeastKnownNumber
     ? newest
     : ((await getPullRequest(String(knownNumber), search, head)) ?? newest);
 }

@@ -13,7 +13,7 @@ const REUSE_MS = 600_000;
 
 const RETRY_MS = 5_000;
 
-const ADVICE: ReadonlyMap<number, string> = new Map([
+const ADVICE_BY_STATUS: ReadonlyMap<number, string> = new Map([
   [401, "check source.githubApp.appId, the private key and the system clock"],
   [403, "check that its installation is not suspended"],
   [404, "install the app on the repository"],
@@ -82,7 +82,7 @@ export class GitHubApp {
     const { api, repository, appId } = this.#access;
     const request = { method, path, action: `authenticate GitHub App ${appId}` };
     const response = await http.send(request);
-    const advice = ADVICE.get(response.status);
+    const advice = ADVICE_BY_STATUS.get(response.status);
     if (advice === undefined || http.errorOf(response, request).code === "rate-limited") {
       return http.jsonOrThrow(response, request);
     }

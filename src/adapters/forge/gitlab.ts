@@ -31,14 +31,14 @@ const LIMITS = { title: 255, body: 1_048_576, description: 255 };
 const DUPLICATE_STATUS = 409;
 
 /** Our state for each GitLab merge request state. `locked` means that a merge is in progress. */
-const STATES: ReadonlyMap<string, PullRequest["state"]> = new Map([
+const MERGE_REQUEST_STATES: ReadonlyMap<string, PullRequest["state"]> = new Map([
   ["opened", "open"],
   ["locked", "open"],
   ["merged", "merged"],
   ["closed", "closed"],
 ]);
 
-const STATUS_NAMES = {
+const COMMIT_STATUS_STATES = {
   pending: "pending",
   success: "success",
   failure: "failed",
@@ -179,7 +179,7 @@ async function setCommitStatus(
     path: `${root}/statuses/${encodeURIComponent(commit)}`,
     body: {
       name: context,
-      state: STATUS_NAMES[state],
+      state: COMMIT_STATUS_STATES[state],
       description,
       ...(url === undefined ? {} : { target_url: url }),
       ...(branch === undefined ? {} : { ref: branch }),
@@ -215,7 +215,7 @@ function parseMergeRequest(json: Json): PullRequestFields {
   return {
     number: numberAt(json, "iid"),
     url: textAt(json, "web_url"),
-    state: STATES.get(textAt(json, "state") ?? ""),
+    state: MERGE_REQUEST_STATES.get(textAt(json, "state") ?? ""),
     headCommit: textAt(json, "sha"),
     base: textAt(json, "target_branch"),
     title: textAt(json, "title"),

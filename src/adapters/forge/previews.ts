@@ -12,7 +12,7 @@ const COMMIT = /^[0-9a-f]{40}$/;
  * The page size as a query string. Forges name the parameter differently, and each ignores the
  * other name.
  */
-const PAGE_SIZE = `per_page=${PULL_REQUESTS_PER_PAGE}&limit=${PULL_REQUESTS_PER_PAGE}`;
+const PAGE_SIZE_QUERY = `per_page=${PULL_REQUESTS_PER_PAGE}&limit=${PULL_REQUESTS_PER_PAGE}`;
 
 /**
  * Pull requests and their comments at GitHub, Gitea or GitLab.
@@ -41,7 +41,7 @@ export class PreviewApi implements PreviewForge {
       github: "pulls?state=open&base",
       gitlab: "merge_requests?state=opened&target_branch",
     }[this.#forge];
-    const path = `${this.#root}/${filter}=${encodeURIComponent(base)}&${PAGE_SIZE}`;
+    const path = `${this.#root}/${filter}=${encodeURIComponent(base)}&${PAGE_SIZE_QUERY}`;
     const parse = this.#forge === "gitlab" ? parseMergeRequest : parsePullRequest;
     const pulls: OpenPullRequest[] = [];
     for await (const page of readPages(this.#http, { path, action: "list pull requests" })) {
@@ -82,12 +82,12 @@ export class PreviewApi implements PreviewForge {
   }
 
   async findComment(number: number, prefix: string): Promise<ForgeComment | undefined> {
-    const list =
+    const listPath =
       this.#forge === "gitlab"
         ? `merge_requests/${number}/notes?sort=asc&`
         : `issues/${number}/comments?`;
     const request = {
-      path: `${this.#root}/${list}${PAGE_SIZE}`,
+      path: `${this.#root}/${listPath}${PAGE_SIZE_QUERY}`,
       action: `read the comments of pull request ${number}`,
     };
     let found: ForgeComment | undefined;

@@ -37,13 +37,13 @@ export interface ReposDialect {
  * The HTTP statuses for a second open pull request between the same branches: 422 from GitHub, 409
  * from Gitea.
  */
-const DUPLICATE_STATUS = new Set([409, 422]);
+const DUPLICATE_STATUSES = new Set([409, 422]);
 
 /**
  * The HTTP statuses for closing a pull request that is not open. For a merged one, GitHub returns
  * 422 and Gitea 412.
  */
-const NOT_OPEN_STATUS = new Set([409, 412, 422]);
+const NOT_OPEN_STATUSES = new Set([409, 412, 422]);
 
 /**
  * Implements `ForgePort` on GitHub's `/repos/…` API, which Gitea and Forgejo also provide.
@@ -101,10 +101,10 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
 }
 
 async function find(
-  { find: findIn, api }: ReposDialect,
+  { find: findInForge, api }: ReposDialect,
   criteria: PullRequestQuery,
 ): Promise<PullRequest | undefined> {
-  return await findIn(criteria, (json) => readPullRequest(json, parsePullRequest, api));
+  return await findInForge(criteria, (json) => readPullRequest(json, parsePullRequest, api));
 }
 
 /** The commit's newest status for a context, from the forge's combined status. */
@@ -137,7 +137,7 @@ async function createPullRequest(
     action: "open a pull request",
   } as const;
   const response = await http.send(forgeRequest);
-  const found = DUPLICATE_STATUS.has(response.status) ? await find(dialect, request) : undefined;
+  const found = DUPLICATE_STATUSES.has(response.status) ? await find(dialect, request) : undefined;
   if (found?.state === "open") return found;
   return readPullRequest(http.jsonOrThrow(response, forgeRequest), parsePullRequest, api);
 }
@@ -147,7 +147,7 @@ async function closePullRequest({ http, api, root }: ReposDialect, number: numbe
   const action = `close pull request ${number}`;
   const request = { method: "PATCH", path, body: { state: "closed" }, action } as const;
   const response = await http.send(request);
-  if (NOT_OPEN_STATUS.has(response.status)) {
+  if (NOT_OPEN_STATUSES.has(response.status)) {
     const current = await http.request({ method: "GET", path, action });
     if (readPullRequest(current, parsePullRequest, api).state !== "open") return;
   }

@@ -16,7 +16,7 @@ import { DEFAULT_GIT_LIMITS } from "./remote/limits.ts";
 import { locateRepository } from "./remote/location.ts";
 import { atomicFs } from "./store/atomic-fs.ts";
 import { findRef, type GitRef, HEADS, missingRefError, TAGS } from "./store/refs.ts";
-import { libraryUrl } from "./transport/transport.ts";
+import { isomorphicGitUrl } from "./transport/transport.ts";
 
 /**
  * Resolves a repository named on the command line to its URL, path and ref. Paths are relative to
@@ -43,8 +43,8 @@ export async function locateSource(
     caFile: undefined,
   };
   const refs = await advertisedRefs(source, options, "fetch");
-  const head = refs.find(({ ref }) => ref === "HEAD")?.target?.slice(HEADS.length);
-  const ref = await classifyRef(url, argument.ref ?? head ?? "main", async (prefix) =>
+  const defaultBranch = refs.find(({ ref }) => ref === "HEAD")?.target?.slice(HEADS.length);
+  const ref = await classifyRef(url, argument.ref ?? defaultBranch ?? "main", async (prefix) =>
     refs.filter((each) => each.ref.startsWith(prefix)),
   );
   return { url, path, ref };
@@ -95,11 +95,11 @@ async function locateLocal(
 async function classifyRef(
   url: string,
   name: string,
-  list: (prefix: string) => Promise<readonly GitRef[]>,
+  listRefs: (prefix: string) => Promise<readonly GitRef[]>,
 ): Promise<Readonly<Record<string, string>>> {
   if (/^[0-9a-f]{40}$/.test(name)) return { commit: name };
-  const found = await findRef({ branch: name, mayBeTag: true }, list);
-  if (found === undefined) throw await missingRefError(url, { branch: name }, list);
+  const found = await findRef({ branch: name, mayBeTag: true }, listRefs);
+  if (found === undefined) throw await missingRefError(url, { branch: name }, listRefs);
   return found.ref.startsWith(TAGS) ? { tag: name } : { branch: name };
 }
 
@@ -113,7 +113,7 @@ async function advertisedRefs(
   try {
     return await listServerRefs({
       http: transport.client({ responseBytesMax: refsBytesMax, timeoutMs: shortTimeoutMs }),
-      url: libraryUrl(source.url),
+      url: isomorphicGitUrl(source.url),
       forPush: purpose === "push",
       protocolVersion: 1,
       symrefs: true,

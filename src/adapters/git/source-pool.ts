@@ -13,7 +13,7 @@ type Repository = ReturnType<typeof openSource>;
  * the first stack's work folder.
  */
 export class SourcePool {
-  readonly #shared = new Map<string, SharedRepository>();
+  readonly #repositories = new Map<string, SharedRepository>();
 
   open(config: SourceConfig, options: SourceOptions): SourcePort {
     // // The key has every setting except those cleared here, so that a stack never reads with
@@ -29,9 +29,9 @@ export class SourcePool {
       { ...options, workDir: undefined, clock: undefined },
     ]);
     const shared =
-      this.#shared.get(key) ??
-      new SharedRepository(openSource(config, options), () => this.#shared.delete(key));
-    this.#shared.set(key, shared);
+      this.#repositories.get(key) ??
+      new SharedRepository(openSource(config, options), () => this.#repositories.delete(key));
+    this.#repositories.set(key, shared);
     return shared.view(config.path);
   }
 
@@ -61,7 +61,7 @@ class SharedRepository {
   readonly #repository: Repository;
   readonly #onClose: () => void;
   /** The change callbacks of each stack that has this repository open. */
-  readonly #views = new Set<Set<() => void>>();
+  readonly #watcherSets = new Set<Set<() => void>>();
   readonly #tipQueue = pLimit(1);
   #queuedTip: Promise<string> | undefined;
   #stopWatch: (() => void) | undefined;
@@ -74,7 +74,7 @@ class SharedRepository {
   view(path: string): SourcePort {
     const repository = this.#repository;
     const watchers = new Set<() => void>();
-    this.#views.add(watchers);
+    this.#watcherSets.add(watchers);
     return {
       findTip: async () => this.#findTip(),
       readTree: async (commit) => repository.readTree(commit, path),
@@ -87,12 +87,12 @@ class SharedRepository {
       watch: (onChange) => {
         watchers.add(onChange);
         this.#stopWatch ??= repository.watch(() => {
-          for (const view of this.#views) for (const watcher of view) watcher();
+          for (const view of this.#watcherSets) for (const watcher of view) watcher();
         });
         return () => void watchers.delete(onChange);
       },
       close: async () => {
-        if (!this.#views.delete(watchers) || this.#views.size > 0) return;
+        if (!this.#watcherSets.delete(watchers) || this.#watcherSets.size > 0) return;
         this.#onClose();
         this.#stopWatch?.();
         await repository.close();

@@ -23,7 +23,10 @@ interface HttpRequest {
    * Called for every response. To follow a redirect, it consumes the body and returns the target, which receives the same
    * method and body. It must also limit the number of redirects. By default, none is followed.
    */
-  readonly followRedirect?: (response: HttpResponse, redirects: number) => Promise<URL | undefined>;
+  readonly followRedirect?: (
+    response: HttpResponse,
+    redirectCount: number,
+  ) => Promise<URL | undefined>;
 }
 
 export class ClientClosedError extends Error {
@@ -54,8 +57,8 @@ export class HttpClient {
    */
   async send(request: HttpRequest): Promise<HttpResponse> {
     let response = await this.#sendOnce(request, request.url, request.rawPath);
-    for (let redirects = 0; ; redirects += 1) {
-      const target = await request.followRedirect?.(response, redirects);
+    for (let redirectCount = 0; ; redirectCount += 1) {
+      const target = await request.followRedirect?.(response, redirectCount);
       if (target === undefined) return response;
       response = await this.#sendOnce(request, target);
     }

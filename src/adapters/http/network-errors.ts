@@ -82,10 +82,10 @@ function describeProxyError(error: unknown, httpsProxy: string): string | undefi
     return `proxy ${host} requires authentication (HTTP 407); check the user and password in HTTPS_PROXY`;
   }
   if (status !== undefined) return `proxy ${host} refused the connection (HTTP ${status})`;
-  const isProxy =
+  const isProxyAddress =
     ("port" in error && String(error.port) === port) ||
     ("hostname" in error && error.hostname === hostname);
-  return isProxy
+  return isProxyAddress
     ? `cannot connect to proxy ${host} (${errorCodeOf(error)}); check HTTPS_PROXY`
     : undefined;
 }

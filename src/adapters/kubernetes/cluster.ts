@@ -73,12 +73,12 @@ export class KubernetesCluster implements ClusterPort {
   readonly #informers: InformerPool;
   /** The informers of all identities on this connection. */
   readonly #pools: Set<InformerPool>;
-  readonly #impersonated = new Map<string, KubernetesCluster>();
+  readonly #clustersByUser = new Map<string, KubernetesCluster>();
   /**
    * The last apply result of each kind. Equal parts of the next result reuse its objects, which
    * saves memory because callers keep the results.
    */
-  readonly #lastApplied = new Map<string, JsonObject>();
+  readonly #lastApplyResults = new Map<string, JsonObject>();
 
   /** @param agentCluster When impersonating, the agent's own instance, whose caches are shared. */
   constructor(options: KubernetesClusterOptions, agentCluster?: KubernetesCluster) {
@@ -101,9 +101,9 @@ export class KubernetesCluster implements ClusterPort {
   /** The same cluster as another user. Connections and discovery are shared; watches and cached objects are not. */
   impersonating(user: string): KubernetesCluster {
     const cluster =
-      this.#impersonated.get(user) ??
+      this.#clustersByUser.get(user) ??
       new KubernetesCluster({ ...this.#options, client: this.#client.impersonating(user) }, this);
-    this.#impersonated.set(user, cluster);
+    this.#clustersByUser.set(user, cluster);
     return cluster;
   }
 
@@ -114,8 +114,8 @@ export class KubernetesCluster implements ClusterPort {
     return { ...served, facts: await this.#kindFacts.read(found) };
   }
 
-  async readCapabilities(isFresh: boolean): ReturnType<ClusterPort["readCapabilities"]> {
-    return this.#discovery.capabilities(isFresh);
+  async readCapabilities(bypassesCache: boolean): ReturnType<ClusterPort["readCapabilities"]> {
+    return this.#discovery.capabilities(bypassesCache);
   }
 
   /** Reads an object. A forbidden object is `unreadable`, and an unreachable server throws. */
@@ -192,8 +192,8 @@ export class KubernetesCluster implements ClusterPort {
       mayWrite,
     });
     if (!isDryRun && changesDiscovery(ref.id)) this.#invalidateDiscovery();
-    const object = shareEqualParts(response.body, this.#lastApplied.get(ref.id.kind));
-    this.#lastApplied.set(ref.id.kind, object);
+    const object = shareEqualParts(response.body, this.#lastApplyResults.get(ref.id.kind));
+    this.#lastApplyResults.set(ref.id.kind, object);
     return { object, isCreated: response.status === 201 };
   }
 

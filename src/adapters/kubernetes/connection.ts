@@ -57,8 +57,9 @@ export function connectKubernetes(options: ConnectOptions): {
   const { pins, credentials: source } = options;
   let hasLoggedServer = false;
   const credentials = new CredentialCache(async (signal) => {
-    const plugin = { log, signal, host: options.host };
-    const loaded = await (pins?.load(source, plugin) ?? loadCredentials(source, plugin));
+    const pluginOptions = { log, signal, host: options.host };
+    const loaded = await (pins?.load(source, pluginOptions) ??
+      loadCredentials(source, pluginOptions));
     // Logged once, because a kubeconfig may select another cluster than the user expects.
     const { server, context } = loaded;
     if (!hasLoggedServer) log.info(`using the API server at ${server}`, context ? { context } : {});

@@ -17,7 +17,7 @@ const SERIES_MS = 10 * 60_000;
 const LONG_SERIES_MS = 60 * 60_000;
 const SERIES_MAX = 2_000;
 /** The API's size limit for an Event's message. */
-const NOTE_BYTES_MAX = 1_024;
+const MESSAGE_BYTES_MAX = 1_024;
 
 interface Series {
   readonly path: string;
@@ -139,7 +139,7 @@ export class EventRecorder {
 }
 
 function messageOf({ note }: ClusterEvent): string {
-  return truncateBytes(note, NOTE_BYTES_MAX);
+  return truncateBytes(note, MESSAGE_BYTES_MAX);
 }
 
 function seriesKey({ regarding, type, reason, note, isSeries }: ClusterEvent): string {

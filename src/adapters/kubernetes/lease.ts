@@ -23,7 +23,7 @@ const SAFETY_MARGIN_MS = 5_000;
  * still write. It lets a successor, which sees each renewal a little late, take over within the
  * Lease's duration. It names the holder because older Lockstep versions neither remove nor obey it.
  */
-const RENEW_DEADLINE = "lockstep.dev/renew-deadline";
+const RENEW_DEADLINE_ANNOTATION = "lockstep.dev/renew-deadline";
 
 const TRIES_MAX = 3;
 /** The time limit of a request. It leaves time for another attempt before the Lease expires. */
@@ -187,7 +187,9 @@ export class KubernetesLease implements LeasePort {
       previousObservation?.record === record ? previousObservation.atMs : this.#options.clock.now();
     this.#observed.set(name, { record, atMs });
     const [, deadlineMs, holder] =
-      /^(\d+) (.+)$/.exec(textAt(lease, "metadata", "annotations", RENEW_DEADLINE) ?? "") ?? [];
+      /^(\d+) (.+)$/.exec(
+        textAt(lease, "metadata", "annotations", RENEW_DEADLINE_ANNOTATION) ?? "",
+      ) ?? [];
     if (holder === holderOf(lease)) return atMs + Number(deadlineMs) + SAFETY_MARGIN_MS;
     return atMs + (numberAt(spec, "leaseDurationSeconds") ?? DURATION_SECONDS) * 1_000;
   }
@@ -204,7 +206,7 @@ export class KubernetesLease implements LeasePort {
   }
 
   #annotations(): JsonObject {
-    return { [RENEW_DEADLINE]: `${RENEW_WITHIN_MS} ${this.#options.holder}` };
+    return { [RENEW_DEADLINE_ANNOTATION]: `${RENEW_WITHIN_MS} ${this.#options.holder}` };
   }
 
   #freshSpec(): JsonObject {
@@ -224,7 +226,7 @@ export class KubernetesLease implements LeasePort {
       return undefined;
     }
     this.#throwOnError(response, name);
-    if (lastLease !== undefined && !isLaterVersionOf(response.body, lastLease)) {
+    if (lastLease !== undefined && !isSameOrLaterVersion(response.body, lastLease)) {
       this.#unreportedResets.add(name);
     }
     this.#lastLeases.set(name, response.body);
@@ -235,7 +237,7 @@ export class KubernetesLease implements LeasePort {
     const { namespace } = this.#options;
     return this.#send({
       method: "POST",
-      path: this.#query(this.#path("")),
+      path: this.#withFieldManager(this.#path("")),
       body: {
         apiVersion: "coordination.k8s.io/v1",
         kind: "Lease",
@@ -259,7 +261,7 @@ export class KubernetesLease implements LeasePort {
   async #merge(name: string, body: JsonObject): Promise<ApiResponse> {
     return this.#send({
       method: "PATCH",
-      path: this.#query(this.#path(name)),
+      path: this.#withFieldManager(this.#path(name)),
       contentType: "application/merge-patch+json",
       body,
     });
@@ -283,7 +285,7 @@ export class KubernetesLease implements LeasePort {
     const { namespace } = this.#options;
     const response = await this.#options.client.send({
       method: "POST",
-      path: this.#query("/api/v1/namespaces"),
+      path: this.#withFieldManager("/api/v1/namespaces"),
       body: { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } },
     });
     if (response.status >= 400 && response.status !== 409) {
@@ -310,7 +312,7 @@ export class KubernetesLease implements LeasePort {
     return name === "" ? leases : `${leases}/${encodeURIComponent(name)}`;
   }
 
-  #query(path: string): string {
+  #withFieldManager(path: string): string {
     return `${path}?fieldManager=${encodeURIComponent(this.#options.manager)}`;
   }
 
@@ -324,7 +326,7 @@ function isMissingNamespace(response: ApiResponse): boolean {
   return response.status === 404 && textAt(response.body, "details", "kind") === "namespaces";
 }
 
-function isLaterVersionOf(lease: JsonObject, previousLease: JsonObject): boolean {
+function isSameOrLaterVersion(lease: JsonObject, previousLease: JsonObject): boolean {
   return (
     uidOf(lease) === uidOf(previousLease) &&
     !(Number(resourceVersionOf(lease)) < Number(resourceVersionOf(previousLease)))

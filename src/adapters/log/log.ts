@@ -1,6 +1,6 @@
 import { pino } from "pino";
 import { maskCredentials } from "../../core/model/base/masking.ts";
-import { visibleText } from "../../core/model/base/text.ts";
+import { escapeInvisibleCharacters } from "../../core/model/base/text.ts";
 import type { LogFields, LogPort } from "../../ports/log-port.ts";
 
 type LogLevel = "debug" | "info" | "warn" | "error";
@@ -84,7 +84,7 @@ function textLines({ write }: LogOptions): (entry: Entry) => void {
   return ({ level, message, fields }) => {
     const time = new Date().toISOString().slice(11, 19);
     const pairs = Object.entries(fields).map(([key, value]) => `${key}=${formatField(value)}`);
-    write(`${visibleText([time, level.padEnd(5), message, ...pairs].join(" "))}\n`);
+    write(`${escapeInvisibleCharacters([time, level.padEnd(5), message, ...pairs].join(" "))}\n`);
   };
 }
 

@@ -36,24 +36,24 @@ export function createMetrics(): ScrapedMetrics {
   registerStackGauges(registry, () => readStacks?.() ?? []);
   const contestedLabelsByStack = new Map<string, readonly ContestedLabels[]>();
   const phasesByStack = new Map<string, ReadonlySet<string>>();
-  const passStartsMs = new Map<string, number>();
+  const passStartMsByStack = new Map<string, number>();
   const passAge: Gauge<"stack"> = new Gauge({
     name: "lockstep_pass_age_seconds",
     help: "Age of the running pass in seconds, or 0 between passes",
     labelNames: ["stack"],
     registers: [registry],
     collect() {
-      for (const [stack, atMs] of passStartsMs) {
+      for (const [stack, atMs] of passStartMsByStack) {
         passAge.set({ stack }, (performance.now() - atMs) / 1000);
       }
     },
   });
   return {
     passStarted(stack) {
-      passStartsMs.set(stack, performance.now());
+      passStartMsByStack.set(stack, performance.now());
     },
     passEnded({ stack, outcome, durationMs }) {
-      passStartsMs.delete(stack);
+      passStartMsByStack.delete(stack);
       passAge.set({ stack }, 0);
       instruments.passes.inc({ stack, outcome });
       instruments.duration.observe({ stack }, durationMs / 1000);
@@ -144,9 +144,9 @@ function createInstruments(registry: Registry): {
   };
 }
 
-type Reader = (stack: StackHealth) => boolean | number | undefined;
+type GaugeReader = (stack: StackHealth) => boolean | number | undefined;
 
-const GAUGES: readonly (readonly [name: string, help: string, read: Reader])[] = [
+const GAUGES: readonly (readonly [name: string, help: string, read: GaugeReader])[] = [
   ["in_sync", "1 if the stack is in sync", (stack) => stack.isInSync],
   ["suspended", "1 if the stack is suspended", (stack) => stack.isSuspended],
   ["lease_held", "1 if this replica holds the stack's Lease", (stack) => stack.isLeader],

@@ -59,7 +59,7 @@ export class Receiver implements NotificationPort {
     const time = new Date(clock.now()).toISOString();
     this.#queue.push({ id: randomUUID(), time, cluster, ...notification });
     const oldest = this.#queue.length > QUEUE_LENGTH_MAX ? this.#queue.shift() : undefined;
-    if (oldest !== undefined) this.#record(oldest, { reason: "the queue is full" });
+    if (oldest !== undefined) this.#recordOutcome(oldest, { reason: "the queue is full" });
     this.#drainPromise ??= this.#drain();
   }
 
@@ -76,7 +76,7 @@ export class Receiver implements NotificationPort {
 
   async #drain(): Promise<void> {
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
-      this.#record(next, await this.#deliver(next));
+      this.#recordOutcome(next, await this.#deliver(next));
     }
     this.#drainPromise = undefined;
   }
@@ -99,13 +99,13 @@ export class Receiver implements NotificationPort {
 
   async #post(delivery: Delivery): Promise<Failure | undefined> {
     const { type, url, urlFile, urlEnv, secretFile, secretEnv } = this.#config;
-    const target = checkReceiverUrl(url ?? (await this.#readSecret(urlFile, urlEnv)));
-    if (!target.ok) return { reason: `its URL ${target.what}` };
+    const checkedUrl = checkReceiverUrl(url ?? (await this.#readSecret(urlFile, urlEnv)));
+    if (!checkedUrl.ok) return { reason: `its URL ${checkedUrl.what}` };
     const body = type === "slack" ? slackBody(delivery) : JSON.stringify(delivery);
     const signature =
       type === "slack" ? {} : signatureHeader(body, await this.#readSecret(secretFile, secretEnv));
     const response = await this.#client.send({
-      url: new URL(target.value),
+      url: new URL(checkedUrl.value),
       method: "POST",
       headers: { "content-type": "application/json", ...signature },
       body,
@@ -133,7 +133,7 @@ export class Receiver implements NotificationPort {
     return { reason: `the request failed (${code})`, retryAfterMs: 0 };
   }
 
-  #record({ stack, event }: Delivery, failure: Failure | undefined): void {
+  #recordOutcome({ stack, event }: Delivery, failure: Failure | undefined): void {
     const { log, metrics, name } = this.#options;
     metrics.notified({ stack, outcome: failure === undefined ? "sent" : "dropped" });
     if (failure === undefined) return;

@@ -36,7 +36,7 @@ export function openRenderers(
     variables,
     timeoutMs,
     scratchParents: [tmpdir(), join(workDir, "render")],
-    privateParents: existsSync(SHARED_MEMORY) ? [SHARED_MEMORY, tmpdir()] : [tmpdir()],
+    secretScratchParents: existsSync(SHARED_MEMORY) ? [SHARED_MEMORY, tmpdir()] : [tmpdir()],
   };
   const keyFile = stack.decryption?.ageKeyFile;
   // `isUnmerged` marks a pull request, whose files must not be decrypted.

@@ -24,7 +24,7 @@ import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/file
 import { folderOf, isWithin } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
-import { parseJsonText } from "../../core/model/object/json.ts";
+import { parseStrictJson } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { buildCheckOutOptions } from "../source/checkout.ts";
@@ -136,18 +136,18 @@ class EditSearch<D extends AdoptableDrift> {
 
   async #adopt(drift: D, unit: RenderUnit<D>): Promise<SourceEdit | UnadoptedReason> {
     if (this.#shouldStop()) return "search-limit";
-    const goal = findRenderedField(unit.objects, drift);
-    if (typeof goal === "string") return goal;
+    const field = findRenderedField(unit.objects, drift);
+    if (typeof field === "string") return field;
     // Check again: the working tree may encrypt or substitute a value that is plain in the active
     // revision.
-    const reason = findUnadoptableReason(drift, { manifest: goal.object, includesRights: true });
+    const reason = findUnadoptableReason(drift, { manifest: field.object, includesRights: true });
     if (reason !== undefined) return reason;
-    const { file } = goal.object.location;
+    const { file } = field.object.location;
     const build = unit.builds.find(({ path }) => isWithin(file, folderOf(path))) ?? unit.builds[0];
     if (build === undefined) return "no-file";
     const isOverlay = KUSTOMIZATION_FILE.test(file);
     const candidates = await (isOverlay ? findOverlayEdits : findValuesEdits)(
-      goal,
+      field,
       build,
       this.#context,
     );
@@ -205,7 +205,7 @@ interface EditContext {
 }
 
 async function findOverlayEdits(
-  goal: RenderedField,
+  field: RenderedField,
   { path }: SelectedFile,
   { draft, sharedFiles }: EditContext,
 ): Promise<CandidateEdits> {
@@ -219,18 +219,18 @@ async function findOverlayEdits(
       : await draft.open(referencedPath);
     if (file !== undefined) files.push(file);
   }
-  return overlayEdits(goal, overlay, files);
+  return overlayEdits(field, overlay, files);
 }
 
 async function findValuesEdits(
-  goal: RenderedField,
-  chart: SelectedFile,
+  field: RenderedField,
+  chartFile: SelectedFile,
   context: EditContext,
 ): Promise<CandidateEdits> {
-  const file = await findValuesFile(chart.path, context);
+  const file = await findValuesFile(chartFile.path, context);
   if (file === undefined) return "no-values-file";
-  const values = await readValues(chart, context.draft);
-  return values === undefined ? "render-failed" : valuesEdits(goal, file, values);
+  const values = await readValues(chartFile, context.draft);
+  return values === undefined ? "render-failed" : valuesEdits(field, file, values);
 }
 
 /**
@@ -238,10 +238,10 @@ async function findValuesEdits(
  * qualifies only if no other stack or environment uses it.
  */
 async function findValuesFile(
-  chart: string,
+  chartFile: string,
   { draft, sharedFiles, valuesFiles }: EditContext,
 ): Promise<SourceText | undefined> {
-  const folder = folderOf(chart);
+  const folder = folderOf(chartFile);
   const defaultsPath = posix.join(folder, "values.yaml");
   const configuredPaths = valuesFiles.map((configuredPath) => valuesPath(folder, configuredPath));
   const hasOtherEnvironments = [...draft.entries.keys()].some(
@@ -253,8 +253,8 @@ async function findValuesFile(
   );
   for (const path of configuredPaths.length === 0 ? [defaultsPath] : configuredPaths.toReversed()) {
     const isShared =
-      sharedFiles.isFileShared(path, chart) ||
-      (path === defaultsPath && (hasOtherEnvironments || sharedFiles.isBuildShared(chart)));
+      sharedFiles.isFileShared(path, chartFile) ||
+      (path === defaultsPath && (hasOtherEnvironments || sharedFiles.isBuildShared(chartFile)));
     const file = isShared ? undefined : await draft.open(path);
     if (file !== undefined) return file;
   }
@@ -266,16 +266,16 @@ async function findValuesFile(
  * downloaded dependencies.
  */
 async function readValues(
-  chart: SelectedFile,
+  chartFile: SelectedFile,
   draft: DraftCommit,
 ): Promise<ChartValues | undefined> {
-  const path = posix.join(folderOf(chart.path), "templates/zz-lockstep-values.yaml");
-  const { files } = await draft.renderRaw([chart], {
+  const path = posix.join(folderOf(chartFile.path), "templates/zz-lockstep-values.yaml");
+  const { files } = await draft.renderRaw([chartFile], {
     path,
     text: "values: {{ toJson .Values | b64enc }}\n",
   });
   const output = files.find((each) => each.path === path);
   const [, encoded = ""] = /^values: (\S+)/m.exec(output?.text ?? "") ?? [];
-  const parsed = parseJsonText(Buffer.from(encoded, "base64").toString());
+  const parsed = parseStrictJson(Buffer.from(encoded, "base64").toString());
   return parsed && { merged: parsed.value, hasSecrets: output?.secrets !== undefined };
 }

@@ -44,31 +44,31 @@ export class SharedFiles {
   }
 
   /** Whether another build or stack uses the kustomization or chart with this main file. */
-  isBuildShared(build: string): boolean {
+  isBuildShared(buildFile: string): boolean {
     return (
-      this.#isUsedOutside(folderOf(build), build) ||
-      this.#isUsedOutside(build, build) ||
-      ancestorsOf(build).some((folder) =>
+      this.#isUsedOutside(folderOf(buildFile), buildFile) ||
+      this.#isUsedOutside(buildFile, buildFile) ||
+      ancestorsOf(buildFile).some((folder) =>
         [...(this.#referrers.get(folder) ?? [])].some(({ kind }) => kind === "symlink"),
       ) ||
-      this.#otherStacks.some(({ source }) => isWithin(build, normalizeFolder(source.path)))
+      this.#otherStacks.some(({ source }) => isWithin(buildFile, normalizeFolder(source.path)))
     );
   }
 
   /** Whether anything besides the given build reads this patch, resource or values file. */
-  isFileShared(path: string, build: string): boolean {
+  isFileShared(path: string, buildFile: string): boolean {
     return (
-      this.#isUsedOutside(path, build) ||
+      this.#isUsedOutside(path, buildFile) ||
       this.#otherStacks.some(({ source, helm }) => {
         const folder = normalizeFolder(source.path);
-        const chart = isWithin(build, folder) ? folderOf(build) : folder;
+        const chart = isWithin(buildFile, folder) ? folderOf(buildFile) : folder;
         return helm.valuesFiles.some((reference) => valuesPath(chart, reference) === path);
       })
     );
   }
 
-  #isUsedOutside(path: string, build: string): boolean {
-    return [...(this.#referrers.get(path) ?? [])].some((referrer) => referrer.path !== build);
+  #isUsedOutside(path: string, buildFile: string): boolean {
+    return [...(this.#referrers.get(path) ?? [])].some((referrer) => referrer.path !== buildFile);
   }
 }
 

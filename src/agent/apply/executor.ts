@@ -51,7 +51,7 @@ export interface Execution {
   readonly needsRequeue: boolean;
 }
 
-interface Parts {
+interface ExecutorDependencies {
   readonly state: StateStore;
   readonly source: Pick<SourceTracker, "inputs" | "isCurrent">;
   readonly cache: Pick<ClusterCache, "recordWrite" | "recordDelete">;
@@ -72,13 +72,13 @@ const NOTHING_SENT: StepOutcomes = { results: new Map(), acknowledgements: new M
 /** Executes plans, and tracks slow writes until their outcome can be recorded. */
 export class Executor {
   readonly #setup: StackSetup;
-  readonly #parts: Parts;
+  readonly #dependencies: ExecutorDependencies;
   readonly #slowWrites = new Map<ObjectKey, SlowWrite>();
   #isWriting = false;
 
-  constructor(setup: StackSetup, parts: Parts) {
+  constructor(setup: StackSetup, dependencies: ExecutorDependencies) {
     this.#setup = setup;
-    this.#parts = parts;
+    this.#dependencies = dependencies;
   }
 
   get isWriting(): boolean {
@@ -132,7 +132,7 @@ export class Executor {
   }
 
   async #send(plan: Plan, scope: ApplySetScope, isLeader: () => boolean): Promise<StepOutcomes> {
-    const { source, state } = this.#parts;
+    const { source, state } = this.#dependencies;
     if (isLeader()) await state.read();
     if (!isLeader() || !state.allowsWrites) return NOTHING_SENT;
     function mayWrite(): boolean {
@@ -175,7 +175,7 @@ export class Executor {
   ): Promise<Outcome | undefined> {
     const key = objectKey(step.ref.id);
     let lateOutcome: Outcome | undefined;
-    const outcome = await this.#parts.requests.run({
+    const outcome = await this.#dependencies.requests.run({
       keys: [key],
       send: async () => this.#recordOutcome(key, step, await request()),
       onLateResult: (result) => {
@@ -197,8 +197,8 @@ export class Executor {
 
   #recordOutcome(key: ObjectKey, step: Step | AcknowledgeStep, outcome: Outcome): Outcome {
     const { config, ports } = this.#setup;
-    if (outcome.object !== undefined) this.#parts.cache.recordWrite(key, outcome.object);
-    if (outcome.kind === "deleted") this.#parts.cache.recordDelete(key);
+    if (outcome.object !== undefined) this.#dependencies.cache.recordWrite(key, outcome.object);
+    if (outcome.kind === "deleted") this.#dependencies.cache.recordDelete(key);
     if ("after" in step) {
       const count = countWrites(step, outcome);
       const verb = outcome.kind === "written" && count === 1 ? "apply" : "transfer";

@@ -128,7 +128,7 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
     });
     return { kind: "written", object };
   } catch (error) {
-    const failure = { ...failureOf(error), isHalfDone };
+    const failure = { ...toFailureOutcome(error), isHalfDone };
     return failure.kind === "refused" && live === undefined
       ? { ...failure, error: asCreateError(failure.error) }
       : failure;
@@ -136,7 +136,7 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
 }
 
 async function remove(request: DeleteRequest, cluster: ClusterPort): Promise<Outcome> {
-  return cluster.delete(request).then((): Outcome => ({ kind: "deleted" }), failureOf);
+  return cluster.delete(request).then((): Outcome => ({ kind: "deleted" }), toFailureOutcome);
 }
 
 /**
@@ -150,7 +150,7 @@ async function removeRevertAnnotation(
   if (annotationOf(live, CONTROL_KEYS.revert) === undefined) return SKIPPED;
   return cluster
     .patchOwnership({ ref, patch: removeAnnotationPatch(live) })
-    .then((object): Outcome => ({ kind: "written", object }), failureOf);
+    .then((object): Outcome => ({ kind: "written", object }), toFailureOutcome);
 }
 
 function removeAnnotationPatch(live: JsonObject): readonly JsonPatchOperation[] {
@@ -161,7 +161,9 @@ function removeAnnotationPatch(live: JsonObject): readonly JsonPatchOperation[] 
   ];
 }
 
-function failureOf(error: unknown): Extract<StepResult, { readonly kind: "conflict" | "refused" }> {
+function toFailureOutcome(
+  error: unknown,
+): Extract<StepResult, { readonly kind: "conflict" | "refused" }> {
   if (!(error instanceof ClusterError)) throw error;
   const { code, message, retry } = error;
   return code === "conflict"

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { WatchedHistory } from "../../core/drift/watched-edits.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
-import { put, toggle } from "../../core/model/base/collections.ts";
+import { setOrDelete, setMembership } from "../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { haveSameItems, Memos } from "../../core/model/base/memoize.ts";
@@ -177,7 +177,7 @@ export class ClusterCache {
    * @throws {ClusterError}
    */
   async observe(desired: DesiredState, options: ObserveOptions): Promise<ObservedState> {
-    const index = this.#indexOf(desired);
+    const index = this.#updateIndex(desired);
     await this.#updateWatches(index, options);
     const stateWatch = this.#agentWatches.stateOf(namedSelection(this.#state.ref));
     const state = stateWatch?.objects.get(objectKey(this.#state.ref.id));
@@ -341,7 +341,9 @@ export class ClusterCache {
   /** Whether any member may still be labelled with an earlier name of the stack. */
   hasMembersWithEarlierName(): boolean {
     const { rules } = this.#setup;
-    const labels = [...rules.earlierApplySetIds].map((set) => memberLabelSelector(set));
+    const labels = [...rules.earlierApplySetIds].map((applySetId) =>
+      memberLabelSelector(applySetId),
+    );
     return this.watches.all.some((watch) => {
       const { kind, objects } = watch.state();
       if (!labels.includes(watch.selection.labelSelector) || kind === "not-served") return false;
@@ -366,7 +368,7 @@ export class ClusterCache {
     );
   }
 
-  #indexOf(desired: DesiredState): RevisionIndex {
+  #updateIndex(desired: DesiredState): RevisionIndex {
     const previous = this.#revision;
     const isSame = previous !== undefined && haveSameIndex(previous.desired, desired, this.#setup);
     const index = isSame ? previous.index : indexRevision(desired, this.#setup);
@@ -409,7 +411,7 @@ export class ClusterCache {
       ...members,
       ...refs.slice(0, NAMED_WATCHES_MAX).map(namedSelection),
       ...index.podSelections,
-      ...refs.flatMap((ref) => podSelections(bodyOfRef(ref), this.#setup.rules.versionPaths)),
+      ...refs.flatMap((ref) => podSelections(stubObjectOf(ref), this.#setup.rules.versionPaths)),
       ...this.#relatedObjects.selections,
       ...(await this.#autoscalers.select(index)),
       ...this.#references.selections,
@@ -498,14 +500,14 @@ export class ClusterCache {
       ? { kind: "present", object: member }
       : observed;
     if (observation === undefined) this.#responses.forget(key);
-    toggle(this.#orphans, key, isOrphan);
+    setMembership(this.#orphans, key, isOrphan);
     const previous = this.#observations.get(key);
     const isSame =
       previous?.kind === "present" && observation?.kind === "present"
         ? previous.object === observation.object
         : isDeepStrictEqual(previous, observation);
-    if (!isSame) put(this.#observations, key, observation);
-    return toggle(this.#members, key, member !== undefined) || !isSame;
+    if (!isSame) setOrDelete(this.#observations, key, observation);
+    return setMembership(this.#members, key, member !== undefined) || !isSame;
   }
 
   #findMember(key: ObjectKey, lists: readonly ResourceWatch[]): JsonObject | undefined {
@@ -529,7 +531,7 @@ export class ClusterCache {
     const related = this.#relatedObjects.track(key, object && this.relatedOf(key, object));
     const resource = object && { object, namespaces: this.#namespacesOf(object) };
     const owned = this.#ownedObjects.track(key, resource, this.#findLive);
-    toggle(
+    setMembership(
       this.#referringKeys,
       key,
       object !== undefined && mayHaveReferences(object, this.#catalogue),
@@ -577,13 +579,13 @@ export class ClusterCache {
       };
     }
     return [
-      put(this.#deletedJobs, key, deletedJob),
-      put(this.#edits, key, reuseIfEqual(this.#edits.get(key), history)),
+      setOrDelete(this.#deletedJobs, key, deletedJob),
+      setOrDelete(this.#edits, key, reuseIfEqual(this.#edits.get(key), history)),
     ].includes(true);
   }
 }
 
-function bodyOfRef({ id, apiVersion }: ObjectRef): JsonObject {
+function stubObjectOf({ id, apiVersion }: ObjectRef): JsonObject {
   return {
     apiVersion,
     kind: id.kind,

@@ -20,18 +20,18 @@ type KeysResult = Pick<ConfigSourceView, "keys" | "reason">;
 export class DigestKeys {
   readonly selection: Selection;
   readonly #ports: StackPorts;
-  readonly #ref: ObjectRef;
+  readonly #secretRef: ObjectRef;
   #failure: { readonly reason: string; readonly retryAtMs: number } | undefined;
   #temporarySecret: JsonObject | undefined;
   #cachedKeys: { readonly data: Json | undefined; readonly keys: KeysResult } | undefined;
 
   constructor({ ports, agentNamespace: namespace }: StackSetup) {
     this.#ports = ports;
-    this.#ref = {
+    this.#secretRef = {
       id: { group: "", kind: "Secret", namespace, name: SECRET_NAME },
       apiVersion: "v1",
     };
-    this.selection = namedSelection(this.#ref);
+    this.selection = namedSelection(this.#secretRef);
   }
 
   /**
@@ -41,7 +41,7 @@ export class DigestKeys {
   async read(watches: Watches, mayCreate: boolean): Promise<KeysResult> {
     const { clock, contentKeys } = this.#ports;
     const state = watches.stateOf(this.selection);
-    const secret = state?.objects.get(objectKey(this.#ref.id));
+    const secret = state?.objects.get(objectKey(this.#secretRef.id));
     if (secret !== undefined) return this.#loadKeys(secret);
     if (state?.kind !== "synced") {
       return { keys: undefined, reason: state?.reason || "the digest keys have not been read yet" };
@@ -63,7 +63,7 @@ export class DigestKeys {
 
   async #create(): Promise<JsonObject> {
     const { agentCluster: cluster, contentKeys } = this.#ports;
-    const ref = this.#ref;
+    const ref = this.#secretRef;
     const observed = await cluster.read(ref);
     if (observed.kind === "present") return observed.object;
     const { name, namespace } = ref.id;
@@ -93,7 +93,7 @@ export class DigestKeys {
       const keys = this.#ports.contentKeys.open(secret);
       const reason =
         keys === undefined
-          ? `${objectKey(this.#ref.id)} has no valid digest key (k1: at least 16 bytes); delete it so that Lockstep recreates it`
+          ? `${objectKey(this.#secretRef.id)} has no valid digest key (k1: at least 16 bytes); delete it so that Lockstep recreates it`
           : "";
       this.#cachedKeys = { data, keys: { keys, reason } };
     }

@@ -1,4 +1,4 @@
-import { put } from "../../core/model/base/collections.ts";
+import { setOrDelete } from "../../core/model/base/collections.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { groupOf, versionOf } from "../../core/model/object/object-id.ts";
 import type { KindFacts } from "../../core/rollout/rollout-status.ts";
@@ -40,7 +40,7 @@ export class KindFactsCache {
       const group = groupOf(apiVersion);
       const served = await this.#cluster.findKind({ group, kind, version: versionOf(apiVersion) });
       const facts = reuseIfEqual(this.#facts.get(key), served?.facts ?? NO_FACTS);
-      if (put(this.#facts, key, facts)) onChange();
+      if (setOrDelete(this.#facts, key, facts)) onChange();
     }
   }
 }

@@ -47,7 +47,7 @@ export class MemberKinds {
   readonly #ports: StackPorts;
   readonly #state: State;
   readonly #watches: Watches;
-  readonly #backoff = new Map<string, { readonly untilMs: number; readonly count: number }>();
+  readonly #backoffByKind = new Map<string, { readonly untilMs: number; readonly count: number }>();
   /**
    * The combined state versions of the CRD and APIService watches. A change clears all backoffs.
    */
@@ -81,7 +81,7 @@ export class MemberKinds {
       .filter(({ selection }) => API_DEFINITION_GROUPS.has(groupOf(selection.apiVersion)))
       .map((each) => each.state().version)
       .join();
-    if (apiWatchVersions !== this.#apiWatchVersions) this.#backoff.clear();
+    if (apiWatchVersions !== this.#apiWatchVersions) this.#backoffByKind.clear();
     this.#apiWatchVersions = apiWatchVersions;
     this.#kindsInGit = index.kinds.map(kindKeyOf);
     this.#watchedKinds = [...index.kinds];
@@ -91,14 +91,14 @@ export class MemberKinds {
       if (this.#kindsInGit.includes(recordedKind)) continue;
       const kind = parseKind(recordedKind);
       const servedKind =
-        kind.kind !== ANY_KIND && this.#isDue(recordedKind)
+        kind.kind !== ANY_KIND && this.#isLookupDue(recordedKind)
           ? await this.#ports.cluster.findKind(kind)
           : undefined;
       if (servedKind === undefined) {
         this.#unservedKinds.push(recordedKind);
         continue;
       }
-      this.#backoff.delete(recordedKind);
+      this.#backoffByKind.delete(recordedKind);
       this.#watchedKinds.push({ apiVersion: apiVersionOf(servedKind), kind: servedKind.kind });
     }
     return this.#selections();
@@ -107,14 +107,15 @@ export class MemberKinds {
   /** Finds out which of the unserved kinds were removed from the cluster. */
   async detectRemovedKinds(): Promise<void> {
     for (const [kind, reason] of this.findListFailures().listFailed) {
-      if (reason !== NOT_SERVED || this.#kindsInGit.includes(kind) || !this.#isDue(kind)) continue;
+      if (reason !== NOT_SERVED || this.#kindsInGit.includes(kind) || !this.#isLookupDue(kind))
+        continue;
       if (await isKindRemoved(this.#ports.agentCluster, kind)) {
         this.#removedKinds.add(kind);
         continue;
       }
-      const count = (this.#backoff.get(kind)?.count ?? 0) + 1;
+      const count = (this.#backoffByKind.get(kind)?.count ?? 0) + 1;
       const untilMs = nextAttemptAtMs(BACKOFF, { atMs: this.#ports.clock.now(), count });
-      this.#backoff.set(kind, { untilMs, count });
+      this.#backoffByKind.set(kind, { untilMs, count });
     }
   }
 
@@ -147,14 +148,14 @@ export class MemberKinds {
    */
   findStaleWatchWarnings(): readonly Warning[] {
     return this.#selections().flatMap((selection) => {
-      const where = kindKeyOf(selection);
+      const kindName = kindKeyOf(selection);
       const state = this.#watches.stateOf(selection);
       const isStale =
         state?.kind === "unreadable" && // A watch over several namespaces has no single resource version.
         (state.resourceVersion !== "" || state.objects.size > 0) &&
-        this.#kindsInGit.includes(where);
+        this.#kindsInGit.includes(kindName);
       return isStale
-        ? [{ where, what: `drift is unknown until the watch recovers: ${state.reason}` }]
+        ? [{ where: kindName, what: `drift is unknown until the watch recovers: ${state.reason}` }]
         : [];
     });
   }
@@ -173,7 +174,7 @@ export class MemberKinds {
     const kinds = new Set((await this.#state.read()).content.scope.kinds);
     for (const recordedKind of kinds) {
       const { group, kind } = parseKind(recordedKind);
-      if (kind !== ANY_KIND || !this.#isDue(recordedKind)) continue;
+      if (kind !== ANY_KIND || !this.#isLookupDue(recordedKind)) continue;
       const searchResult = await this.#ports.cluster.findKindsOf(
         memberLabelSelector(...this.#state.applySetIds),
         group,
@@ -188,8 +189,8 @@ export class MemberKinds {
     return kinds;
   }
 
-  #isDue(kind: string): boolean {
-    return this.#ports.clock.now() >= (this.#backoff.get(kind)?.untilMs ?? 0);
+  #isLookupDue(kind: string): boolean {
+    return this.#ports.clock.now() >= (this.#backoffByKind.get(kind)?.untilMs ?? 0);
   }
 }
 

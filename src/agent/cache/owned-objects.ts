@@ -1,5 +1,5 @@
 import type { Warning } from "../../core/manifests/manifest.ts";
-import { Index, put, uniqueBy } from "../../core/model/base/collections.ts";
+import { Index, setOrDelete, uniqueBy } from "../../core/model/base/collections.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
@@ -47,7 +47,7 @@ export class OwnedObjects {
   #selections: ReadonlyMap<string, readonly Selection[]> = new Map();
   #failures: ReadonlyMap<string, readonly ListFailure[]> = new Map();
   /** Keyed by `apiVersion/kind`. */
-  readonly #isNamespaced = new Map<string, boolean>();
+  readonly #isNamespacedByKind = new Map<string, boolean>();
   #needsWatchUpdate = false;
   #warnings: readonly Warning[] | undefined;
 
@@ -174,7 +174,7 @@ export class OwnedObjects {
 
   #setRoot(key: ObjectKey, root: TrackedResource | undefined): void {
     const previous = this.#roots.get(key);
-    put(this.#roots, key, root);
+    setOrDelete(this.#roots, key, root);
     this.#needsWatchUpdate = true;
     if (previous !== undefined) this.#rootsByUid.delete(previous.uid);
     if (previous?.templateWorkload) this.#rootsByTemplate.delete(previous.templateWorkload, key);
@@ -199,11 +199,11 @@ export class OwnedObjects {
   async #isNamespacedKind(apiVersion: string, kind: string): Promise<boolean> {
     const key = `${apiVersion}/${kind}`;
     const isNamespaced =
-      this.#isNamespaced.get(key) ??
+      this.#isNamespacedByKind.get(key) ??
       (await this.#cluster.findKind({ group: groupOf(apiVersion), kind }).catch(ignoreApiError))
         ?.isNamespaced;
     if (isNamespaced === undefined) return true;
-    this.#isNamespaced.set(key, isNamespaced);
+    this.#isNamespacedByKind.set(key, isNamespaced);
     return isNamespaced;
   }
 

@@ -1,4 +1,4 @@
-import { Index, put } from "../../core/model/base/collections.ts";
+import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { compareText } from "../../core/model/base/text.ts";
 import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
 import { isSelected } from "../../core/model/object/label-index.ts";
@@ -51,7 +51,7 @@ export class PodIndex {
       .stateOf(podSelection(isPod ? "Pod" : "ReplicaSet", namespace))
       ?.objects.get(key);
     const previous = this.#objects.get(key);
-    if (!put(this.#objects, key, object)) return [];
+    if (!setOrDelete(this.#objects, key, object)) return [];
     const affectedWorkloads: ObjectKey[] = [];
     for (const version of [previous, object].filter((each) => each !== undefined)) {
       const labels = objectAt(version, "metadata", "labels");

@@ -1,4 +1,4 @@
-import { put } from "../../core/model/base/collections.ts";
+import { setOrDelete } from "../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
@@ -95,7 +95,10 @@ export class ReferencedObjects {
         : watchedObject;
     const isAbsent = namedState?.kind === "synced" && !namedState.objects.has(key);
     const read = this.#findCachedRead(key, object !== undefined) ?? (isAbsent ? ABSENT : undefined);
-    return [put(this.#watchedObjects, key, object), put(this.#reads, key, read)].includes(true);
+    return [
+      setOrDelete(this.#watchedObjects, key, object),
+      setOrDelete(this.#reads, key, read),
+    ].includes(true);
   }
 
   /**
@@ -113,7 +116,7 @@ export class ReferencedObjects {
     const { ports, rules } = this.#setup;
     const { observation } = read;
     this.#reads.set(key, read);
-    put(
+    setOrDelete(
       this.#retryAtMs,
       key,
       observation.kind === "unreadable" ? ports.clock.now() + RETRY_MS : undefined,

@@ -53,10 +53,10 @@ export class RelatedObjects {
     this.#selections.set(key, selections);
     for (const each of selections) this.#dependents.add(scopeKey(each), key);
     const states = selections.map((each) => this.#watches.stateOf(each));
-    const isMissing = related.sources.some(
+    const isWatchMissing = related.sources.some(
       ({ isOptional }, index) => isOptional !== true && states[index]?.kind !== "synced",
     );
-    if (isMissing) return undefined;
+    if (isWatchMissing) return undefined;
     return related.pick(states.flatMap((state) => [...(state?.objects.values() ?? [])]));
   }
 }

@@ -77,7 +77,7 @@ export class ResponseCache {
       .find((each) => each !== undefined);
     const writtenObject = this.#writtenObjects.get(key);
     if (writtenObject === undefined) return watchedObject;
-    if (watchedObject !== undefined && isTruncated(watchedObject, writtenObject)) {
+    if (watchedObject !== undefined && hasDroppedFields(watchedObject, writtenObject)) {
       return writtenObject;
     }
     const caughtUpWatches = watches.filter((each) => hasCaughtUp(each.state(), writtenObject));
@@ -99,7 +99,7 @@ export class ResponseCache {
  * Whether the watch dropped fields of our write. For a moment after a CRD changes, open watches
  * still drop fields that its old schema lacks.
  */
-function isTruncated(watchedObject: JsonObject, writtenObject: JsonObject): boolean {
+function hasDroppedFields(watchedObject: JsonObject, writtenObject: JsonObject): boolean {
   return (
     resourceVersionOf(watchedObject) === resourceVersionOf(writtenObject) &&
     watchedObject["apiVersion"] === writtenObject["apiVersion"] &&

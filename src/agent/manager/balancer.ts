@@ -18,7 +18,7 @@ export class StackBalancer {
    */
   readonly #heldLeases = new Set<string>();
   readonly #freeSinceMs = new Map<string, number>();
-  #noHandOverUntilMs = 0;
+  #handoverPausedUntilMs = 0;
 
   constructor(membership: Membership, stackCount: number, clock: ClockPort) {
     this.#membership = membership;
@@ -42,7 +42,7 @@ export class StackBalancer {
   get hasSurplus(): boolean {
     return (
       this.#heldLeases.size > this.#membership.shareOf(this.#stackCount) &&
-      this.#clock.now() >= this.#noHandOverUntilMs &&
+      this.#clock.now() >= this.#handoverPausedUntilMs &&
       this.#membership.arePeersReady
     );
   }
@@ -62,7 +62,7 @@ export class StackBalancer {
       const sinceMs = this.#freeSinceMs.get(name) ?? nowMs;
       this.#freeSinceMs.set(name, sinceMs);
       if (nowMs - sinceMs < FREE_LEASE_WAIT_MS) return false;
-      this.#noHandOverUntilMs = nowMs + BACKOFF_MS;
+      this.#handoverPausedUntilMs = nowMs + BACKOFF_MS;
     }
     this.#heldLeases.add(name);
     return true;

@@ -94,9 +94,13 @@ export function recordHistory(
   outcome: PassOutcome,
 ): readonly PassRecord[] {
   const record = recordOf(outcome);
-  const [last, ...olderRecords] = history;
-  if (last !== undefined && outcome.steps.length === 0 && isSameResult(last, record)) {
-    return [{ ...last, quietPasses: last.quietPasses + 1 }, ...olderRecords];
+  const [newestRecord, ...olderRecords] = history;
+  if (
+    newestRecord !== undefined &&
+    outcome.steps.length === 0 &&
+    isSameResult(newestRecord, record)
+  ) {
+    return [{ ...newestRecord, quietPasses: newestRecord.quietPasses + 1 }, ...olderRecords];
   }
   return [record, ...history].slice(0, RECORDS_MAX);
 }

@@ -233,7 +233,7 @@ const NO_PROGRESS_DELAY_MS_MAX = 10_000;
 /**
  * The number of passes per window that may only repeat earlier reverts before the loop slows down.
  */
-const REPEATS_MAX = 60;
+const REPEATED_REVERTS_MAX = 60;
 
 const WINDOW_MS = 60_000;
 
@@ -245,7 +245,8 @@ class PassRateLimit {
   #noProgressPasses = 0;
 
   get pauseMs(): number {
-    return this.#repeatsAtMs.length > REPEATS_MAX || this.#noProgressPasses > NO_PROGRESS_PASSES_MAX
+    return this.#repeatsAtMs.length > REPEATED_REVERTS_MAX ||
+      this.#noProgressPasses > NO_PROGRESS_PASSES_MAX
       ? CONTENDED_PAUSE_MS
       : PAUSE_MS;
   }

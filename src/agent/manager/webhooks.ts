@@ -3,7 +3,7 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 import { Timer, throttle } from "../runtime/timers.ts";
 
 /** The shortest time between two fetches that webhooks cause. */
-const SOURCE_INTERVAL_MS = 250;
+const FETCH_INTERVAL_MS = 250;
 
 /**
  * The shortest time between two pull request reads that webhooks cause. Forges rate-limit API
@@ -32,7 +32,7 @@ export class WebhookRouter {
       refreshPreviews,
       triggers: [
         refreshPreviews,
-        throttle(timers[0], SOURCE_INTERVAL_MS, () => source.fetchTrigger.fire()),
+        throttle(timers[0], FETCH_INTERVAL_MS, () => source.fetchTrigger.fire()),
         throttle(timers[1], FORGE_INTERVAL_MS, () => pullRequests.refresh()),
       ],
     };

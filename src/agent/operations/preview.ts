@@ -19,19 +19,19 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 export async function previewStack(
   stack: Reconciler,
   {
-    isOfRef: isRefRequested = false,
+    isRefRequested = false,
     hasDiffs = false,
-  }: { readonly isOfRef?: boolean; readonly hasDiffs?: boolean } = {},
+  }: { readonly isRefRequested?: boolean; readonly hasDiffs?: boolean } = {},
 ): Promise<StackStatus> {
   await stack.source.fetch();
   const { status: previewStatus, planned } = await stack.pass({ isPreview: true });
   const { notEnforcing: _, ...status } = previewStatus;
   const isReadable = !isRefRequested || !stack.errors.has("source");
-  const isPlan = stack.source.desired !== undefined && !stack.errors.has("cluster") && isReadable;
-  if (isPlan && hasDiffs && planned !== undefined) {
+  const hasPlan = stack.source.desired !== undefined && !stack.errors.has("cluster") && isReadable;
+  if (hasPlan && hasDiffs && planned !== undefined) {
     return addDiffs(status, planned, stack.setup, stack.source.inputs.secrets);
   }
-  return isPlan
+  return hasPlan
     ? status
     : { ...status, revision: "", objects: [], drift: [], orphans: [], cycles: [] };
 }

@@ -5,7 +5,7 @@ import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { StackDisown } from "../../core/report/documents/disown-document.ts";
 import {
   findWaveOwners,
-  planDisown,
+  planOwnerRemoval,
   WAVE_FINALIZER,
   type WaveOwner,
 } from "../../core/rollout/restart/wave-owners.ts";
@@ -51,7 +51,7 @@ async function removeWaveOwnersOnce(
   }
   const uids = new Set(stackOwners.map(({ uid }) => uid));
   if (uids.size > 0 && !isDryRun) {
-    await cluster.patchOwnership({ ref, patch: planDisown(configSource, uids) });
+    await cluster.patchOwnership({ ref, patch: planOwnerRemoval(configSource, uids) });
   }
   return {
     ...baseResult,

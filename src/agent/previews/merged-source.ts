@@ -41,10 +41,10 @@ export async function mergeSource(
     return commit === head ? entries : source.readRepositoryTree(commit);
   }
   const mergedTexts = new Map<string, string>();
-  async function readText(blob: string): Promise<string> {
-    if (!blob.startsWith(MERGED_ID_PREFIX)) return source.readText(blob);
-    const text = mergedTexts.get(blob) ?? (await mergeBlobs(source, blob.split(":").slice(1)));
-    mergedTexts.set(blob, text);
+  async function readText(blobId: string): Promise<string> {
+    if (!blobId.startsWith(MERGED_ID_PREFIX)) return source.readText(blobId);
+    const text = mergedTexts.get(blobId) ?? (await mergeBlobs(source, blobId.split(":").slice(1)));
+    mergedTexts.set(blobId, text);
     return text;
   }
   return (path) => ({
@@ -63,10 +63,10 @@ export async function mergeSource(
         ? entries.find((each) => each.path === file && each.kind === "file")
         : source.findFile(commit, file),
     readText,
-    readBytes: async (blob) =>
-      blob.startsWith(MERGED_ID_PREFIX)
-        ? Buffer.from(await readText(blob))
-        : source.readBytes(blob),
+    readBytes: async (blobId) =>
+      blobId.startsWith(MERGED_ID_PREFIX)
+        ? Buffer.from(await readText(blobId))
+        : source.readBytes(blobId),
     readCommit: async (commit) => source.readCommit(commit),
     relate: async (commit, other) => source.relate(commit, other),
     watch: () => () => undefined,
@@ -103,11 +103,11 @@ function isSameEntry(a: TreeEntry | undefined, b: TreeEntry | undefined): boolea
   return a?.oid === b?.oid && a?.kind === b?.kind;
 }
 
-async function mergeBlobs(source: SourcePort, blobs: readonly string[]): Promise<string> {
-  const lines = blobs.includes("")
+async function mergeBlobs(source: SourcePort, blobIds: readonly string[]): Promise<string> {
+  const lines = blobIds.includes("")
     ? undefined
     : mergeLines(
-        await Promise.all(blobs.map(async (each) => (await source.readText(each)).split("\n"))),
+        await Promise.all(blobIds.map(async (each) => (await source.readText(each)).split("\n"))),
       );
   if (lines !== undefined) return lines.join("\n");
   throw new SourceError(
@@ -118,19 +118,28 @@ async function mergeBlobs(source: SourcePort, blobs: readonly string[]): Promise
 
 function mergeLines(versions: readonly (readonly string[])[]): readonly string[] | undefined {
   const [first = []] = versions;
-  const shortest = Math.min(...versions.map(({ length }) => length));
+  const shortestLength = Math.min(...versions.map(({ length }) => length));
   function isCommon(index: number): boolean {
     return versions.every((each) => each.at(index) === first.at(index));
   }
-  let [start, end] = [0, 0];
-  while (start < shortest && isCommon(start)) start += 1;
-  while (start + end < shortest && isCommon(-1 - end)) end += 1;
+  let [commonPrefixLength, commonSuffixLength] = [0, 0];
+  while (commonPrefixLength < shortestLength && isCommon(commonPrefixLength))
+    commonPrefixLength += 1;
+  while (
+    commonPrefixLength + commonSuffixLength < shortestLength &&
+    isCommon(-1 - commonSuffixLength)
+  )
+    commonSuffixLength += 1;
   const [ours = [], base = [], theirs = []] = versions.map((each) =>
-    each.slice(start, each.length - end),
+    each.slice(commonPrefixLength, each.length - commonSuffixLength),
   );
   if (Math.max(ours.length, base.length, theirs.length) > MERGED_LINES_MAX) return undefined;
   const { conflict, result } = merge(ours, base, theirs);
   return conflict
     ? undefined
-    : [...first.slice(0, start), ...result, ...first.slice(first.length - end)];
+    : [
+        ...first.slice(0, commonPrefixLength),
+        ...result,
+        ...first.slice(first.length - commonSuffixLength),
+      ];
 }

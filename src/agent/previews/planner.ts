@@ -105,10 +105,10 @@ export class PreviewPlanner {
   async computeInputKey({ head, sourceAt }: Merge): Promise<string | undefined> {
     const { source, path, variables } = this.#options;
     this.#tipInputKey ??= await this.#inputKeyOf(this.#tip, source);
-    const inputs = await this.#inputKeyOf(head, sourceAt(path));
-    return inputs === this.#tipInputKey
+    const mergedInputKey = await this.#inputKeyOf(head, sourceAt(path));
+    return mergedInputKey === this.#tipInputKey
       ? undefined
-      : JSON.stringify([this.#tipInputKey, inputs, variables]);
+      : JSON.stringify([this.#tipInputKey, mergedInputKey, variables]);
   }
 
   /** @throws {SourceError} @throws {ClusterError} */
@@ -147,12 +147,12 @@ export class PreviewPlanner {
         placeholders: new SecretValues([...activePlaceholders, ...mergedRender.placeholders]),
       });
     }
-    const isSame = isDeepStrictEqual(
+    const hasSamePlaceholders = isDeepStrictEqual(
       new Set(activePlaceholders),
       new Set(mergedRender.placeholders),
     );
     return {
-      review: isSame
+      review: hasSamePlaceholders
         ? undefined
         : { ...reviewOf([]), summary: "encrypted values change, with unknown effect" },
     };
@@ -197,7 +197,7 @@ export class PreviewPlanner {
     changes: { readonly comparison: Comparison; readonly placeholders: SecretValues },
   ): Promise<Preview> {
     const currentStatus = this.#stack.status;
-    const desired = changes.comparison.toPlan(mergedRender.desired);
+    const desired = changes.comparison.desiredStateToPlan(mergedRender.desired);
     const previewStack = new Reconciler(this.#setupFor(merge), new StackRegistry(), {
       checkOut: async (_, { digests }) => {
         // Load the digest key. It authenticates the stored receipts (digests of earlier checks),

@@ -233,10 +233,10 @@ export class PreviewPublisher {
     // The pull request is already merged and about to be closed, so it needs no preview.
     if (mergeBase === head) return "";
     const merge = { head, sourceAt: await mergeSource(this.#source, { tip, mergeBase, head }) };
-    const inputs = await planner.computeInputKey(merge);
+    const inputKey = await planner.computeInputKey(merge);
     const settings = [config.mode, config.modes, config.prune, config.gates, config.ignore];
     const fingerprint = ports
-      .digest(JSON.stringify([head, inputs && [inputs, stackState, version, settings]]))
+      .digest(JSON.stringify([head, inputKey && [inputKey, stackState, version, settings]]))
       .slice(0, 32);
     if (this.#records.get(number)?.fingerprint === fingerprint) return fingerprint;
     // The comment carries the fingerprint across restarts and to the next leader.
@@ -244,7 +244,7 @@ export class PreviewPublisher {
     const comment = await previews.findComment(number, prefix);
     if (comment?.body.startsWith(prefix + fingerprint) === true) return fingerprint;
     const { review, isTransient = false } =
-      inputs === undefined ? { review: undefined } : await planner.preview(merge);
+      inputKey === undefined ? { review: undefined } : await planner.preview(merge);
     if (!this.#stack.elector.isLeader) return undefined;
     if ((review ?? comment) !== undefined) {
       await this.#post(pull, review ?? reviewPlan(emptyStatus("")), {

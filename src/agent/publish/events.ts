@@ -1,6 +1,6 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
-import { findReplaced } from "../../core/model/base/memoize.ts";
+import { findDifferingIndexes } from "../../core/model/base/memoize.ts";
 import { uidOf } from "../../core/model/object/live-object.ts";
 import type { ObjectPlan } from "../../core/plan/model/plan.ts";
 import type {
@@ -51,7 +51,7 @@ export async function recordEvents(
   // Indexes into `status.objects`. An unchanged object keeps its identity between passes.
   const changedPositions = [
     ...new Set([
-      ...findReplaced(previous.objects, status.objects),
+      ...findDifferingIndexes(previous.objects, status.objects),
       ...[...affectedIds].flatMap((id) => positions.get(id) ?? []),
     ]),
   ].toSorted((a, b) => a - b);

@@ -44,7 +44,7 @@ export class ReportPublisher {
   readonly #hideBlockers = memoize(hideBlockers);
   #queue = EMPTY_QUEUE;
   /** The report at the tip of the branch. `undefined` until the branch is read. */
-  #branch: { readonly report: DriftReport | undefined } | undefined;
+  #branchContent: { readonly report: DriftReport | undefined } | undefined;
   #files: ReadonlyMap<string, string> = new Map();
   #delivery: Promise<void> | undefined;
   #needsDelivery = false;
@@ -82,7 +82,7 @@ export class ReportPublisher {
     this.#queue = readQueue(text);
     this.#isRestored = true;
     this.#hasUnsentEntries = this.#queue !== EMPTY_QUEUE;
-    this.#branch = undefined;
+    this.#branchContent = undefined;
     this.#retryAtMs = 0;
   }
 
@@ -98,7 +98,9 @@ export class ReportPublisher {
     const decision = this.#decide(drifts);
     this.#updateQueue(decision);
     const isBranchKnown =
-      !this.isDelivering && !this.#context.errors.has("reports") && this.#branch !== undefined;
+      !this.isDelivering &&
+      !this.#context.errors.has("reports") &&
+      this.#branchContent !== undefined;
     if (isBranchKnown && decision.kind !== "commit") return this.#scheduleIfWaiting(decision);
     this.#needsDelivery = true;
     this.#start();
@@ -154,14 +156,14 @@ export class ReportPublisher {
       ) {
         queue.requestPass();
       }
-      this.#branch = undefined;
+      this.#branchContent = undefined;
       this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: setup.ports.clock.now() });
       this.#schedule(BACKOFF.firstMs);
     }
   }
 
   async #readBranch(): Promise<void> {
-    if (this.#branch !== undefined) return;
+    if (this.#branchContent !== undefined) return;
     const { json, markdown } = reportPaths(this.#location);
     this.#files = await this.#context.setup.ports.reportBranch.readFiles([json, markdown]);
     const rawReport = parseJson(this.#files.get(json) ?? "");
@@ -173,7 +175,7 @@ export class ReportPublisher {
       entries: storedReport.entries.map((each) => this.#maskDrift(redactEntry(each))),
       ignored: storedReport.ignored.map((each) => this.#maskDrift(redactEntry(each))),
     };
-    this.#branch = { report };
+    this.#branchContent = { report };
     if (report === undefined) return;
     if (FIELDS_WITH_VALUES.every((list) => dequal(report[list], valueAt(rawReport, list)))) return;
     this.#files = new Map([
@@ -197,7 +199,7 @@ export class ReportPublisher {
   }: Extract<ReportDecision, { kind: "commit" }>): Promise<void> {
     const { config, ports } = this.#context.setup;
     const commit = await ports.reportBranch.commit({ files, message });
-    this.#branch = { report };
+    this.#branchContent = { report };
     this.#files = files;
     this.#lastCommitAtMs = ports.clock.now();
     // Entries that arrived during the commit stay in the queue.
@@ -215,7 +217,7 @@ export class ReportPublisher {
       decision.kind === "commit" || (decision.kind === "wait" && decision.hasChanges);
     // Until the branch is read, keep storing a restored queue, and any past drift, which no later
     // pass could detect again.
-    const wasBranchRead = this.#branch !== undefined || this.#context.errors.has("reports");
+    const wasBranchRead = this.#branchContent !== undefined || this.#context.errors.has("reports");
     this.#hasUnsentEntries = wasBranchRead
       ? hasNewEntries
       : hadUnsentEntries || hasPastDrift(decision.queue);
@@ -228,7 +230,7 @@ export class ReportPublisher {
     const status = this.#context.currentStatus();
     return planReport({
       location: this.#location,
-      previous: this.#branch?.report,
+      previous: this.#branchContent?.report,
       drifts: drifts?.map((drift) => this.#maskDrift(drift)),
       queue: this.#queue,
       nowMs: setup.ports.clock.now(),

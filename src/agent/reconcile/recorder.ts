@@ -52,7 +52,7 @@ interface RecordedPass extends Omit<PassSummary, "status">, Pick<PlannedPass, "p
 export class Recorder {
   readonly #parts: Parts;
   readonly #timer: Timer;
-  readonly #changes = new StateChanges();
+  readonly #stateChanges = new StateChanges();
   readonly #slowKindsUntilMs = new Map<string, number>();
   #writtenAtMs = 0;
   #lastMeasuredStatus: StackStatus | undefined;
@@ -94,7 +94,7 @@ export class Recorder {
   }
 
   restore(stored: StackStatus): void {
-    this.#changes.restore(stored);
+    this.#stateChanges.restore(stored);
   }
 
   stop(): void {
@@ -204,7 +204,10 @@ export class Recorder {
   #notify(pass: RecordedPass | undefined): void {
     const { receivers = [] } = this.#parts.setup.ports;
     if (receivers.length === 0) return;
-    for (const notification of this.#changes.next(this.#parts.currentStatus(), pass?.drift ?? [])) {
+    for (const notification of this.#stateChanges.next(
+      this.#parts.currentStatus(),
+      pass?.drift ?? [],
+    )) {
       for (const receiver of receivers) receiver.send(notification);
     }
   }

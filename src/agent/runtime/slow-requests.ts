@@ -28,7 +28,7 @@ export class SlowRequests {
   readonly #setup: StackSetup;
   readonly #queue: WorkQueue;
   readonly #watchdog: Watchdog;
-  readonly #background = new Map<Promise<void>, readonly ObjectKey[]>();
+  readonly #backgroundRequests = new Map<Promise<void>, readonly ObjectKey[]>();
   readonly #internalErrors: unknown[] = [];
   #isEnabled = false;
   #hasStopped = false;
@@ -53,7 +53,7 @@ export class SlowRequests {
   }
 
   get heldKeys(): readonly ObjectKey[] {
-    return [...this.#background.values()].flat();
+    return [...this.#backgroundRequests.values()].flat();
   }
 
   enable(): void {
@@ -67,7 +67,7 @@ export class SlowRequests {
   async disable(): Promise<void> {
     this.#isEnabled = false;
     this.#hasStopped = true;
-    await Promise.all(this.#background.keys());
+    await Promise.all(this.#backgroundRequests.keys());
     this.throwInternalError();
   }
 
@@ -86,7 +86,7 @@ export class SlowRequests {
       return await new Promise<Result | undefined>((resolve, reject) => {
         response.then(resolve, reject);
         timer.set(request.waitMs ?? SLOW_MS, () => {
-          if (this.#background.size >= BACKGROUND_MAX) return;
+          if (this.#backgroundRequests.size >= BACKGROUND_MAX) return;
           this.#moveToBackground(
             request.keys,
             response.then((result) => request.onLateResult?.(result, clock.now() - startedAtMs)),
@@ -115,9 +115,9 @@ export class SlowRequests {
         if (!(error instanceof AgentError)) this.#internalErrors.push(error);
       })
       .finally(() => {
-        this.#background.delete(completion);
+        this.#backgroundRequests.delete(completion);
         this.#queue.requestPass();
       });
-    this.#background.set(completion, keys);
+    this.#backgroundRequests.set(completion, keys);
   }
 }

@@ -1,6 +1,6 @@
 import type { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { Digests } from "../../core/manifests/inputs/render-digest.ts";
-import { describeGenerated, withoutIdentities } from "../../core/manifests/inputs/rendering.ts";
+import { describeGenerated, withoutKindsAndNames } from "../../core/manifests/inputs/rendering.ts";
 import { SecretValues } from "../../core/manifests/inputs/secret-values.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
 import type {
@@ -10,7 +10,7 @@ import type {
   SkippedInput,
   Warning,
 } from "../../core/manifests/manifest.ts";
-import { countRepeats } from "../../core/manifests/repeated-warnings.ts";
+import { mergeRepeatedWarnings } from "../../core/manifests/repeated-warnings.ts";
 import type { Parsed, Problem } from "../../core/model/base/problem.ts";
 import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/model/object/object-id.ts";
 import type { DesiredState } from "../../core/plan/model/snapshot.ts";
@@ -96,7 +96,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   }
   const { skipped } = assembly.value;
   const manifests = await withDigests(assembly.value.manifests, options);
-  const warnings = countRepeats([
+  const warnings = mergeRepeatedWarnings([
     ...builder.findRendered(manifests).flatMap(describeGenerated),
     ...content.warnings,
     ...assembly.value.warnings,
@@ -139,7 +139,7 @@ function secretsOf(content: Content, variables: Variables | undefined): readonly
   const fromVariables =
     variables?.secretNames.flatMap((name) => variables.values[name] ?? []) ?? [];
   const secrets = [...new Set([...content.decryptedValues, ...fromVariables])];
-  return secrets.length === 0 ? secrets : withoutIdentities(secrets, content.objects.flat());
+  return secrets.length === 0 ? secrets : withoutKindsAndNames(secrets, content.objects.flat());
 }
 
 async function withDigests(

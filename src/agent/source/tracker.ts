@@ -73,7 +73,7 @@ export class SourceTracker {
    * Whether a tip has passed `checkHistory` since this replica became the leader. Until then, the
    * repository may lag behind the cluster.
    */
-  #hasCaughtUp = false;
+  #hasCaughtUpWithCluster = false;
   /** The last failure of `checkHistory`. */
   #historyError:
     | { readonly recordedRevision: string; readonly commit: string; readonly error: SourceError }
@@ -136,7 +136,7 @@ export class SourceTracker {
     this.#epoch += 1;
     this.#tip = "";
     this.#lastComparedRevision = "";
-    this.#hasCaughtUp = false;
+    this.#hasCaughtUpWithCluster = false;
     this.#active = undefined;
     this.#rejectedTip = undefined;
     this.inputs.deactivate();
@@ -203,7 +203,7 @@ export class SourceTracker {
       this.#lastComparedRevision = commit;
     }
     if (this.#historyError !== undefined && this.#unreadableTip === undefined) this.#clearError();
-    if (commit === this.#tip) this.#hasCaughtUp = true;
+    if (commit === this.#tip) this.#hasCaughtUpWithCluster = true;
     return true;
   }
 
@@ -247,7 +247,8 @@ export class SourceTracker {
       // The recorded commit may have been signed with a key that has since been removed.
       const mayLag =
         this.#setup.config.source.mirror === true && error.code !== "unverified-commit";
-      if (this.#hasCaughtUp || (error.retry !== "after-wait" && !mayLag)) return undefined;
+      if (this.#hasCaughtUpWithCluster || (error.retry !== "after-wait" && !mayLag))
+        return undefined;
       return new SourceError(
         error.code,
         `nothing is applied until commit ${shortCommit(recordedRevision)}, which the cluster records, can be read: ${error.message}`,
@@ -263,10 +264,10 @@ export class SourceTracker {
     const { config, ports } = this.#setup;
     // Tags and pinned commits need not descend from one another.
     const isBranch = followsBranch(config.source);
-    if (!isBranch && this.#hasCaughtUp) return undefined;
+    if (!isBranch && this.#hasCaughtUpWithCluster) return undefined;
     const rewrite = await findRewrite(ports.source, recordedRevision, commit);
     if (rewrite === undefined) return undefined;
-    if (!this.#hasCaughtUp && mayBeLag(rewrite, config.source)) {
+    if (!this.#hasCaughtUpWithCluster && mayBeLag(rewrite, config.source)) {
       return new SourceError(
         "behind-cluster",
         `nothing is applied: commit ${shortCommit(commit)} may be older than ${shortCommit(recordedRevision)}, which the cluster records. Waiting for the mirror to catch up. After a force-push or a change of source, run: lockstep sync --stack ${config.name} --confirm-reset ${shortCommit(commit)}`,
@@ -287,8 +288,9 @@ export class SourceTracker {
       this.#rejectedTip = { ...this.#rejectedTip, commit: "", retryAtMs: undefined };
     }
     if (await this.#isUnknownKindServed()) {
-      const lastGood = await inputs.readLastGood();
-      if (this.desired !== undefined) await this.#tryActivate(this.desired.revision, lastGood);
+      const lastGoodInputs = await inputs.readLastGood();
+      if (this.desired !== undefined)
+        await this.#tryActivate(this.desired.revision, lastGoodInputs);
     }
     if (this.#tip === this.desired?.revision && inputs.areActive) {
       // The branch may have been reset from a rejected commit.
@@ -303,9 +305,9 @@ export class SourceTracker {
     const epoch = this.#epoch;
     const { revision } = (await this.#parts.state.read()).content;
     if (revision === "") return;
-    const lastGood = await this.inputs.readLastGood();
-    const wasTried = revision === this.#tip && lastGood === this.inputs.current;
-    if (!wasTried && epoch === this.#epoch) await this.#tryActivate(revision, lastGood);
+    const lastGoodInputs = await this.inputs.readLastGood();
+    const wasTried = revision === this.#tip && lastGoodInputs === this.inputs.current;
+    if (!wasTried && epoch === this.#epoch) await this.#tryActivate(revision, lastGoodInputs);
   }
 
   /**

@@ -1,4 +1,4 @@
-import { put } from "../../core/model/base/collections.ts";
+import { setOrDelete } from "../../core/model/base/collections.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { OtherStack } from "../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -117,7 +117,7 @@ export class StackRegistry {
     ]);
     for (const [waiter] of waiters) {
       const lastProgress = this.#notifiedProgress.get(waiter);
-      if (lastProgress !== undefined && put(lastProgress, name, progress)) {
+      if (lastProgress !== undefined && setOrDelete(lastProgress, name, progress)) {
         this.#stacks.get(waiter)?.queue.requestPass();
       }
     }

@@ -43,11 +43,11 @@ export class StackCheckout {
     try {
       const source = openSource();
       const tip = await source.findTip();
-      const isSame =
+      const isReusable =
         previous?.desired.revision === tip &&
         previous.unknownKinds.length === 0 &&
         this.#stack.substitute === undefined;
-      this.#checkout = isSame ? previous : await this.#read(source, tip);
+      this.#checkout = isReusable ? previous : await this.#read(source, tip);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       this.#warn(error.code, error.message);

@@ -230,7 +230,7 @@ export class StateStore {
     const hasVanished = this.#exists && live === undefined;
     this.#exists = live !== undefined;
     if (hasVanished) this.#onVanished();
-    if (live === undefined) return { live, content: await this.#rebuild() };
+    if (live === undefined) return { live, content: await this.#rebuildContent() };
     if (isForeignApplySet(live, this.#setup.rules.applySetId)) {
       throw new ClusterError(
         "not-ours",
@@ -249,7 +249,7 @@ export class StateStore {
   /**
    * Rebuilds a missing ConfigMap's content by searching the cluster for kinds that have members.
    */
-  async #rebuild(): Promise<StoredState> {
+  async #rebuildContent(): Promise<StoredState> {
     const searchResult = await this.#setup.ports.cluster.findKindsOf(
       memberLabelSelector(...this.applySetIds),
     );

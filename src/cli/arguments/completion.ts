@@ -31,10 +31,10 @@ function bashScript(program: Program): string {
     .flatMap(({ options }) => options)
     .filter(({ required }) => required);
   const valueFlagsPattern = flagsOf(optionsWithValue).join("|");
-  const values = optionsWithValue
+  const valueCases = optionsWithValue
     .filter(({ long }) => OPTION_CHOICES.has(long))
     .map((each) => `${flagsOf([each]).join("|")}) choices="${OPTION_CHOICES.get(each.long)}" ;;`);
-  const flags = commands.map(
+  const flagCases = commands.map(
     (each) => `${each.name()}:-*) choices="$global ${flagsOf(each.options).join(" ")}" ;;`,
   );
   return `_lockstep() {
@@ -48,13 +48,13 @@ function bashScript(program: Program): string {
     esac
   done
   case "$name:$current" in
-    ${flags.join("\n    ")}
+    ${flagCases.join("\n    ")}
     :-*) choices="$global" ;;
     :*|help:*) choices="${commands.map((each) => each.name()).join(" ")} help" ;;
     completion:*) choices="${SHELLS.join(" ")}" ;;
   esac
   case "\${COMP_WORDS[COMP_CWORD-1]}" in
-    ${values.join("\n    ")}
+    ${valueCases.join("\n    ")}
     ${valueFlagsPattern}) choices="" ;;
   esac
   COMPREPLY=($(compgen -W "$choices" -- "$current"))

@@ -24,7 +24,7 @@ export const STACK_COMMANDS: ReadonlySet<string> = new Set([
   "check",
 ]);
 
-const TARGET = "a stack, or a Git URL or folder to use without a configuration file";
+const TARGET_HELP = "a stack, or a Git URL or folder to use without a configuration file";
 const TOKEN_ENV = [
   "--token-env <name>",
   "the environment variable with the token for the URL",
@@ -142,7 +142,7 @@ function addCommands(program: Program): void {
   program
     .command("sync")
     .description("sync once and wait until every object is ready or cannot progress")
-    .argument("[target]", TARGET)
+    .argument("[target]", TARGET_HELP)
     .option(...REF)
     .option(...PATH)
     .option(...TOKEN_ENV)
@@ -160,7 +160,7 @@ function addCommands(program: Program): void {
   program
     .command("plan")
     .description("show what a sync would do, without writing anything")
-    .argument("[target]", TARGET)
+    .argument("[target]", TARGET_HELP)
     .option("--ref <ref>", "plan another branch, tag or commit of the same repository")
     .option(
       "--path <folder>",

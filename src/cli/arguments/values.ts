@@ -79,9 +79,9 @@ export function hasConfigOption(command: Program): boolean {
 /** The argument, if it can only be the name of a stack. */
 export function stackArgumentOf(command: Program, values: OptionValues): string | undefined {
   const name = command.name();
-  const isTarget =
+  const isPlanOrSyncOfStack =
     ["plan", "sync"].includes(name) && sourceOf(command, values).source === undefined;
-  return isTarget || STACK_COMMANDS.has(name) ? command.args[0] : undefined;
+  return isPlanOrSyncOfStack || STACK_COMMANDS.has(name) ? command.args[0] : undefined;
 }
 
 export function sourceOf(command: Program, values: OptionValues): SourceOptions {

@@ -80,7 +80,7 @@ async function adopt(
     includesRights,
     findPrivateReason: (drift) => privateValues.find(drift),
   });
-  const renderedAdoption = await adoptInBuilds(stack, built, tree);
+  const renderedAdoption = await adoptInRenderedObjects(stack, built, tree);
   const files = await readFiles(
     new Set([...plain.map(({ file }) => file), ...(renderedAdoption.files?.keys() ?? [])]),
     tree,
@@ -102,7 +102,7 @@ async function adopt(
  * Adopts drift in objects that Helm or kustomize renders. It renders the working tree rather than
  * the commit, so that uncommitted changes are kept and are verified with the edits.
  */
-async function adoptInBuilds(
+async function adoptInRenderedObjects(
   { setup, source: { inputs } }: Reconciler,
   drifts: readonly LocatedDrift<Drift>[],
   tree: WorkTreePort,

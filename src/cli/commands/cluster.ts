@@ -10,21 +10,21 @@ import { shellQuote } from "../terminal/shell-quote.ts";
  * how to connect.
  */
 export async function runCluster(config: AgentConfig, context: CommandContext): Promise<number> {
-  const { isOwn, kubeconfig } = await context.openEmbedded(config);
-  context.stdout(paintLines(linesOf(kubeconfig, isOwn), context.palette));
-  if (isOwn && !context.signal.aborted) await once(context.signal, "abort");
+  const { isStartedHere, kubeconfig } = await context.openEmbedded(config);
+  context.stdout(paintLines(linesOf(kubeconfig, isStartedHere), context.palette));
+  if (isStartedHere && !context.signal.aborted) await once(context.signal, "abort");
   return EXIT_CODES.success;
 }
 
-function linesOf(kubeconfig: string, isOwn: boolean): readonly Line[] {
-  const state = isOwn
+function linesOf(kubeconfig: string, isStartedHere: boolean): readonly Line[] {
+  const headline = isStartedHere
     ? "The embedded cluster is running. Press Ctrl-C to stop it; its state is kept for the next start."
     : "The embedded cluster for this workDir is already running in another process.";
   // The exported path must be absolute, so that it works in any folder.
   const path = kubeconfig.startsWith("/")
     ? shellQuote(kubeconfig)
     : `"$PWD"/${shellQuote(kubeconfig)}`;
-  return [[state], [], commandLine(`export KUBECONFIG=${path}`), ...EXAMPLE_COMMANDS, []];
+  return [[headline], [], commandLine(`export KUBECONFIG=${path}`), ...EXAMPLE_COMMANDS, []];
 }
 
 const EXAMPLE_COMMANDS: readonly Line[] = [

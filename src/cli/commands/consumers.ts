@@ -54,12 +54,12 @@ const PRESENCE_SUFFIXES: Readonly<Record<StackConsumers["source"], string>> = {
 };
 
 function linesOf({ name, id, source, consumers }: StackConsumers): readonly Line[] {
-  const count =
+  const usageText =
     consumers.length === 0
       ? "nothing uses"
       : `${countText(consumers.length, "workload")} ${consumers.length === 1 ? "uses" : "use"}`;
   return [
-    [`${name}: ${count} `, { text: id, tone: "strong" }, PRESENCE_SUFFIXES[source]],
+    [`${name}: ${usageText} `, { text: id, tone: "strong" }, PRESENCE_SUFFIXES[source]],
     ...consumers.flatMap(consumerLines),
   ];
 }

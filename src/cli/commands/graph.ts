@@ -48,8 +48,10 @@ export async function showGraph(
     }));
     context.stdout(renderJson({ stacks: documents }));
   } else {
-    const text = graphs.map(({ desired, modes }) => renderGraph(desired.graph, format, modes));
-    context.stdout(text.join("\n"));
+    const graphTexts = graphs.map(({ desired, modes }) =>
+      renderGraph(desired.graph, format, modes),
+    );
+    context.stdout(graphTexts.join("\n"));
   }
   // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
   const graphProblems = graphs.flatMap(({ desired }) => [...desired.graph.refused.values()].flat());

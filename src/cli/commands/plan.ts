@@ -23,7 +23,7 @@ export async function showPlan(
   const problems = await findPlanProblems(preview, loaded, context);
   if (problems.length > 0) return showValidationErrors(command, problems, context);
   const stacks = await withStacks({ ...loaded, preview }, context, async ({ stack }) =>
-    previewStack(stack, { isOfRef: command.ref !== undefined, hasDiffs: true }),
+    previewStack(stack, { isRefRequested: command.ref !== undefined, hasDiffs: true }),
   );
   showDocument(command, { stacks }, context, (document, view) =>
     command.isMarkdown === true
@@ -52,8 +52,8 @@ async function findPlanProblems(
   if (stacks.length > 1) {
     return [needsOneStack("--path", stacks.length, "that the folder belongs to")];
   }
-  const found = await openFolder(folder);
-  if (!found.ok) return found.problems;
+  const folderResult = await openFolder(folder);
+  if (!folderResult.ok) return folderResult.problems;
   const expected = "the root folder of the repository";
-  return found.value.isFile ? [{ where: folder, what: "it is a file", expected }] : [];
+  return folderResult.value.isFile ? [{ where: folder, what: "it is a file", expected }] : [];
 }

@@ -4,7 +4,7 @@ import { runStack } from "../../agent/manager/loop.ts";
 import { runAsReplica } from "../../agent/manager/replica.ts";
 import { WebhookRouter } from "../../agent/manager/webhooks.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
-import type { AgentConfig, Listen } from "../../core/config/agent-config.ts";
+import type { AgentConfig, ListenAddress } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -133,18 +133,18 @@ async function runServersAndStacks(
   progress: Progress,
 ): Promise<void> {
   const { config, stacks } = loaded;
-  const live = openLiveViewStore(config, stacks);
+  const liveViewStore = openLiveViewStore(config, stacks);
   const embedded = await startEmbedded(config, context);
   const webhooks = new WebhookRouter();
   const reconcilers: Reconciler[] = [];
-  const stop = await context.serve(config, {
+  const stopServers = await context.serve(config, {
     findStuck: () =>
       reconcilers.flatMap(({ setup, watchdog }) =>
         watchdog.stuckLoops.map((loop) => `the ${loop} loop of stack ${setup.config.name}`),
       ),
-    view: live.view,
+    view: liveViewStore.view,
     readHealth: () => reconcilers.map(({ health }) => health),
-    isReady: () => live.view.read().stacks.every(({ status }) => hasStarted(status)),
+    isReady: () => liveViewStore.view.read().stacks.every(({ status }) => hasStarted(status)),
     triggerFetch: (repositories) => webhooks.trigger(repositories),
   });
   logStart(loaded, context);
@@ -167,7 +167,7 @@ async function runServersAndStacks(
             balancer,
             onStatus: (next, outcome) => {
               const otherHolder = stack.elector.otherHolder;
-              live.update(stack, outcome);
+              liveViewStore.update(stack, outcome);
               previews?.onPassEnded();
               progress.show(next, otherHolder, outcome?.steps);
               // Log the rejection too: progress lines in a pipe have no level that a log collector
@@ -189,7 +189,7 @@ async function runServersAndStacks(
       ),
     );
   } finally {
-    await stop();
+    await stopServers();
   }
 }
 
@@ -203,8 +203,8 @@ async function startEmbedded(
 ): Promise<RunningEmbedded | undefined> {
   if (config.cluster.connect !== "embedded") return undefined;
   const embedded = await context.openEmbedded(config);
-  const { isOwn, kubeconfig } = embedded;
-  const where = isOwn ? "runs in this process" : "is already running in another process";
+  const { isStartedHere, kubeconfig } = embedded;
+  const where = isStartedHere ? "runs in this process" : "is already running in another process";
   context.log.info(`the embedded cluster ${where}`, { kubeconfig });
   return embedded;
 }
@@ -223,7 +223,7 @@ function logStart({ config, stacks }: LoadedConfig, { log }: CommandContext): vo
   if (hooks !== undefined) log.info(`listening for webhooks at ${urlOf(hooks.listen)}/hooks/git`);
 }
 
-function urlOf({ host, port }: Listen): string {
+function urlOf({ host, port }: ListenAddress): string {
   return `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 

@@ -78,16 +78,16 @@ function showValidationResult(
 ): void {
   const { problems, objects, leftOut } = result;
   const warnings = result.warnings.map(warningLine);
-  const files = leftOut === undefined ? [] : [[explainSkippedFiles(leftOut)]];
+  const skippedFileLines = leftOut === undefined ? [] : [[explainSkippedFiles(leftOut)]];
   if (problems.length > 0) {
     const { palette } = context.stderr;
     context.stderr.write(
       paintLines(warnings, palette) +
         renderValidationErrors(problems, palette) +
-        paintLines(files, palette),
+        paintLines(skippedFileLines, palette),
     );
     return;
   }
   const counts = `${countText(objects, "object")} in ${countText(stacks, "stack")}, no errors`;
-  context.stdout(paintLines([...warnings, [counts], ...files], context.palette));
+  context.stdout(paintLines([...warnings, [counts], ...skippedFileLines], context.palette));
 }

@@ -60,14 +60,14 @@ export async function waitForStacks(
   const stacks = results.map(({ status, isRolledOut }) =>
     hasTimedOut && !isRolledOut ? { ...status, timedOut: true } : status,
   );
-  const timeout = hasTimedOut ? `; timed out after ${durationText(command.timeoutMs)}` : "";
+  const timeoutSuffix = hasTimedOut ? `; timed out after ${durationText(command.timeoutMs)}` : "";
   showDocument(command, { stacks }, context, (_, view) => {
     // `watch` (whether an agent holds the Lease) is set once the stack's status has been read.
     const observedStacks = unfinishedStacks.filter(({ watch }) => watch !== undefined);
     const lines = results.map(({ status, hasCommit, isRolledOut }): Line => {
       const result = isRolledOut
         ? describeSuccess(status, view.nowMs)
-        : describeFailure(status, hasCommit) + timeout;
+        : describeFailure(status, hasCommit) + timeoutSuffix;
       return [`${status.name}: ${shortCommit(commit)} ${result}`];
     });
     return renderStatus({ stacks: observedStacks }, view) + paintLines(lines, view.palette);

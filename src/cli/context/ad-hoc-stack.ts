@@ -43,7 +43,7 @@ export interface AdHocStack {
  * that a mistake in either stops the command before anything is written.
  * @throws {AgentError}
  */
-export async function describeAdHocStack(
+export async function resolveAdHocStack(
   ...args: Parameters<typeof readAdHocStack>
 ): Promise<Parsed<AdHocStack>> {
   try {
@@ -71,7 +71,7 @@ export async function loadAdHocConfig(
   options: CommandOptions & { readonly source: SourceArgument },
   commandContext: CommandContext,
 ): Promise<Parsed<LoadedConfig>> {
-  const adHocStack = await describeAdHocStack(options, "working-tree", commandContext);
+  const adHocStack = await resolveAdHocStack(options, "working-tree", commandContext);
   if (!adHocStack.ok) return adHocStack;
   const { loaded } = adHocStack.value;
   const { server, context = "" } = await (await commandContext.inspect(loaded.config)).findTarget();

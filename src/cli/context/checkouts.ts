@@ -24,7 +24,7 @@ export async function checkOutAll(
   stacks: readonly StackConfig[],
   config: AgentConfig,
   context: CommandContext,
-  local?: ReadonlyMap<StackConfig, SourcePort | undefined>,
+  localSources?: ReadonlyMap<StackConfig, SourcePort | undefined>,
 ): Promise<readonly CheckOutResult[]> {
   return Promise.all(
     stacks.map(async (stack) => {
@@ -36,7 +36,7 @@ export async function checkOutAll(
         );
       }
       return checkOutTip(stack, config, context, {
-        source: local?.get(stack) ?? context.openSource(config, stack),
+        source: localSources?.get(stack) ?? context.openSource(config, stack),
         variables: { ok: true, value: variables },
         capabilities: async () => undefined,
         findScopes: async () => () => undefined,

@@ -102,7 +102,7 @@ export interface CommandContext {
    * @returns a function that stops them.
    * @throws {ListenError}
    */
-  readonly serve: (config: AgentConfig, live: ServerCallbacks) => Promise<() => Promise<void>>;
+  readonly serve: (config: AgentConfig, callbacks: ServerCallbacks) => Promise<() => Promise<void>>;
   readonly schedule: SchedulePort;
   readonly log: LogPort;
   /**
@@ -123,7 +123,7 @@ export interface RunningEmbedded {
   /** The path of its kubeconfig, from the working directory. */
   readonly kubeconfig: string;
   /** Whether this process runs it. */
-  readonly isOwn: boolean;
+  readonly isStartedHere: boolean;
 }
 
 /** What the HTTP servers read from the running agent. */

@@ -54,10 +54,10 @@ async function resolveId(
     return invalid(text, what, "a name listed by kubectl api-resources");
   }
   const { group, kind } = found.value ?? idInput;
-  const fallback = found.value?.isNamespaced === false ? "" : (namespace ?? "");
+  const defaultNamespace = found.value?.isNamespaced === false ? "" : (namespace ?? "");
   return {
     ok: true,
-    value: objectKey({ ...idInput, group, kind, namespace: idInput.namespace || fallback }),
+    value: objectKey({ ...idInput, group, kind, namespace: idInput.namespace || defaultNamespace }),
   };
 }
 

@@ -19,8 +19,8 @@ export function withTextWarnings(
   const { log, stderr } = context;
   if (output !== "text" || stderr.log !== undefined) return context;
   function warn(message: string, fields?: Parameters<typeof log.warn>[1]): void {
-    const stack = typeof fields?.["stack"] === "string" ? `${fields["stack"]}: ` : "";
-    stderr.write(paintLines([warningLine(stack + message)], stderr.palette));
+    const stackPrefix = typeof fields?.["stack"] === "string" ? `${fields["stack"]}: ` : "";
+    stderr.write(paintLines([warningLine(stackPrefix + message)], stderr.palette));
   }
   return { ...context, log: { ...log, warn } };
 }

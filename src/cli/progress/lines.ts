@@ -118,8 +118,8 @@ function outageLines(transition: StatusTransition): readonly string[] {
 function commitLines({ previous, next }: StatusTransition): readonly string[] {
   const before = previous?.revision ?? "";
   if (next.revision === "" || next.revision === before || isStackOff(next)) return [];
-  const from = before === "" ? "" : ` (previously ${shortCommit(before)})`;
-  return [`syncing commit ${shortCommit(next.revision)}${from}`];
+  const previousSuffix = before === "" ? "" : ` (previously ${shortCommit(before)})`;
+  return [`syncing commit ${shortCommit(next.revision)}${previousSuffix}`];
 }
 
 function errorLines({ previous, next }: StatusTransition): readonly string[] {

@@ -202,8 +202,9 @@ function writeVerbOf({ action, appliedRevision, writes = [] }: ObjectStatus): Ve
 function listObject(object: ObjectStatus, view: PlanView): readonly Line[] {
   const { takesOver = [] } = object;
   const verb = verbOf(object) ?? "skip";
-  const from = takesOver.length === 0 ? "" : ` from ${takesOver.join(", ")}`;
-  const takeOverSuffix = verb === "hold" && from !== "" ? `, then take it over${from}` : from;
+  const ownersSuffix = takesOver.length === 0 ? "" : ` from ${takesOver.join(", ")}`;
+  const takeOverSuffix =
+    verb === "hold" && ownersSuffix !== "" ? `, then take it over${ownersSuffix}` : ownersSuffix;
   const version = describeVersion(object.version);
   // A new object that is held has no diff.
   const isNew =

@@ -99,15 +99,15 @@ function listTiers(stack: StackStatus, nowMs: number): readonly Line[] {
   const columns = widestText(stack.objects.filter(isListed).map(({ id }) => name(id)));
   const view = { name, nowMs, columns: Math.min(columns, NAME_COLUMNS_MAX) };
   const isStale = stack.notEnforcing !== undefined;
-  const list = isStale ? listLastSeen : listObject;
+  const listRows = isStale ? listLastSeen : listObject;
   return groupByTier(stack.objects).flatMap(([tier, members]) => {
     const listed = members.filter(isListed);
     const unlistedCount = members.length - listed.length;
-    const count: Line = isStale
+    const countSpans: Line = isStale
       ? [`: ${unlistedCount} unknown, last seen ready`]
       : [{ text: `: ${unlistedCount} ready`, tone: "good" }];
-    const head = [`  tier ${tier}`, ...(unlistedCount === 0 ? [] : count)];
-    return [head, ...listed.flatMap((object) => list(object, view))];
+    const head = [`  tier ${tier}`, ...(unlistedCount === 0 ? [] : countSpans)];
+    return [head, ...listed.flatMap((object) => listRows(object, view))];
   });
 }
 

@@ -20,13 +20,13 @@ function textOf(span: Span): string {
 
 function truncateToWidth(text: string, columns: number): string {
   let remainingColumns = columns;
-  let start = "";
+  let prefix = "";
   for (const character of text) {
     remainingColumns -= characterWidth(character);
-    if (remainingColumns < 0) return start;
-    start += character;
+    if (remainingColumns < 0) return prefix;
+    prefix += character;
   }
-  return start;
+  return prefix;
 }
 
 /** Wraps text at spaces. A word that is longer than `columns` gets its own line. */

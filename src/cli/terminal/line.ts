@@ -1,4 +1,4 @@
-import { visibleText } from "../../core/model/base/text.ts";
+import { escapeInvisibleCharacters } from "../../core/model/base/text.ts";
 import type { Palette, Tone } from "./palette.ts";
 
 export type Span = string | { readonly text: string; readonly tone: Tone };
@@ -16,8 +16,10 @@ export function paintLine(line: Line, palette: Palette): string {
   return line
     .map((span) => {
       if (typeof span === "string") return printable(span);
-      const start = palette[span.tone];
-      return start === "" ? printable(span.text) : `${start}${printable(span.text)}${RESET}`;
+      const escapeCode = palette[span.tone];
+      return escapeCode === ""
+        ? printable(span.text)
+        : `${escapeCode}${printable(span.text)}${RESET}`;
     })
     .join("")
     .trimEnd();
@@ -38,5 +40,5 @@ export function paintSections(sections: readonly (readonly Line[])[], palette: P
  * invisible characters are written as escape sequences.
  */
 export function printable(text: string): string {
-  return visibleText(text.replaceAll(/[\t\n\v\f\r\u0085\u2028\u2029]+/g, " "));
+  return escapeInvisibleCharacters(text.replaceAll(/[\t\n\v\f\r\u0085\u2028\u2029]+/g, " "));
 }

@@ -12,7 +12,7 @@ interface RolloutFacts {
   /** The suffix that the operator appends to ConfigMap and Secret names in the copied template. */
   readonly copySuffix?: string;
   /** The annotation on an old ReplicaSet that the operator keeps running for a rollback. */
-  readonly keptAnnotation?: string;
+  readonly rollbackAnnotation?: string;
   /** The operator does not advance `status.observedGeneration` when a reconciliation fails. */
   readonly observesOnlySuccess?: boolean;
   /**
@@ -28,7 +28,7 @@ const ROLLOUT_FACTS: ReadonlyMap<string, RolloutFacts> = new Map<string, Rollout
     // https://github.com/argoproj/argo-rollouts/blob/HEAD/pkg/apis/rollouts/v1alpha1/types.go
     "Rollout.argoproj.io",
     {
-      keptAnnotation: "scale-down-deadline",
+      rollbackAnnotation: "scale-down-deadline",
       pause: {
         when: `status.phase == "Paused" && (!exists(spec.paused) || !spec.paused)`,
         message:

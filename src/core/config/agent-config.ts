@@ -10,7 +10,7 @@ import type { RestartSettings } from "../rollout/restart/rules.ts";
 import type { SourceRef } from "./git/ref.ts";
 import type { ConfigFile, ConfigFileStack } from "./schema/schema.ts";
 
-export type { Listen } from "./values/network.ts";
+export type { ListenAddress } from "./values/network.ts";
 
 type Immutable<Value> = { readonly [Key in keyof Value]: Immutable<Value[Key]> };
 

@@ -4,7 +4,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-  parseJsonText,
+  parseStrictJson,
   textAt,
   valueAt,
 } from "../model/object/json.ts";
@@ -45,14 +45,16 @@ import { type Move, rebasePaths } from "./ownership/transfer.ts";
  */
 export function findAdditions(analysis: DriftAnalysis): readonly FoundDrift[] {
   const added = additionsByEntry(analysis);
-  const all = unionAll(added.map(({ paths }) => paths));
-  return chooseReportedPaths(analysis, all).map((path) => describeAddition(analysis, path, added));
+  const allPaths = unionAll(added.map(({ paths }) => paths));
+  return chooseReportedPaths(analysis, allPaths).map((path) =>
+    describeAddition(analysis, path, added),
+  );
 }
 
 function additionsByEntry(analysis: DriftAnalysis): readonly Move[] {
   const allowedPaths = findAllowedPaths(analysis);
   return analysis.entries
-    .filter((entry) => mayAdd(analysis, entry))
+    .filter((entry) => canHoldAdditions(analysis, entry))
     .map((entry) => ({
       entry,
       paths: filterAdditions({ analysis, entry, allowedPaths }, entry.fields, []),
@@ -65,10 +67,10 @@ function additionsByEntry(analysis: DriftAnalysis): readonly Move[] {
  * not manage replicas that Git omits. The role `legacy` is a client-side apply or an earlier name
  * of Lockstep. An Apply entry under such a name is migrated whole instead.
  */
-function mayAdd(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
+function canHoldAdditions(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
   const role = managerRoleOf(entry, analysis.input.rules);
   const isForeign = role === "other" || role === "legacy";
-  return isForeign && entry.subresource === "" && !isEarlierApply(analysis, entry);
+  return isForeign && entry.subresource === "" && !isApplyUnderEarlierName(analysis, entry);
 }
 
 /**
@@ -77,16 +79,16 @@ function mayAdd(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
  */
 function findAllowedPaths(analysis: DriftAnalysis): FieldSet {
   const sets = analysis.entries
-    .filter((other) => !isEarlierApply(analysis, other))
+    .filter((other) => !isApplyUnderEarlierName(analysis, other))
     .map((other) =>
-      mayAdd(analysis, other)
+      canHoldAdditions(analysis, other)
         ? filterSet(other.fields, (path) => isAllowedOwner(analysis, other, path))
         : other.fields,
     );
   return unionAll(sets);
 }
 
-function isEarlierApply(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
+function isApplyUnderEarlierName(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
   return entry.operation === "Apply" && managerRoleOf(entry, analysis.input.rules) === "legacy";
 }
 
@@ -218,8 +220,8 @@ function describeAddition(
 function subsetAt(paths: FieldSet, path: FieldPath): FieldSet {
   if (nodeAt(paths, path) === undefined) return EMPTY_SET;
   return filterSet(paths, (each) => {
-    const shorter = Math.min(each.length, path.length);
-    return formatPath(each.slice(0, shorter)) === formatPath(path.slice(0, shorter));
+    const commonLength = Math.min(each.length, path.length);
+    return formatPath(each.slice(0, commonLength)) === formatPath(path.slice(0, commonLength));
   });
 }
 
@@ -276,8 +278,8 @@ function isReportedWhole(analysis: DriftAnalysis, node: FieldNode, path: FieldPa
  * from Git, or a default.
  */
 function hasOtherContent(analysis: DriftAnalysis, node: FieldNode, path: FieldPath): boolean {
-  const all = nodeAt(analysis.allOwnedPaths, path)?.children ?? EMPTY_SET;
-  const isOnlyAdded = isEmptySet(differenceSets(all, node.children));
+  const allPaths = nodeAt(analysis.allOwnedPaths, path)?.children ?? EMPTY_SET;
+  const isOnlyAdded = isEmptySet(differenceSets(allPaths, node.children));
   return !isOnlyAdded || setsPath(analysis.git ?? {}, path) || isInDryRunCreate(analysis, path);
 }
 
@@ -320,7 +322,7 @@ export function isCertainlyAdded({ drift, location }: FoundDrift, live: JsonObje
 }
 
 function readLastApplied(live: JsonObject): JsonObject | undefined {
-  const lastApplied = parseJsonText(
+  const lastApplied = parseStrictJson(
     textAt(live, "metadata", "annotations", LAST_APPLIED) ?? "null",
   )?.value;
   return isJsonObject(lastApplied) ? lastApplied : undefined;

@@ -32,7 +32,7 @@ export interface Allowance {
   readonly by: "rule" | "integration" | "controller" | "serialization";
 }
 
-interface Context {
+interface AllowanceContext {
   readonly id: ObjectId;
   readonly object: ManagedObject;
   readonly rules: OwnershipRules;
@@ -51,7 +51,7 @@ const SERIALIZATION_ALLOWANCE: Allowance = {
 export function findChangeAllowance(
   entry: ManagerEntry,
   change: Mismatch,
-  context: Context,
+  context: AllowanceContext,
 ): Allowance | undefined {
   const { id, object, rules } = context;
   const target = { id, path: formatPath(change.path), isSetByGit: true, git: object.git };
@@ -70,7 +70,7 @@ export function findChangeAllowance(
 export function findEarlierForeignWriters(
   change: Mismatch,
   edits: readonly AtomicEdit[],
-  context: Context,
+  context: AllowanceContext,
 ): readonly ManagerEntry[] {
   const nested = edits.filter(({ path }) => path === formatPath(change.path));
   if (nested.length === 0) return [];
@@ -97,7 +97,7 @@ function allowanceOfRule(rule: AllowRule): Allowance {
 function findMismatchAllowance(
   entry: ManagerEntry,
   mismatch: Mismatch,
-  context: Context,
+  context: AllowanceContext,
 ): Allowance | undefined {
   const { id, object, rules } = context;
   const { path, live = null, desired } = mismatch;

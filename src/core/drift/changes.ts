@@ -17,7 +17,7 @@ import { setsPath, valueIn } from "./ownership/fields/resolution.ts";
 
 /** The fields that Git sets and whose live value differs. */
 export interface ChangedValues {
-  readonly found: readonly FoundDrift[];
+  readonly drifts: readonly FoundDrift[];
   /**
    * Changes by allowed managers, which are reported but not reverted. They always come from
    * comparing raw values, never from a dry run.
@@ -42,7 +42,7 @@ export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
   const rawChanges = changesByOwnership(analysis, shape);
   const changes = changesByDryRun(analysis, shape) ?? rawChanges;
   return {
-    found: managedChanges(analysis, changes)
+    drifts: managedChanges(analysis, changes)
       .filter((change) => findAllowance(analysis, change) === undefined)
       .map((change) => ({
         drift: describeChange(analysis, change),

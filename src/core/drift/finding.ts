@@ -30,7 +30,7 @@ export function findDrift(input: DriftInput): DriftFinding {
   const analysis = startAnalysis(input);
   const added = [...findAdditions(analysis), ...findUnownedAdditions(analysis)];
   const changed = findChangedValues(analysis);
-  const changesOutsideAdditions = changed.found.filter(
+  const changesOutsideAdditions = changed.drifts.filter(
     ({ drift }) => !added.some((addition) => isAtOrBelow(addition.drift.path, drift.path)),
   );
   const ownershipDrift = findOwnershipDrift(analysis);

@@ -21,14 +21,14 @@ export function isOwnAnnotation({
   live,
 }: Pick<Drift, "path" | "desired" | "live">): boolean {
   const segments = pointerSegments(path);
-  const start = segments.lastIndexOf("metadata");
-  const [field, key, ...deeperSegments] = segments.slice(start + 1);
-  if (start < 0 || field !== "annotations" || deeperSegments.length > 0) return false;
+  const metadataIndex = segments.lastIndexOf("metadata");
+  const [field, key, ...deeperSegments] = segments.slice(metadataIndex + 1);
+  if (metadataIndex < 0 || field !== "annotations" || deeperSegments.length > 0) return false;
   const keys =
     key === undefined
       ? [desired, live].flatMap((map) => (isJsonObject(map) ? Object.keys(map) : []))
       : [key];
-  const isLockstepKey = start === 0 ? isLockstepObjectKey : isLockstepTemplateKey;
+  const isLockstepKey = metadataIndex === 0 ? isLockstepObjectKey : isLockstepTemplateKey;
   return keys.length > 0 && keys.every(isLockstepKey);
 }
 

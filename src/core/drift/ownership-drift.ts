@@ -69,7 +69,7 @@ export function findUnownedAdditions(analysis: DriftAnalysis): readonly FoundDri
   const sets = analysis.entries.map((entry) => entry.fields);
   return diffJson(live, dryRunCreated, shapeOf(sets))
     .filter(({ kind, after }) => kind === "value" && after === undefined)
-    .filter(({ path }) => isTracked(path) && !setsPath(git, path))
+    .filter(({ path }) => canBeDrift(path) && !setsPath(git, path))
     .filter(({ path }) => !sets.some((set) => ownsPath(set, path, analysis.allOwnedPaths)))
     .filter(({ path }) => !isExemptPath(analysis, formatPath(path)))
     .map(({ path, before }) => ({
@@ -87,7 +87,7 @@ export function findUnownedAdditions(analysis: DriftAnalysis): readonly FoundDri
 /**
  * Whether a path can be drift. Metadata other than labels and annotations belongs to the server.
  */
-function isTracked(path: FieldPath): boolean {
+function canBeDrift(path: FieldPath): boolean {
   const pointer = formatPath(path);
   return (
     !pointer.startsWith("/metadata/") || /^\/metadata\/(?:labels|annotations)(?:\/|$)/.test(pointer)
@@ -112,15 +112,15 @@ function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonl
     });
   }
   if (role !== "other") return [];
-  const shared = intersectSets(entry.fields, analysis.ownEntry?.fields ?? EMPTY_SET);
-  const foreign = filterSet(
-    shared,
+  const sharedPaths = intersectSets(entry.fields, analysis.ownEntry?.fields ?? EMPTY_SET);
+  const foreignPaths = filterSet(
+    sharedPaths,
     (path) =>
       !isAllowedOwner(analysis, entry, path) &&
       !isUnmanaged(analysis, formatPath(path)) &&
       findUnmanagedInside(analysis.input.unmanaged, formatPath(path)) === undefined,
   );
-  return describeSharedPaths(analysis, { class: "coowned", entry, paths: foreign });
+  return describeSharedPaths(analysis, { class: "coowned", entry, paths: foreignPaths });
 }
 
 /**
@@ -165,8 +165,8 @@ function describeSharedPaths(
 function commonPrefix(paths: readonly FieldPath[]): FieldPath {
   const [first = [], ...others] = paths;
   const length = first.findIndex((_, index) => {
-    const start = formatPath(first.slice(0, index + 1));
-    return others.some((other) => formatPath(other.slice(0, index + 1)) !== start);
+    const prefix = formatPath(first.slice(0, index + 1));
+    return others.some((other) => formatPath(other.slice(0, index + 1)) !== prefix);
   });
   return length < 0 ? first : first.slice(0, length);
 }

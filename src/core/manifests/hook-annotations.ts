@@ -17,7 +17,7 @@ export interface Hook {
   readonly isTask: boolean;
   readonly deleteWhen: { readonly complete: boolean; readonly failed: boolean };
   /** The object's key in Git, if Lockstep gave the hook another name. */
-  readonly writtenAs?: ObjectKey;
+  readonly keyInGit?: ObjectKey;
 }
 
 const ARGO_HOOK = "argocd.argoproj.io/hook";

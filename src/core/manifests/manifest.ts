@@ -113,7 +113,7 @@ export interface ParsedManifest {
 interface FileContent {
   readonly manifests: readonly ParsedManifest[];
   readonly warnings: readonly Warning[];
-  readonly leftOut: readonly SkippedInput[];
+  readonly skippedInputs: readonly SkippedInput[];
 }
 
 /** A file's content, or its validation errors. */

@@ -5,7 +5,7 @@ import type { Warning } from "./manifest.ts";
 const LOCATIONS_MAX = 3;
 
 /** One warning for each topic, with the number of repeats and the first few locations. */
-export function countRepeats(warnings: readonly Warning[]): readonly Warning[] {
+export function mergeRepeatedWarnings(warnings: readonly Warning[]): readonly Warning[] {
   const groups = groupBy(warnings, ({ topic, what }) => topic ?? what);
   return [...groups.values()].flatMap(([first, ...repeats]) => {
     if (first === undefined) return [];

@@ -52,7 +52,7 @@ export function findHistoryUpdates(
       isWebhookConfiguration(ref.id) &&
       ["written", "deleted"].includes(outcomes.get(objectKey(ref.id))?.kind ?? ""),
   );
-  const objects = plan.active.map((each) => {
+  const objectHistories = plan.active.map((each) => {
     const key = objectKey(each.ref.id);
     const history = recordOrphans(recordOutcome(each, outcomes.get(key), snapshot), orphans);
     // `refused` is the last write that the API server rejected.
@@ -62,14 +62,14 @@ export function findHistoryUpdates(
       const retry = { attempts: 0, retryAtMs: snapshot.nowMs + LAG_MS, isOutdated: true } as const;
       return [key, { ...history, refused: { ...history.refused, ...retry } }] as const;
     }
-    const targets = snapshot.memos.call(indexEdges, snapshot.desired.graph.edges).get(key) ?? [];
-    const isUnblocked = targets.some(
+    const edges = snapshot.memos.call(indexEdges, snapshot.desired.graph.edges).get(key) ?? [];
+    const isUnblocked = edges.some(
       ({ target }) => outcomes.get(objectKey(target))?.kind === "written",
     );
     return [key, isUnblocked ? withoutBackOff(history) : history] as const;
   });
   const updated = new Map([
-    ...objects,
+    ...objectHistories,
     ...plan.orphans.flatMap((each) => recordDelete(each, outcomes, snapshot)),
   ]);
   return new Map([
@@ -188,12 +188,13 @@ function recordResult(
   // applies.
   if (outcome?.kind === "deleted") return keepAcrossDelete(plan.nextHistory);
   const { nextHistory } = plan;
-  const after = recordStep(plan, outcome, snapshot);
+  const historyAfterStep = recordStep(plan, outcome, snapshot);
   // A pass can have both a rejected change and a successful revert, so both results are kept.
   const dryRunError = findNewDryRunError(plan, snapshot);
-  if (dryRunError !== undefined) return { ...after, ...backOff(plan.ref, dryRunError, snapshot) };
+  if (dryRunError !== undefined)
+    return { ...historyAfterStep, ...backOff(plan.ref, dryRunError, snapshot) };
   const isRefused = outcome?.kind === "refused" && plan.step !== undefined;
-  if (!isRefused) return after;
+  if (!isRefused) return historyAfterStep;
   const { desiredHash } = plan.step;
   return { ...nextHistory, ...backOff(plan.ref, { desiredHash, error: outcome.error }, snapshot) };
 }

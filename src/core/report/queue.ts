@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { parseJsonText } from "../model/object/json.ts";
+import { parseStrictJson } from "../model/object/json.ts";
 import { driftIdentity } from "./documents/drift-entries.ts";
 import { redactEntry } from "./documents/redaction.ts";
 import { type DriftStatus, driftSchema } from "./documents/status-document.ts";
@@ -109,7 +109,7 @@ const queuedDriftsSchema = z.array(driftSchema).max(10_000);
  */
 export function readQueue(text: string): ReportQueue {
   if (text === "" || text.length > STORED_LENGTH_MAX) return EMPTY_QUEUE;
-  const { data } = queuedDriftsSchema.safeParse(parseJsonText(text)?.value);
+  const { data } = queuedDriftsSchema.safeParse(parseStrictJson(text)?.value);
   return data === undefined
     ? EMPTY_QUEUE
     : { ...EMPTY_QUEUE, ended: data.slice(-REPORT_ENTRIES_MAX).map(redactEntry) };

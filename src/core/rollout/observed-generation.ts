@@ -96,7 +96,7 @@ function observedGenerationOf(value: Json | undefined): number | undefined {
 /** Describes a generation that is not observed yet: `generation 3 of the Kibana, observed 2`. */
 export function describeUnobservedGeneration(body: JsonObject): string {
   const observed = observedGenerationOf(valueAt(body, "status")) ?? "none";
-  const stale = observed === generationOf(body) ? ", with older conditions" : "";
+  const staleSuffix = observed === generationOf(body) ? ", with older conditions" : "";
   const kind = textAt(body, "kind") ?? "object";
-  return `generation ${generationOf(body)} of the ${kind}, observed ${observed}${stale}`;
+  return `generation ${generationOf(body)} of the ${kind}, observed ${observed}${staleSuffix}`;
 }

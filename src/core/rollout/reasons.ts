@@ -79,27 +79,27 @@ export const REASONS = {
     endsBy: "unknown",
     failsPreview: "never",
     becomesStalled: true,
-    message: withWantedVersion(unknownVersion),
+    message: withWantedVersion(describeUnknownVersion),
   },
   VersionBehind: {
     endsBy: "write",
     failsPreview: "never",
     becomesStalled: true,
     needsTargetChange: true,
-    message: withWantedVersion(runningVersion),
+    message: withWantedVersion(describeRunningVersion),
   },
   VersionAhead: {
     endsBy: "write",
     failsPreview: "never",
     becomesStalled: true,
-    message: (gate) => `${runningVersion(gate)}, which is above ${gate.want}`,
+    message: (gate) => `${describeRunningVersion(gate)}, which is above ${gate.want}`,
   },
   VersionOutOfRange: {
     endsBy: "write",
     failsPreview: "never",
     becomesStalled: true,
     needsTargetChange: true,
-    message: (gate) => `${runningVersion(gate)}, which is outside of ${gate.want}`,
+    message: (gate) => `${describeRunningVersion(gate)}, which is outside of ${gate.want}`,
   },
   VersionUnsatisfiable: {
     endsBy: "user",
@@ -188,7 +188,7 @@ function withWantedVersion(message: Message): Message {
     gate.want === "" || gate.anyVersion ? message(gate) : `${message(gate)}, ${gate.want} wanted`;
 }
 
-function runningVersion({ have }: Parameters<Message>[0]): string {
+function describeRunningVersion({ have }: Parameters<Message>[0]): string {
   if (have === "") return "it runs another version";
   return isSentence(have) ? have : `it runs ${have}`;
 }
@@ -197,7 +197,7 @@ function runningVersion({ have }: Parameters<Message>[0]): string {
  * Describes an unknown version. An operator takes time to write its first status, so an empty one
  * is not worded as an error.
  */
-function unknownVersion(gate: Parameters<Message>[0]): string {
+function describeUnknownVersion(gate: Parameters<Message>[0]): string {
   if (gate.unreportedVersion === undefined) {
     return withDetail("the version that it runs is not known")(gate);
   }

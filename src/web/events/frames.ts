@@ -24,12 +24,12 @@ export interface FrameSeries {
 
 /** Creates a series of frames in which each differs from the one before. */
 export function openFrameSeries(read: () => PageDocument, startedAtMs: number): FrameSeries {
-  let count = 0;
+  let renderCount = 0;
   let frame = render();
   function render(): Frame {
     const document = read();
     return {
-      id: `${startedAtMs.toString(36)}-${count}`,
+      id: `${startedAtMs.toString(36)}-${renderCount}`,
       title: `${summarizePage(document)} – Lockstep`,
       document,
       main: renderPage(document),
@@ -39,7 +39,7 @@ export function openFrameSeries(read: () => PageDocument, startedAtMs: number): 
     frame: () => frame,
     advance() {
       const before = frame;
-      count += 1;
+      renderCount += 1;
       frame = render();
       if (!dequal(before.main, frame.main)) return before;
       frame = { ...before, document: frame.document };

@@ -3,7 +3,7 @@ import { once } from "../../core/model/base/memoize.ts";
 import type { PageNode } from "../html/node.ts";
 import { diffFrame, type Frame, type FrameSeries } from "./frames.ts";
 
-const TIMING = {
+const DEFAULT_LIMITS = {
   /** Changes within this time are sent as one frame (page update). */
   coalesceMs: 250,
   /** The interval between heartbeats. Clients treat a longer silence as a lost connection. */
@@ -15,7 +15,7 @@ const TIMING = {
 /** The longest delay between frames of a large page. */
 const FRAME_DELAY_MS_MAX = 5_000;
 
-export type HubTiming = { readonly [Key in keyof typeof TIMING]: number };
+export type HubLimits = { readonly [Key in keyof typeof DEFAULT_LIMITS]: number };
 
 interface HubOptions {
   readonly series: FrameSeries;
@@ -26,14 +26,14 @@ interface HubOptions {
   readonly watch: (onChange: () => void) => () => void;
   /** Returns the time in epoch milliseconds. */
   readonly now: () => number;
-  readonly timing: Partial<HubTiming>;
+  readonly timing: Partial<HubLimits>;
 }
 
 /** Sends frames to all open pages as server-sent events, and owns their connections. */
 export class EventHub {
   readonly #series: FrameSeries;
   readonly #now: () => number;
-  readonly #timing: HubTiming;
+  readonly #timing: HubLimits;
   readonly #clients = new Set<EventClient>();
   readonly #stopWatching: () => void;
   /** Neither timer keeps the process alive. */
@@ -46,7 +46,7 @@ export class EventHub {
   constructor({ series, watch, now, timing }: HubOptions) {
     this.#series = series;
     this.#now = now;
-    this.#timing = { ...TIMING, ...timing };
+    this.#timing = { ...DEFAULT_LIMITS, ...timing };
     this.#stopWatching = watch(() => {
       this.#isStale = true;
       if (this.#clients.size > 0) this.#refreshSoon();
@@ -115,13 +115,13 @@ export class EventHub {
     if (!this.#isStale) return;
     this.#isStale = false;
     const startedAtMs = this.#now();
-    const before = this.#series.advance();
-    if (before !== undefined && this.#clients.size > 0) this.#broadcast(before);
+    const previousFrame = this.#series.advance();
+    if (previousFrame !== undefined && this.#clients.size > 0) this.#broadcast(previousFrame);
     this.#lastFrameMs = Math.max(0, this.#now() - startedAtMs);
   }
 
-  #broadcast(before: Frame): void {
-    const events = frameEvents(this.#series.frame(), before, this.#now());
+  #broadcast(previousFrame: Frame): void {
+    const events = frameEvents(this.#series.frame(), previousFrame, this.#now());
     for (const client of this.#clients) client.sendFrame(events);
   }
 
@@ -132,13 +132,14 @@ export class EventHub {
 }
 
 /** Prepares both forms of a frame's event. Each is serialized only when a client first needs it. */
-function frameEvents(frame: Frame, before: Frame | undefined, nowMs: number): FrameEvents {
+function frameEvents(frame: Frame, previousFrame: Frame | undefined, nowMs: number): FrameEvents {
   const full = once(() => frameEvent(frame, frame.main, nowMs));
   const delta = once(() => {
-    const main = before === undefined ? frame.main : diffFrame(before.main, frame.main);
+    const main =
+      previousFrame === undefined ? frame.main : diffFrame(previousFrame.main, frame.main);
     return frameEvent(frame, main, nowMs);
   });
-  return { id: frame.id, full, delta, beforeId: before?.id ?? "" };
+  return { id: frame.id, full, delta, previousFrameId: previousFrame?.id ?? "" };
 }
 
 /** @see https://html.spec.whatwg.org/multipage/server-sent-events.html */
@@ -157,7 +158,7 @@ export interface FrameEvents {
   readonly full: () => string;
   /** The difference, for a client that has the frame `previousFrameId`. */
   readonly delta: () => string;
-  readonly beforeId: string;
+  readonly previousFrameId: string;
 }
 
 /** The connection of one open page. */
@@ -202,7 +203,7 @@ export function openEventClient({
   }
   function sendFrame(events: FrameEvents): void {
     if (hasBackpressure || events.id === frameId) return;
-    const event = events.beforeId === frameId ? events.delta() : events.full();
+    const event = events.previousFrameId === frameId ? events.delta() : events.full();
     frameId = events.id;
     write(event);
   }

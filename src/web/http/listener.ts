@@ -1,11 +1,11 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
-import type { Listen } from "../../core/config/agent-config.ts";
+import type { ListenAddress } from "../../core/config/agent-config.ts";
 import { ListenError, type ListenErrorCode } from "../../core/model/base/errors.ts";
 
 export interface ListenerOptions {
-  readonly listen: Listen;
+  readonly listen: ListenAddress;
   /** The configuration key that sets the address, for error messages: `agent.page`. */
   readonly key: string;
   readonly connectionsMax?: number;
@@ -55,29 +55,29 @@ export async function startListener(options: ListenerOptions): Promise<RunningSe
 
 const LISTEN_ERRORS: ReadonlyMap<
   unknown,
-  { readonly code: ListenErrorCode; readonly why: string }
+  { readonly code: ListenErrorCode; readonly reason: string }
 > = new Map([
-  ["EADDRINUSE", { code: "port-in-use", why: "the address is already in use" }],
+  ["EADDRINUSE", { code: "port-in-use", reason: "the address is already in use" }],
   [
     "EACCES",
     {
       code: "port-forbidden",
-      why: "permission denied (ports below 1024 are privileged)",
+      reason: "permission denied (ports below 1024 are privileged)",
     },
   ],
   [
     "EADDRNOTAVAIL",
-    { code: "no-such-address", why: "the address is not available on this machine" },
+    { code: "no-such-address", reason: "the address is not available on this machine" },
   ],
-  ["ENOTFOUND", { code: "no-such-address", why: "the host name does not resolve" }],
-  ["EAI_AGAIN", { code: "no-such-address", why: "the host name does not resolve" }],
+  ["ENOTFOUND", { code: "no-such-address", reason: "the host name does not resolve" }],
+  ["EAI_AGAIN", { code: "no-such-address", reason: "the host name does not resolve" }],
 ]);
 
 function toListenError(error: Error, { listen, key }: ListenerOptions): Error {
   const listenError = LISTEN_ERRORS.get("code" in error ? error.code : undefined);
   if (listenError === undefined) return error;
   const host = listen.host.includes(":") ? `[${listen.host}]` : listen.host;
-  const message = `Cannot listen on ${host}:${listen.port}: ${listenError.why}; change ${key} in the configuration.`;
+  const message = `Cannot listen on ${host}:${listen.port}: ${listenError.reason}; change ${key} in the configuration.`;
   return new ListenError(listenError.code, message, error);
 }
 

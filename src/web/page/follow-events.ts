@@ -38,7 +38,7 @@ export function watchEvents({
   let lastId = initialFrameId;
   let lastEventAtMs = Date.now();
   let source: EventSource | undefined;
-  let retry: ReturnType<typeof setTimeout> | undefined;
+  let retryTimer: ReturnType<typeof setTimeout> | undefined;
 
   function markAlive(nowMs: number): void {
     lastEventAtMs = Date.now();
@@ -46,7 +46,7 @@ export function watchEvents({
     showConnection(connection, { state: "live", text: "Live" });
   }
   function open(): void {
-    clearTimeout(retry);
+    clearTimeout(retryTimer);
     source?.close();
     source = new EventSource(`/events?frame=${encodeURIComponent(lastId)}`);
     source.addEventListener("frame", (event) => {
@@ -60,7 +60,7 @@ export function watchEvents({
       markAlive(readMessage(event).nowMs);
     });
     source.addEventListener("error", () => {
-      if (source?.readyState === EventSource.CLOSED) retry = setTimeout(open, RETRY_MS);
+      if (source?.readyState === EventSource.CLOSED) retryTimer = setTimeout(open, RETRY_MS);
     });
   }
   function checkConnection(): void {
@@ -77,7 +77,7 @@ export function watchEvents({
   open();
   setInterval(checkConnection, 1000);
   addEventListener("pagehide", () => {
-    clearTimeout(retry);
+    clearTimeout(retryTimer);
     source?.close();
   });
   addEventListener("pageshow", (event) => {

@@ -1,6 +1,6 @@
 import type { PageChild, PageNode, UnchangedNode } from "../html/node.ts";
 
-const SVG = "http://www.w3.org/2000/svg";
+const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 const SVG_TAGS: ReadonlySet<string> = new Set(["svg", "use", "symbol", "path", "rect"]);
 
 /** Attributes that the user or the script controls. The server sets only their initial values. */
@@ -120,7 +120,7 @@ function buildChild(child: PageChild): ChildNode | undefined {
 
 function buildElement(node: PageNode): Element {
   const created = SVG_TAGS.has(node.tag)
-    ? document.createElementNS(SVG, node.tag)
+    ? document.createElementNS(SVG_NAMESPACE, node.tag)
     : document.createElement(node.tag);
   for (const [name, value] of Object.entries(node.attributes)) created.setAttribute(name, value);
   for (const child of node.children) {

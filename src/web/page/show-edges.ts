@@ -1,4 +1,4 @@
-const SVG = "http://www.w3.org/2000/svg";
+const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 
 /**
  * Draws the dependencies of the object under the pointer, or else of the focused one.
@@ -52,7 +52,7 @@ function drawEdges(card: Element, trigger: "pointed" | "focused"): void {
   card.setAttribute("data-script-edge", "self");
   for (const each of targets) each.setAttribute("data-script-edge", "target");
   for (const each of dependents) each.setAttribute("data-script-edge", "dependent");
-  const lines = document.createElementNS(SVG, "svg");
+  const lines = document.createElementNS(SVG_NAMESPACE, "svg");
   lines.setAttribute("class", "lines");
   lines.setAttribute("aria-hidden", "true");
   lines.setAttribute("width", String(board.scrollWidth));
@@ -86,7 +86,7 @@ function pathBetween(board: Element, from: Element, to: Element): Element | unde
   const [x1, y1] = [start.right + left, start.top + top + 22];
   const [x2, y2] = [end.left + left, end.top + top + 22];
   const bend = Math.max(18, (x2 - x1) / 2);
-  const path = document.createElementNS(SVG, "path");
+  const path = document.createElementNS(SVG_NAMESPACE, "path");
   path.setAttribute("d", `M${x1} ${y1}C${x1 + bend} ${y1} ${x2 - bend} ${y2} ${x2} ${y2}`);
   return path;
 }

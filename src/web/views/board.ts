@@ -26,7 +26,7 @@ const GROUPS: readonly {
 /** The objects of a stack: tiers from left to right, with a filter and a switch for each group. */
 export function renderBoard(context: StackContext): PageNode {
   const { name, objects } = context.stack.status;
-  const visibleObjects = objects.filter(({ id }) => context.cardOf(id) !== undefined);
+  const visibleObjects = objects.filter(({ id }) => context.cardIdOf(id) !== undefined);
   const hiddenCount = objects.length - visibleObjects.length;
   return element(
     "section",
@@ -121,8 +121,8 @@ function renderTier(
   context: StackContext,
 ): PageNode {
   const { name } = context.stack.status;
-  const heading = elementId("tier-name", name, String(tier));
-  const ready = members.filter((each) => appearanceOf(each).group === "ready").length;
+  const headingId = elementId("tier-name", name, String(tier));
+  const readyCount = members.filter((each) => appearanceOf(each).group === "ready").length;
   return element(
     "li",
     { id: elementId("tier", name, String(tier)), class: "tier" },
@@ -130,19 +130,19 @@ function renderTier(
       "div",
       { class: "tier-head" },
       joinWithSpaces(
-        element("h4", { id: heading }, `Tier ${tier}`),
-        element("span", { class: "tier-count" }, `${ready} of ${members.length} ready`),
+        element("h4", { id: headingId }, `Tier ${tier}`),
+        element("span", { class: "tier-count" }, `${readyCount} of ${members.length} ready`),
       ),
       renderBar(members),
     ),
     element(
       "ul",
-      { class: "cards", "aria-labelledby": heading },
+      { class: "cards", "aria-labelledby": headingId },
       members.map((object) => renderCard(object, context)),
     ),
-    ready === 0
+    readyCount === 0
       ? undefined
-      : element("p", { class: "hidden-ready hint" }, `${ready} ready, not shown`),
+      : element("p", { class: "hidden-ready hint" }, `${readyCount} ready, not shown`),
   );
 }
 

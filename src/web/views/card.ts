@@ -30,12 +30,12 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
   return element(
     "li",
     {
-      id: context.cardOf(object.id),
+      id: context.cardIdOf(object.id),
       class: "card",
       "data-group": appearance.group,
       // The text that the search box matches against.
       "data-text": `${object.id} ${appearance.label} ${object.phase} ${version}`.toLowerCase(),
-      "data-targets": targetsText(object, context),
+      "data-targets": targetCardIds(object, context),
     },
     element(
       "details",
@@ -81,9 +81,9 @@ function partsOf(
 }
 
 /** The ids of the cards that the script draws lines to, separated by spaces. */
-function targetsText({ id, blockers }: ObjectStatus, context: StackContext): string | undefined {
+function targetCardIds({ id, blockers }: ObjectStatus, context: StackContext): string | undefined {
   const ids = [...context.targetsOf(id), ...blockers.map(({ to }) => ({ id: to }))];
-  const cards = new Set(ids.flatMap((each) => context.cardOf(each.id) ?? []));
+  const cards = new Set(ids.flatMap((each) => context.cardIdOf(each.id) ?? []));
   return cards.size === 0 ? undefined : [...cards].slice(0, DRAWN_EDGES_MAX).join(" ");
 }
 

@@ -121,13 +121,13 @@ function renderList(
   { entries, emptyText = "", collapsed = [], note = "" }: FindingList,
 ): PageNode | undefined {
   if (entries.length === 0 && emptyText === "") return undefined;
-  const heading = elementId("list", stack.status.name, title);
+  const headingId = elementId("list", stack.status.name, title);
   return element(
     "section",
-    { id: `${heading}-section`, class: "findings" },
+    { id: `${headingId}-section`, class: "findings" },
     element(
       "h3",
-      { id: heading },
+      { id: headingId },
       joinWithSpaces(
         title,
         entries.length === 0
@@ -138,7 +138,7 @@ function renderList(
     entries.length === 0
       ? element("p", { class: "hint" }, emptyText)
       : element("ul", { class: "entries" }, entries.slice(0, ENTRIES_MAX)),
-    renderCollapsed(collapsed, `${heading}-older`),
+    renderCollapsed(collapsed, `${headingId}-older`),
     note === "" ? undefined : element("p", { class: "hint" }, note),
     renderOmittedCount(entries.length - ENTRIES_MAX),
   );

@@ -25,10 +25,10 @@ export function summarizePage({ stacks }: PageDocument): string {
   const [firstStack] = stacks;
   if (firstStack === undefined) return "No stacks";
   if (stacks.length === 1) return `${firstStack.status.name}: ${stackState(firstStack).text}`;
-  const inSync = stacks.filter(({ status }) => status.inSync).length;
+  const inSyncCount = stacks.filter(({ status }) => status.inSync).length;
   const failingCount = stacks.filter((each) => stackState(each).tone === "bad").length;
   const failingText = failingCount === 0 ? "" : `, ${failingCount} failing`;
-  return `${inSync} of ${countText(stacks.length, "stack")} in sync${failingText}`;
+  return `${inSyncCount} of ${countText(stacks.length, "stack")} in sync${failingText}`;
 }
 
 function renderOverview({ stacks }: PageDocument): Content {

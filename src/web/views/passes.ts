@@ -18,15 +18,15 @@ const STEPS_MAX = 20;
 export function renderPasses(context: StackContext): PageNode | undefined {
   const { passes, status } = context.stack;
   if (passes.length === 0) return undefined;
-  const heading = elementId("passes", status.name);
+  const headingId = elementId("passes", status.name);
   return element(
     "section",
-    { id: `${heading}-section`, class: "passes" },
-    element("h3", { id: heading }, "Passes"),
+    { id: `${headingId}-section`, class: "passes" },
+    element("h3", { id: headingId }, "Passes"),
     element(
       "div",
       {
-        id: `${heading}-list`,
+        id: `${headingId}-list`,
         class: "pass-scroll",
         role: "region",
         tabindex: "0",

@@ -18,7 +18,7 @@ export interface StackContext {
   /** Returns the display name for an object id. */
   readonly name: ObjectNamer;
   /** The `id` of the object's card; `undefined` when it has none. */
-  readonly cardOf: (id: string) => string | undefined;
+  readonly cardIdOf: (id: string) => string | undefined;
   readonly targetsOf: (id: string) => readonly EdgeView[];
   readonly dependentsOf: (id: string) => readonly EdgeView[];
 }
@@ -27,7 +27,7 @@ const CARDS_MAX = 2000;
 
 export function createStackContext(stack: PageStack): StackContext {
   const { status, edges } = stack;
-  const cards = new Map(
+  const cardIds = new Map(
     chooseVisibleObjects(status.notEnforcing === undefined ? status.objects : []).map(
       ({ id }) => [id, elementId("object", status.name, id)] as const,
     ),
@@ -41,20 +41,20 @@ export function createStackContext(stack: PageStack): StackContext {
   return {
     stack,
     name: nameObjects(status),
-    cardOf: (id) => cards.get(id),
+    cardIdOf: (id) => cardIds.get(id),
     targetsOf: (id) => targets.get(id) ?? [],
     dependentsOf: (id) => dependents.get(id) ?? [],
   };
 }
 
 /** An object's name, as a link to its card when it has one. */
-export function objectLink({ cardOf, name }: StackContext, id: string): Content {
-  const card = cardOf(id);
+export function objectLink({ cardIdOf, name }: StackContext, id: string): Content {
+  const cardId = cardIdOf(id);
   // Long names wrap after a slash.
   const parts = joinWith(element("wbr", {}), name(id).split(/(?<=\/)/));
-  return card === undefined
+  return cardId === undefined
     ? element("span", { class: "object-name" }, parts)
-    : element("a", { class: "object-name", href: `#${card}` }, parts);
+    : element("a", { class: "object-name", href: `#${cardId}` }, parts);
 }
 
 /**

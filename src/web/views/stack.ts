@@ -40,15 +40,15 @@ export function stateLine(stack: PageStack): Content {
 
 export function renderStack(stack: PageStack): PageNode {
   const { name } = stack.status;
-  const heading = elementId("stack-name", name);
+  const headingId = elementId("stack-name", name);
   const context = createStackContext(stack);
   return element(
     "section",
-    { id: elementId("stack", name), class: "stack", "aria-labelledby": heading },
+    { id: elementId("stack", name), class: "stack", "aria-labelledby": headingId },
     element(
       "header",
       { class: "stack-head" },
-      element("h2", { id: heading }, name),
+      element("h2", { id: headingId }, name),
       stateLine(stack),
       renderFacts(stack),
     ),
@@ -146,12 +146,12 @@ function renderErrors(context: StackContext): PageNode | undefined {
     ...cycles.map((ids) => ["Cycle", cycleText(ids, context)] as const),
   ];
   if (errors.length === 0) return undefined;
-  const heading = elementId("faults", name);
+  const headingId = elementId("faults", name);
   const omittedCount = errors.length - ERRORS_MAX;
   return element(
     "section",
-    { id: `${heading}-section`, class: "faults" },
-    element("h3", { id: heading }, icon("alert"), `${countText(errors.length, "error")} to fix`),
+    { id: `${headingId}-section`, class: "faults" },
+    element("h3", { id: headingId }, icon("alert"), `${countText(errors.length, "error")} to fix`),
     element(
       "ul",
       {},

@@ -1,9 +1,9 @@
 import { createHmac } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { Listen } from "../../core/config/agent-config.ts";
+import type { ListenAddress } from "../../core/config/agent-config.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
-import { visibleText } from "../../core/model/base/text.ts";
+import { escapeInvisibleCharacters } from "../../core/model/base/text.ts";
 import { isJsonObject, parseJson } from "../../core/model/object/json.ts";
 import type { LogFields, LogPort } from "../../ports/log-port.ts";
 import type { WebhookMetrics, WebhookOutcome } from "../../ports/metrics-port.ts";
@@ -63,7 +63,7 @@ interface WebhookResult {
  * and the forge, so a replayed webhook can cause no more than a rate-limited fetch.
  */
 export async function startWebhookServer(
-  listen: Listen,
+  listen: ListenAddress,
   options: WebhookOptions,
 ): Promise<RunningServer> {
   const logOutcome = createWebhookLog(options.log, options.now);
@@ -145,7 +145,10 @@ async function readSecret({ readSecret: read }: WebhookOptions): Promise<string 
 function triggerStacks(repositories: readonly string[], options: WebhookOptions): WebhookResult {
   if (options.triggerFetch(repositories) > 0) return { outcome: "rung" };
   const [repository = ""] = repositories;
-  const maskedRepository = visibleText(maskCredentials(repository)).slice(0, LOGGED_URL_LENGTH_MAX);
+  const maskedRepository = escapeInvisibleCharacters(maskCredentials(repository)).slice(
+    0,
+    LOGGED_URL_LENGTH_MAX,
+  );
   return { outcome: "no-stack", fields: { repository: maskedRepository } };
 }
 
@@ -197,17 +200,20 @@ function createWebhookLog(
   log: LogPort,
   now: () => number,
 ): (outcome: WebhookOutcome, fields: LogFields) => void {
-  const lastLogged = new Map<WebhookOutcome, { readonly atMs: number; more: number }>();
+  const lastLogged = new Map<WebhookOutcome, { readonly atMs: number; suppressedCount: number }>();
   return (outcome, fields) => {
     if (outcome === "rung") return;
     const last = lastLogged.get(outcome);
     if (last !== undefined && now() < last.atMs + LOG_INTERVAL_MS) {
-      last.more += 1;
+      last.suppressedCount += 1;
       return;
     }
-    lastLogged.set(outcome, { atMs: now(), more: 0 });
-    const more = last === undefined || last.more === 0 ? {} : { moreSinceTheLast: last.more };
-    log.warn(MESSAGES[outcome], { ...fields, ...more });
+    lastLogged.set(outcome, { atMs: now(), suppressedCount: 0 });
+    const suppressedField =
+      last === undefined || last.suppressedCount === 0
+        ? {}
+        : { moreSinceTheLast: last.suppressedCount };
+    log.warn(MESSAGES[outcome], { ...fields, ...suppressedField });
   };
 }
 
@@ -268,21 +274,21 @@ async function readBody(
   let size = 0;
   return new Promise((resolve) => {
     function onData(chunk: Buffer): void {
-      const next = size + chunk.length;
-      if (next > bytesMax) {
+      const newSize = size + chunk.length;
+      if (newSize > bytesMax) {
         request.off("data", onData);
         request.pause();
         resolve("too-large");
         return;
       }
       onChunk(chunk);
-      if (next <= keptBytesMax) {
-        if (next > body.length) {
-          body = Buffer.concat([body], Math.min(keptBytesMax, Math.max(next, body.length * 2)));
+      if (newSize <= keptBytesMax) {
+        if (newSize > body.length) {
+          body = Buffer.concat([body], Math.min(keptBytesMax, Math.max(newSize, body.length * 2)));
         }
         chunk.copy(body, size);
       }
-      size = next;
+      size = newSize;
     }
     request.on("data", onData);
     request.on("end", () => resolve(body.subarray(0, size > keptBytesMax ? 0 : size)));

@@ -26,7 +26,7 @@ describe("live updates of the page", () => {
     const tab = await open(heldPage());
     await tab.page.evaluate(MARK_CARDS_SCRIPT);
     tab.show(inSyncPage());
-    await until(tab.page, "document.title.includes('in sync')");
+    await untilPageCondition(tab.page, "document.title.includes('in sync')");
     expect(await tab.page.locator(".state").innerText()).toBe("in sync at 1a2b3c4 (8 objects)");
     // Every card still has its mark, so none was replaced.
     expect(await tab.page.evaluate("cards().filter((card) => !card.mark).length")).toBe(0);
@@ -46,7 +46,10 @@ describe("live updates of the page", () => {
     const before = await page.evaluate(POSITION_SCRIPT);
     tab.show(largePageRollingOut(7));
     // `moving` is the group of objects that are rolling out.
-    await until(page, "document.querySelectorAll('[data-group=moving].card').length === 7");
+    await untilPageCondition(
+      page,
+      "document.querySelectorAll('[data-group=moving].card').length === 7",
+    );
     expect(await page.evaluate(POSITION_SCRIPT)).toEqual(before);
     expect(await page.evaluate("document.activeElement.closest('.card').textContent")).toContain(
       "part-300",
@@ -54,7 +57,10 @@ describe("live updates of the page", () => {
     expect(await card.locator("details").getAttribute("open")).toBe("");
     await page.locator("input[type=search]").fill("part-00 configmap");
     tab.show(largePageRollingOut(9));
-    await until(page, "document.querySelectorAll('[data-group=moving].card').length === 9");
+    await untilPageCondition(
+      page,
+      "document.querySelectorAll('[data-group=moving].card').length === 9",
+    );
     expect(await page.locator(".card:visible").count()).toBe(2);
     expect(await page.locator(".matches").innerText()).toBe("2 of 500");
     expect(await page.evaluate("document.activeElement.value")).toBe("part-00 configmap");
@@ -66,7 +72,7 @@ describe("live updates of the page", () => {
     await tab.page.evaluate(MARK_CARDS_SCRIPT);
     await tab.page.locator("summary", { hasText: /^c/ }).focus();
     tab.show(pageWithConfigMaps("a", "b", "c"));
-    await until(tab.page, "cards().length === 3");
+    await untilPageCondition(tab.page, "cards().length === 3");
     expect(await tab.page.evaluate("cards().map((card) => Boolean(card.mark))")).toEqual([
       true,
       false,
@@ -74,7 +80,7 @@ describe("live updates of the page", () => {
     ]);
     expect(await focusedText(tab.page)).toContain("c");
     tab.show(pageWithConfigMaps("a", "b"));
-    await until(tab.page, "cards().length === 2");
+    await untilPageCondition(tab.page, "cards().length === 2");
     expect(await tab.page.evaluate("document.activeElement.id")).toBe("main");
     await tab.close();
   });
@@ -84,7 +90,7 @@ describe("live updates of the page", () => {
     await tab.page.locator("summary", { hasText: /^c/ }).focus();
     const moved = [objectStatus("ConfigMap/shop/a"), objectStatus("ConfigMap/shop/c", { tier: 1 })];
     tab.show(pageOf(pageStack(stackStatus({ objects: moved }))));
-    await until(tab.page, "document.querySelectorAll('.tier').length === 2");
+    await untilPageCondition(tab.page, "document.querySelectorAll('.tier').length === 2");
     expect(await tab.page.locator(".card").count()).toBe(2);
     expect(await focusedText(tab.page)).toMatch(/^c/);
     await tab.close();
@@ -100,8 +106,8 @@ describe("live updates of the page", () => {
       new Promise((resolve) => events.addEventListener("beat", resolve, { once: true }))`);
     tab.show(largePageRollingOut(0));
     tab.show(largePageRollingOut(1));
-    await until(tab.page, "updateSizes.length > 0");
-    const fullPageSize = JSON.stringify(await (await fetch(tab.address)).text()).length;
+    await untilPageCondition(tab.page, "updateSizes.length > 0");
+    const fullPageSize = JSON.stringify(await (await fetch(tab.url)).text()).length;
     const sizes: unknown = await tab.page.evaluate("updateSizes");
     expect(sizes).toEqual([expect.any(Number)]);
     expect(Number(Array.isArray(sizes) && sizes[0])).toBeLessThan(fullPageSize / 10);
@@ -115,7 +121,10 @@ describe("live updates of the page", () => {
       new MutationObserver((all) => all.forEach(({ target }) => touched.add(target.nodeName)))
         .observe(document.body, { subtree: true, childList: true, characterData: true, attributes: true })`);
     tab.advanceClock(120_000);
-    await until(tab.page, "/^2m/.test(document.querySelector('.facts time').textContent)");
+    await untilPageCondition(
+      tab.page,
+      "/^2m/.test(document.querySelector('.facts time').textContent)",
+    );
     expect(await tab.page.evaluate("[...touched]")).toEqual(["TIME"]);
     await tab.close();
   });
@@ -123,16 +132,16 @@ describe("live updates of the page", () => {
   test("a lost connection is shown with the time of the last status, and the page reconnects to a restarted agent", async () => {
     const tab = await open(heldPage());
     await tab.stopServer();
-    const lost = tab.page.locator('[data-connection="lost"]');
-    await lost.waitFor();
-    expect(await lost.innerText()).toMatch(
+    const connectionLostBanner = tab.page.locator('[data-connection="lost"]');
+    await connectionLostBanner.waitFor();
+    expect(await connectionLostBanner.innerText()).toMatch(
       /^Connection lost; showing the status as of .*\. Reconnecting\.$/,
     );
     expect(await tab.page.locator(".state").first().innerText()).toContain("4 held");
     tab.show(inSyncPage());
     await tab.startServer();
     await tab.page.waitForSelector('[data-connection="live"]', { timeout: 20_000 });
-    await until(tab.page, "document.title.includes('in sync')");
+    await untilPageCondition(tab.page, "document.title.includes('in sync')");
     await tab.close();
   });
 
@@ -170,7 +179,7 @@ describe("live updates of the page", () => {
     await tab.page.locator("summary", { hasText: "fleet" }).focus();
     await tab.page.keyboard.press("Shift+Tab");
     await tab.page.keyboard.press("Tab");
-    await until(
+    await untilPageCondition(
       tab.page,
       "document.querySelector('[data-script-edge=self] .card-name')?.textContent === 'fleet'",
     );
@@ -211,7 +220,7 @@ async function outline(page: Page): Promise<unknown> {
 }
 
 /** Polls from outside the page, whose Content Security Policy forbids `eval`. */
-async function until(page: Page, condition: string): Promise<void> {
+async function untilPageCondition(page: Page, condition: string): Promise<void> {
   await expect.poll(async () => page.evaluate(condition)).toBe(true);
 }
 

@@ -10,11 +10,15 @@ import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
-import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { IS_SOAK } from "../../support/runner/soak.ts";
 
-const COLOURS = settings("colours", { sky: "blue" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
 
 describeReal("The agent as a process", () => {
   let workspace: Workspace;
@@ -49,15 +53,17 @@ describeReal("The agent as a process", () => {
 
   test("serves probes, metrics and status, applies a commit for a concurrent `sync`, and releases its Lease on SIGTERM", async () => {
     const agent = await startAgent(await workspace.commit(manifestFiles(COLOURS)));
-    expect(await get(`${workspace.probes}/healthz`)).toEqual({ status: 200, text: "ok\n" });
-    expect(await get(`${workspace.probes}/readyz`)).toMatchObject({ status: 200 });
-    expect((await get(`${workspace.probes}/metrics`)).text).toMatch(
+    expect(await get(`${workspace.probesUrl}/healthz`)).toEqual({ status: 200, text: "ok\n" });
+    expect(await get(`${workspace.probesUrl}/readyz`)).toMatchObject({ status: 200 });
+    expect((await get(`${workspace.probesUrl}/metrics`)).text).toMatch(
       /^lockstep_\w+\{[^}]*stack="shop"[^}]*\} \d/m,
     );
-    expect((await get(`${workspace.page}/`)).text).toContain("colours");
+    expect((await get(`${workspace.pageUrl}/`)).text).toContain("colours");
     expect(await leaseHolder()).not.toBe("");
 
-    const commit = await workspace.commit(manifestFiles(settings("colours", { sky: "grey" })));
+    const commit = await workspace.commit(
+      manifestFiles(configMapManifest("colours", { sky: "grey" })),
+    );
     const holderBefore = await leaseHolder();
     const { code, stdout, stderr } = await lockstep(["sync", "--output", "json"], {
       folder: workspace.folder,
@@ -80,7 +86,9 @@ describeReal("The agent as a process", () => {
       const agent = await startAgent(await workspace.commit(manifestFiles(COLOURS)));
       agent.signal("SIGKILL");
       await agent.exited;
-      const commit = await workspace.commit(manifestFiles(settings("colours", { sky: "red" })));
+      const commit = await workspace.commit(
+        manifestFiles(configMapManifest("colours", { sky: "red" })),
+      );
       const { code, stdout } = await lockstep(["sync", "--output", "json"], {
         folder: workspace.folder,
       });
@@ -126,8 +134,8 @@ describeReal("The agent as a process", () => {
 });
 
 /** The status of the agent's only stack. Throws until the agent listens. */
-async function statusOf({ page }: Workspace): Promise<JsonObject> {
-  const { text } = await get(`${page}/status.json`);
+async function statusOf({ pageUrl }: Workspace): Promise<JsonObject> {
+  const { text } = await get(`${pageUrl}/status.json`);
   const [stack = null] = listAt(checkSchema("status-document", text), "stacks");
   return isJsonObject(stack) ? stack : {};
 }

@@ -10,10 +10,14 @@ import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
-import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../support/manifests/kube-manifests.ts";
 
-const COLOURS = settings("colours", { sky: "blue" });
-const CHANGED_FILES = manifestFiles(settings("colours", { sky: "grey" }));
+const COLOURS = configMapManifest("colours", { sky: "blue" });
+const CHANGED_FILES = manifestFiles(configMapManifest("colours", { sky: "grey" }));
 
 describeReal("Bad input", () => {
   let workspace: Workspace;

@@ -59,7 +59,7 @@ async function encryptValues(folder: string) {
   return runTool("sops", `--encrypt --age ${recipient} plain.yaml`, folder);
 }
 
-async function contentOf(folder: string) {
+async function readAllFiles(folder: string) {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile());
   return (
@@ -154,7 +154,7 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
       name: "web",
     });
     expect(numberAt(web, "spec", "replicas")).toBe(1);
-    const page = await (await fetch(`${workspace.page}/status.json`)).text();
+    const statusJson = await (await fetch(`${workspace.pageUrl}/status.json`)).text();
     agent.signal("SIGTERM");
     await agent.exited;
     const jobWrites = await auditSince(mark, {
@@ -173,14 +173,14 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
     expect(adopt.stdout).toContain('"encrypted"');
     const outputs = {
       reports,
-      page,
+      page: statusJson,
       log: agent.output(),
       commands: JSON.stringify([blame, adopt]),
       state: (
         await kubectl(["-n", workspace.agentNamespace, "get", "configmaps,secrets", "-o", "json"])
       ).stdout,
       events: JSON.stringify(await admin().list({ apiVersion: "v1", kind: "Event", namespace })),
-      cache: await contentOf(join(folder, ".lockstep")),
+      cache: await readAllFiles(join(folder, ".lockstep")),
     };
     // Searches the outputs for the password in plain and encoded forms.
     expect(findLeaks(needlesOf("password", PASSWORD), outputs)).toEqual([]);

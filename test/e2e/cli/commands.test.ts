@@ -15,12 +15,12 @@ import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
   deployment,
   manifestFiles,
-  settings,
+  configMapManifest,
   withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
 
-const COLOURS = settings("colours", { sky: "blue" });
-const UNCHANGED = settings("kept", { a: "1" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
+const UNCHANGED = configMapManifest("kept", { a: "1" });
 const DB = deployment("db");
 const WEB = withMetadata(deployment("web"), {
   annotations: { "lockstep.dev/after": "Deployment.apps/db" },
@@ -65,7 +65,10 @@ describeReal("The commands on a cluster", () => {
         written: ["configmaps/colours", "configmaps/kept", "deployments/db", "deployments/web"],
       },
       {
-        files: manifestFiles(settings("colours", { sky: "grey" }), settings("new", {})),
+        files: manifestFiles(
+          configMapManifest("colours", { sky: "grey" }),
+          configMapManifest("new", {}),
+        ),
         written: ["configmaps/colours", "configmaps/new"],
       },
     ];
@@ -92,7 +95,7 @@ describeReal("The commands on a cluster", () => {
   });
 
   test("in a pipe, `plan`, `sync` and `status` print their result on stdout, without escape codes", async () => {
-    await workspace.commit(manifestFiles(settings("colours", { sky: "red" }), DB, WEB));
+    await workspace.commit(manifestFiles(configMapManifest("colours", { sky: "red" }), DB, WEB));
     const cases: readonly (readonly [string, number, RegExp])[] = [
       [
         "plan",

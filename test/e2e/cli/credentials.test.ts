@@ -6,7 +6,7 @@ import { openWorkspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { git } from "../../support/git/git-repository.ts";
 import { runKubectl } from "../../support/kubectl/user-command.ts";
-import { deployment, settings } from "../../support/manifests/kube-manifests.ts";
+import { deployment, configMapManifest } from "../../support/manifests/kube-manifests.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { chart, folderWith, runTool } from "../../support/stack/render-stack.ts";
 
@@ -16,14 +16,14 @@ describeReal("credentials in the output of commands", () => {
     const workspace = await openWorkspace();
     onTestFinished(async () => workspace.close());
     const { folder, namespace } = workspace;
-    const keys = await folderWith({ "plain.yaml": `greeting: ${decrypted}\n` });
-    const ageKeyFile = join(keys, "age.key");
-    await runTool("age-keygen", "-o age.key", keys);
-    const recipient = (await runTool("age-keygen", "-y age.key", keys)).trim();
-    const encrypted = await runTool("sops", `--encrypt --age ${recipient} plain.yaml`, keys);
+    const keyFolder = await folderWith({ "plain.yaml": `greeting: ${decrypted}\n` });
+    const ageKeyFile = join(keyFolder, "age.key");
+    await runTool("age-keygen", "-o age.key", keyFolder);
+    const recipient = (await runTool("age-keygen", "-y age.key", keyFolder)).trim();
+    const encrypted = await runTool("sops", `--encrypt --age ${recipient} plain.yaml`, keyFolder);
     const files = {
       "shop/blog.json": JSON.stringify(deployment("blog"), undefined, 2),
-      "shop/notes.json": JSON.stringify(settings("notes", { motd: "old" }), undefined, 2),
+      "shop/notes.json": JSON.stringify(configMapManifest("notes", { motd: "old" }), undefined, 2),
     };
     await workspace.commit({
       ...files,
@@ -32,7 +32,7 @@ describeReal("credentials in the output of commands", () => {
     });
     const source = { url: "repository.git", path: "billing" };
     const billing = { name: "billing", namespace, source, decryption: { ageKeyFile } };
-    await workspace.configure({ source: { path: "shop" }, more: [billing] });
+    await workspace.configure({ source: { path: "shop" }, extraStacks: [billing] });
     await mkdir(join(folder, "tree/shop"), { recursive: true });
     for (const [path, text] of Object.entries(files)) {
       await writeFile(join(folder, "tree", path), text);
@@ -61,13 +61,17 @@ describeReal("credentials in the output of commands", () => {
     );
     expect(blog).toBe(files["shop/blog.json"]);
     expect(notes).toBe(files["shop/notes.json"].replace("old", "new"));
-    const branch = await git(workspace.repository, ["log", "--patch", "lockstep/test/shop"]);
-    const state = await admin().list({
+    const reportBranchLog = await git(workspace.repository, [
+      "log",
+      "--patch",
+      "lockstep/test/shop",
+    ]);
+    const stateConfigMaps = await admin().list({
       apiVersion: "v1",
       kind: "ConfigMap",
       namespace: workspace.agentNamespace,
     });
-    for (const text of [output, branch, JSON.stringify(state)]) {
+    for (const text of [output, reportBranchLog, JSON.stringify(stateConfigMaps)]) {
       expect(text).toContain("DB_PASSWORD");
       expect(text).toContain("/data/pasted");
       expect([password, decrypted].filter((each) => text.includes(each))).toEqual([]);

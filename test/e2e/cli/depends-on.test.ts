@@ -5,7 +5,7 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { versionedDeployment } from "../../support/manifests/versioned-deployment.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
-const SLOW = { "test.lockstep.dev/ready-after": "2s" };
+const SLOW_START = { "test.lockstep.dev/ready-after": "2s" };
 
 /** Opens a workspace with two stacks in one repository. `shop` depends on `infra`. */
 async function openTwoStacks({ onTestFinished }: TestContext) {
@@ -15,7 +15,7 @@ async function openTwoStacks({ onTestFinished }: TestContext) {
   await workspace.configure({
     source: { path: "shop" },
     stack: { dependsOn: ["infra"] },
-    more: [{ name: "infra", namespace, source: { url: "repository.git", path: "infra" } }],
+    extraStacks: [{ name: "infra", namespace, source: { url: "repository.git", path: "infra" } }],
   });
   return {
     workspace,
@@ -68,17 +68,17 @@ describeReal("stacks[].dependsOn", () => {
     const { workspace, run, deployment } = await openTwoStacks(context);
     async function commit(version: string): Promise<string> {
       return workspace.commit({
-        "infra/db.yaml": versionedDeployment("db", version, { pod: SLOW }),
+        "infra/db.yaml": versionedDeployment("db", version, { pod: SLOW_START }),
         "shop/web.yaml": versionedDeployment("web", version),
       });
     }
-    const first = await commit("1.0.0");
+    const firstCommit = await commit("1.0.0");
     const agent = spawnLockstep(["run", "infra"], workspace);
     context.onTestFinished(async () => {
       agent.signal("SIGKILL");
       await agent.exited;
     });
-    expect(await run("wait", "infra", "--commit", first)).toMatchObject({ code: 0 });
+    expect(await run("wait", "infra", "--commit", firstCommit)).toMatchObject({ code: 0 });
 
     // Pausing the agent leaves its stored status at "in sync" for the first commit.
     agent.signal("SIGSTOP");

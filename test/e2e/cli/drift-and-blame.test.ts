@@ -67,16 +67,16 @@ describe("`drift` and `blame`", () => {
     );
     const before = await resourceVersions(workspace);
 
-    const [drift, json, blame, secret] = await Promise.all([
+    const [drift, driftAsJson, blame, secretBlame] = await Promise.all([
       lockstep(["drift"], { folder }),
       lockstep(["drift", "--output", "json"], { folder }),
       lockstep(["blame", "Deployment.apps/shop/web"], { folder }),
       lockstep(["blame", "Secret/login", "--output", "json"], { folder }),
     ]);
 
-    expect([drift.code, json.code, blame.code, secret.code]).toEqual([1, 1, 0, 0]);
-    expect(withoutAges(drift.stdout)).toBe(DRIFT);
-    const [stack] = listAt(checkSchema("differences", json.stdout), "stacks");
+    expect([drift.code, driftAsJson.code, blame.code, secretBlame.code]).toEqual([1, 1, 0, 0]);
+    expect(maskAgesAndCommits(drift.stdout)).toBe(EXPECTED_DRIFT);
+    const [stack] = listAt(checkSchema("differences", driftAsJson.stdout), "stacks");
     // `words.where` is the field path as the text output shows it.
     expect(listAt(stack, "differences").map((each) => textAt(each, "words", "where"))).toEqual([
       "data.banner",
@@ -84,12 +84,15 @@ describe("`drift` and `blame`", () => {
       "metadata.annotations.owner",
       "spec.replicas",
     ]);
-    for (const line of BLAME) expect(withoutAges(blame.stdout)).toMatch(line);
-    const fields = listAt(checkSchema("blame", secret.stdout), "fields");
+    for (const line of EXPECTED_BLAME_LINES) expect(maskAgesAndCommits(blame.stdout)).toMatch(line);
+    const fields = listAt(checkSchema("blame", secretBlame.stdout), "fields");
     expect(fields.map((each) => `${textAt(each, "where")} = ${textAt(each, "value")}`)).toEqual(
       expect.arrayContaining(["data.pin = (secret)", "data.user = (secret)"]),
     );
-    const outputs = [drift, json, blame, secret].flatMap(({ stdout, stderr }) => [stdout, stderr]);
+    const outputs = [drift, driftAsJson, blame, secretBlame].flatMap(({ stdout, stderr }) => [
+      stdout,
+      stderr,
+    ]);
     for (const word of ["hunter1", "hunter2"]) {
       expect(outputs.join()).not.toContain(word);
       expect(outputs.join()).not.toContain(Buffer.from(word).toString("base64"));
@@ -98,7 +101,7 @@ describe("`drift` and `blame`", () => {
   });
 });
 
-const DRIFT = `example: 4 differences from <commit>, 4 unresolved
+const EXPECTED_DRIFT = `example: 4 differences from <commit>, 4 unresolved
   drift: ConfigMap/shop/settings: an unknown field manager removed data.banner (Git says "Summer sale")
       unknown: managedFields does not record who removes a field
       the next sync reverts it
@@ -113,7 +116,7 @@ const DRIFT = `example: 4 differences from <commit>, 4 unresolved
       the next sync reverts it
 `;
 
-const BLAME = [
+const EXPECTED_BLAME_LINES = [
   /^Deployment\.apps\/shop\/web in stack example, applied at <commit>\n/,
   /^ {2}lockstep Apply +<age> +metadata\.labels\[lockstep\.dev\/stack\] = "example" {2}\(Lockstep metadata\)$/m,
   /^ {2}kubectl-annotate Update +<age> +metadata\.annotations\.owner = "anna" {2}\(foreign: Git does not set it\)$/m,
@@ -122,7 +125,7 @@ const BLAME = [
   /^ {2}kube-controller-manager Update status +<age> +\d+ fields {2}\(set through the status subresource, which is not managed from Git\)$/m,
 ];
 
-function withoutAges(text: string): string {
+function maskAgesAndCommits(text: string): string {
   return text
     .replaceAll(/\b(?:from|at) [0-9a-f]{7}\b/g, (found) =>
       found.replace(/[0-9a-f]{7}$/, "<commit>"),

@@ -46,18 +46,18 @@ describe("`run` with the embedded cluster", () => {
     const log = agent.output();
     expect(log).toContain("created the example repository .lockstep/repository");
     expect(log).toContain("the embedded cluster runs in this process");
-    expect(log).toContain(`status page at ${workspace.page}`);
+    expect(log).toContain(`status page at ${workspace.pageUrl}`);
     expect(log).toContain("example: Deployment/shop/web waits for Deployment/shop/api");
     expect(log).toMatch(/example: in sync at [0-9a-f]{7} \(10 objects\)/);
 
-    const [edit = "", report = "", revert = ""] = commandsIn(log);
-    expect(await runInShell(edit, workspace.folder)).toContain("image updated");
+    const [editCommand = "", showReportCommand = "", revertCommand = ""] = commandsIn(log);
+    expect(await runInShell(editCommand, workspace.folder)).toContain("image updated");
     await eventually("the edit is undone", async () =>
       (await imageOfWeb(workspace)).endsWith("shop-web:1.4.0"),
     );
     await eventually("the edit is reported", () => agent.output().includes("report committed"));
-    expect(await runInShell(report, workspace.folder)).toContain("`kubectl-set`");
-    await runInShell(revert, workspace.folder);
+    expect(await runInShell(showReportCommand, workspace.folder)).toContain("`kubectl-set`");
+    await runInShell(revertCommand, workspace.folder);
     await eventually("web is rolled back", async () =>
       (await imageOfWeb(workspace)).endsWith("shop-web:1.3.0"),
     );
@@ -85,7 +85,7 @@ describe("`run` with the embedded cluster", () => {
       const restartedAgent = await startInSync(workspace);
 
       expect(await generations(workspace)).toBe(before);
-      const metrics = await (await fetch(`${workspace.probes}/metrics`)).text();
+      const metrics = await (await fetch(`${workspace.probesUrl}/metrics`)).text();
       expect(metrics).not.toMatch(/^lockstep_writes_total\{/m);
       expect(restartedAgent.output()).not.toContain("is applied");
       restartedAgent.signal("SIGINT");
@@ -102,11 +102,11 @@ describe("`cluster`", () => {
     await eventually("the cluster prints its usage hint", () =>
       cluster.output().includes("broken-3.0.0"),
     );
-    const [exportCommand = "", create = ""] = cluster
+    const [exportCommand = "", createCommand = ""] = cluster
       .output()
       .split("\n")
       .filter((line) => line.startsWith("  "));
-    expect(await runInShell(`${exportCommand}; cd /; ${create}`, folder)).toBe(
+    expect(await runInShell(`${exportCommand}; cd /; ${createCommand}`, folder)).toBe(
       "deployment.apps/web created\n",
     );
     await runInShell(

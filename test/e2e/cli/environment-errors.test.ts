@@ -9,12 +9,16 @@ import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/aud
 import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
-import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../support/manifests/kube-manifests.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 
-const COLOURS = settings("colours", { sky: "blue" });
-const CHANGED_FILES = manifestFiles(settings("colours", { sky: "grey" }));
+const COLOURS = configMapManifest("colours", { sky: "blue" });
+const CHANGED_FILES = manifestFiles(configMapManifest("colours", { sky: "grey" }));
 const WRONG_TOKEN = "t0ken-that-nobody-knows";
 
 /** A configuration that causes an error from Git or the cluster. */

@@ -2,13 +2,13 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
-import { manifestFiles, settings } from "../../support/manifests/kube-manifests.ts";
+import { manifestFiles, configMapManifest } from "../../support/manifests/kube-manifests.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { gitlabHeaders, sendWebhook } from "../../support/web/webhook-request.ts";
 
 const SECRET = "a-secret-of-hooks";
-const COLOURS = settings("colours", { sky: "blue" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
 
 describeReal("webhooks in a running agent", () => {
   let workspace: Workspace;
@@ -25,7 +25,7 @@ describeReal("webhooks in a running agent", () => {
       folder: workspace.folder,
       env: { HOOK_SECRET: SECRET },
     });
-    await eventually("it is ready", async () => (await fetch(`${workspace.probes}/readyz`)).ok);
+    await eventually("it is ready", async () => (await fetch(`${workspace.probesUrl}/readyz`)).ok);
     expect(agent.output()).toContain(
       `listening for webhooks at http://127.0.0.1:${firstPort}/hooks/git`,
     );
@@ -37,7 +37,7 @@ describeReal("webhooks in a running agent", () => {
       headers: gitlabHeaders(`${SECRET}!`),
     });
     expect(forged.status).toBe(401);
-    const metrics = await (await fetch(`${workspace.probes}/metrics`)).text();
+    const metrics = await (await fetch(`${workspace.probesUrl}/metrics`)).text();
     // `rung`: the webhook triggered a fetch. `forged`: its secret was wrong.
     expect(metrics.split("\n").filter((line) => line.startsWith("lockstep_hooks_total"))).toEqual([
       'lockstep_hooks_total{outcome="rung"} 1',

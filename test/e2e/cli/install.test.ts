@@ -55,7 +55,7 @@ async function apply(items) {
 // The tests are the steps of one installation.
 describeReal("init, check and install", () => {
   let workspace;
-  let git;
+  let gitServer;
   let installedObjects = [];
   let account = "";
 
@@ -63,7 +63,7 @@ describeReal("init, check and install", () => {
     workspace = await openWorkspace();
     account = `system:serviceaccount:${workspace.agentNamespace}:lockstep`;
     await rm(join(workspace.folder, "agent.config.yaml"));
-    git = await startGitServer({ root: workspace.folder, token: TOKEN });
+    gitServer = await startGitServer({ root: workspace.folder, token: TOKEN });
     const namespace = {
       apiVersion: "v1",
       kind: "Namespace",
@@ -83,7 +83,7 @@ describeReal("init, check and install", () => {
     );
   });
   afterAll(async () => {
-    await git.close();
+    await gitServer.close();
     await workspace.close();
   });
 
@@ -91,7 +91,7 @@ describeReal("init, check and install", () => {
     const env = {
       KUBECONFIG: workspace.user.kubeconfig,
       GIT_TOKEN: TOKEN,
-      NODE_EXTRA_CA_CERTS: git.caFile,
+      NODE_EXTRA_CA_CERTS: gitServer.caFile,
     };
     return lockstep(commandLine.split(" "), { folder: workspace.folder, env });
   }
@@ -130,7 +130,7 @@ describeReal("init, check and install", () => {
       KUBERNETES_SERVICE_HOST: hostname,
       KUBERNETES_SERVICE_PORT: port,
       LOCKSTEP_SERVICE_ACCOUNT_DIR: folder,
-      NODE_EXTRA_CA_CERTS: git.caFile,
+      NODE_EXTRA_CA_CERTS: gitServer.caFile,
     };
     return {
       folder,
@@ -162,7 +162,9 @@ describeReal("init, check and install", () => {
   test("the three commands write nothing to the cluster, and kubectl applies the manifests from `install`", async () => {
     const mark = await auditMark();
     expect(
-      await run(`init ${git.url}/repository.git --token-env GIT_TOKEN -n ${workspace.namespace}`),
+      await run(
+        `init ${gitServer.url}/repository.git --token-env GIT_TOKEN -n ${workspace.namespace}`,
+      ),
     ).toMatchObject({ code: 0 });
     await editConfig({ schedule: "* * * * * *", secrets: { window: "0s" } });
     const check = await run("check");
@@ -301,14 +303,14 @@ describeReal("init, check and install", () => {
   });
 
   test("check reports a forge that rejects the token, and warns of a Git token that cannot push", async () => {
-    git.intercept = (request, response) => {
+    gitServer.intercept = (request, response) => {
       if (request.url.includes("upload-pack")) return false;
       response.writeHead(request.url.includes("receive-pack") ? 403 : 401).end();
       return true;
     };
     const pullRequest = {
       forge: "gitea",
-      api: `${git.url}/api/v1`,
+      api: `${gitServer.url}/api/v1`,
       repository: "team/shop",
       tokenEnv: "GIT_TOKEN",
     };

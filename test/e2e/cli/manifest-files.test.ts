@@ -71,9 +71,9 @@ describeReal("files of a repository", () => {
     await workspace.commit({ "prod/common": { symlink: "../common" }, "common/b.yaml": B });
     expect(await run("sync")).toMatchObject({ code: 0 });
     await workspace.commit({ "common/b.yaml": null, "common/main.jsonnet": "import 'b'" });
-    const held = await run("sync --one-pass");
-    expect(held.stdout).toContain("common/main.jsonnet was not read");
-    expect([held.code, await liveConfigMapNames()]).toEqual([1, ["a", "b"]]);
+    const heldSync = await run("sync --one-pass");
+    expect(heldSync.stdout).toContain("common/main.jsonnet was not read");
+    expect([heldSync.code, await liveConfigMapNames()]).toEqual([1, ["a", "b"]]);
     await workspace.commit({ "prod/.lockstepignore": "*.jsonnet" });
     expect([(await run("sync")).code, await liveConfigMapNames()]).toEqual([0, ["a"]]);
   });
@@ -148,11 +148,11 @@ describeReal("files of a repository", () => {
     const switchedKubeconfig = (await readFile(kubeconfig, "utf8"))
       .replace('"current-context":"test"', '"current-context":"other"')
       .replace('"contexts":[', '$&{"name":"other","context":{"cluster":"other"}},')
-      .replace('"clusters":[', `$&{"name":"other","cluster":{"server":"${workspace.probes}"}},`);
+      .replace('"clusters":[', `$&{"name":"other","cluster":{"server":"${workspace.probesUrl}"}},`);
     await writeFile(kubeconfig, switchedKubeconfig);
     await workspace.configure({ source: { path: "next" } });
     await eventually("b is applied", async () => (await liveConfigMapNames()).includes("b"));
     agent.signal("SIGTERM");
-    expect((await agent.exited).stderr).not.toContain(`API server at ${workspace.probes}`);
+    expect((await agent.exited).stderr).not.toContain(`API server at ${workspace.probesUrl}`);
   });
 });

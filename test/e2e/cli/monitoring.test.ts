@@ -7,13 +7,18 @@ import { openWorkspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
 import { hostRepository } from "../../support/git/hosted-repository.ts";
-import { idIn, manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
+import {
+  idIn,
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../support/manifests/kube-manifests.ts";
 import { startReceiver } from "../../support/network/webhook-receiver.ts";
-import { MONITORING, startPrometheus } from "../../support/real/prometheus.ts";
+import { MONITORING_FOLDER, startPrometheus } from "../../support/real/prometheus.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
-const SKY = settings("sky", { colour: "blue" });
-const BROKEN = { "configmap-sky.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: a: b\n" };
+const SKY = configMapManifest("sky", { colour: "blue" });
+const BROKEN_FILES = { "configmap-sky.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: a: b\n" };
 const JSON_LOG = ["--log-format", "json"];
 
 function parseLog(text: string): Record<string, unknown>[] {
@@ -28,7 +33,7 @@ function parseLog(text: string): Record<string, unknown>[] {
 }
 
 async function dashboardQueries(): Promise<string[]> {
-  const { panels } = JSON.parse(await readFile(join(MONITORING, "dashboard.json"), "utf8"));
+  const { panels } = JSON.parse(await readFile(join(MONITORING_FOLDER, "dashboard.json"), "utf8"));
   return panels
     .flatMap(({ targets }) => targets)
     .map(({ expr }) => expr.replaceAll("$stack", "shop").replaceAll("$__rate_interval", "1m"));
@@ -38,12 +43,15 @@ describeReal("Monitoring", () => {
   test("the log, notifications, dashboard and alerts show a rollout, a fight, a broken commit and a Git outage", async () => {
     const workspace = await openWorkspace();
     onTestFinished(async () => workspace.close());
-    const query = await startPrometheus(new URL(workspace.probes).host);
+    const query = await startPrometheus(new URL(workspace.probesUrl).host);
     const { folder, source, server } = await hostRepository("an https server");
-    const [hook, hangingReceiver] = [await startReceiver(), await startReceiver(() => undefined)];
+    const [webhookReceiver, hangingReceiver] = [
+      await startReceiver(),
+      await startReceiver(() => undefined),
+    ];
     const notifications = [
       { type: "slack", urlEnv: "SLACK" },
-      { type: "webhook", url: hook.url, secretEnv: "KEY" },
+      { type: "webhook", url: webhookReceiver.url, secretEnv: "KEY" },
     ];
     await workspace.configure({
       source,
@@ -54,7 +62,7 @@ describeReal("Monitoring", () => {
       folder: workspace.folder,
       env: { SLACK: hangingReceiver.url, KEY: "s3cret-key" },
     });
-    await eventually("the rollout is announced", () => hook.requests.length > 0);
+    await eventually("the rollout is announced", () => webhookReceiver.requests.length > 0);
 
     const target = targetIn(workspace.namespace, SKY);
     for (const colour of ["red", "green", "grey"]) {
@@ -67,7 +75,7 @@ describeReal("Monitoring", () => {
     for (const each of await dashboardQueries()) {
       await eventually(each, async () => (await query(each)).length > 0);
     }
-    const commit = await commitFiles(folder, { files: BROKEN });
+    const commit = await commitFiles(folder, { files: BROKEN_FILES });
     async function isFiring(name: string): Promise<boolean> {
       return (
         (await query(`ALERTS{alertname="${name}",alertstate="firing",stack="shop"}`)).length > 0
@@ -94,7 +102,7 @@ describeReal("Monitoring", () => {
       { stack: "shop", commit, file: "configmap-sky.yaml", line: 3 },
     ]);
     expect(agent.output()).not.toContain("s3cret");
-    expect(hook.requests.map(({ body }) => JSON.parse(body).event)).toEqual([
+    expect(webhookReceiver.requests.map(({ body }) => JSON.parse(body).event)).toEqual([
       "rolled-out",
       "drift",
       "fight",
@@ -116,9 +124,9 @@ describeReal("Monitoring", () => {
     ]);
 
     await workspace.configure({ stack: { notifications: [{ type: "webhook", url }] } });
-    const refused = await lockstep(["run", ...JSON_LOG], workspace);
-    expect(refused.code).toBe(2);
-    expect(parseLog(refused.stderr)).toMatchObject([
+    const invalidConfigRun = await lockstep(["run", ...JSON_LOG], workspace);
+    expect(invalidConfigRun.code).toBe(2);
+    expect(parseLog(invalidConfigRun.stderr)).toMatchObject([
       { level: "error", msg: expect.stringContaining("needs one signing secret") },
     ]);
   });

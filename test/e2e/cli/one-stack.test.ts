@@ -5,10 +5,10 @@ import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { manifestFiles, settings } from "../../support/manifests/kube-manifests.ts";
+import { manifestFiles, configMapManifest } from "../../support/manifests/kube-manifests.ts";
 
-const [KEPT, REMOVED, MOVED] = ["kept", "deleted", "moved"].map((name) =>
-  manifestFiles(settings(name, {})),
+const [KEPT, DELETED, MOVED] = ["kept", "deleted", "moved"].map((name) =>
+  manifestFiles(configMapManifest(name, {})),
 );
 
 /** The action for each orphan, such as `prune deleted`. */
@@ -28,11 +28,11 @@ describeReal("running one of two stacks that share a repository", () => {
     const source = { url: "repository.git", path: "billing" };
     await workspace.configure({
       source: { path: "shop" },
-      more: [{ name: "billing", source, namespace }],
+      extraStacks: [{ name: "billing", source, namespace }],
     });
     await commitFiles(workspace.repository, {
       files: {
-        ...inFolder("shop", { ...KEPT, ...REMOVED, ...MOVED }),
+        ...inFolder("shop", { ...KEPT, ...DELETED, ...MOVED }),
         "billing/note.md": "nothing",
       },
     });

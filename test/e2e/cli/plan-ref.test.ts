@@ -16,7 +16,7 @@ import { commitFiles, type Files, git } from "../../support/git/git-repository.t
 import {
   deployment,
   manifestFiles,
-  settings,
+  configMapManifest,
   withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
@@ -25,14 +25,14 @@ const DB = deployment("db");
 const WEB = withMetadata(deployment("web"), {
   annotations: { "lockstep.dev/after": "Deployment.apps/db" },
 });
-const COLOURS = settings("colours", { sky: "blue" });
-const REMOVED = settings("removed", { a: "1" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
+const REMOVED = configMapManifest("removed", { a: "1" });
 /** The branch changes two objects, adds one and removes one. */
-const TOPIC: Files = {
+const TOPIC_FILES: Files = {
   ...manifestFiles(
     deployment("db", { pod: { containers: [{ name: "web", image: "web:1.1.0" }] } }),
-    settings("colours", { sky: "grey" }),
-    settings("new", {}),
+    configMapManifest("colours", { sky: "grey" }),
+    configMapManifest("new", {}),
   ),
   "configmap-removed.yaml": null,
 };
@@ -58,13 +58,13 @@ function actionsIn({ stdout }: LockstepResult): readonly string[] {
 
 describeReal("a plan of unmerged changes", () => {
   let workspace: Workspace;
-  let topic = "";
+  let topicCommit = "";
   beforeAll(async () => {
     workspace = await openWorkspace();
     await workspace.commit(manifestFiles(DB, WEB, COLOURS, REMOVED));
     await run("sync");
     await git(workspace.repository, ["branch", "topic", "main"]);
-    topic = await commitFiles(workspace.repository, { branch: "topic", files: TOPIC });
+    topicCommit = await commitFiles(workspace.repository, { branch: "topic", files: TOPIC_FILES });
   });
   afterAll(async () => workspace.close());
 
@@ -92,14 +92,14 @@ describeReal("a plan of unmerged changes", () => {
     async (sourceKind) => {
       const folder = join(workspace.folder, "working-tree");
       await mkdir(folder, { recursive: true });
-      const files = { ...manifestFiles(WEB), ...TOPIC };
+      const files = { ...manifestFiles(WEB), ...TOPIC_FILES };
       await Promise.all(
         Object.entries(files).map(async ([name, text]) =>
           typeof text === "string" ? writeFile(join(folder, name), text) : undefined,
         ),
       );
       const mark = await auditMark();
-      const options = sourceKind === "commit" ? ["--ref", topic] : ["--path", folder];
+      const options = sourceKind === "commit" ? ["--ref", topicCommit] : ["--path", folder];
       const planResult = await run("plan", ...options);
       expect([planResult.code, actionsIn(planResult)]).toEqual([1, TOPIC_ACTIONS]);
       expect(await writesSince(mark)).toEqual([]);
@@ -111,15 +111,15 @@ describeReal("a plan of unmerged changes", () => {
     const planResult = await run("plan", "--ref", "topic");
     expect([planResult.code, actionsIn(planResult)]).toEqual([1, TOPIC_ACTIONS]);
     expect(await writesSince(mark)).toEqual([]);
-    await git(workspace.repository, ["update-ref", "refs/heads/main", topic]);
+    await git(workspace.repository, ["update-ref", "refs/heads/main", topicCommit]);
     const { code, stdout } = await run("sync");
     expect([code, valueAt(documentOf(stdout), "stacks", 0, "inSync")]).toEqual([0, true]);
     expect(await writesSince(mark)).toEqual(TOPIC_ACTIONS);
   });
 
   test("a missing branch or folder is reported", async () => {
-    const branch = await run("plan", "--ref", "nowhere");
-    expect([branch.code, branch.stdout]).toEqual([
+    const missingBranchPlan = await run("plan", "--ref", "nowhere");
+    expect([missingBranchPlan.code, missingBranchPlan.stdout]).toEqual([
       3,
       expect.stringContaining("branch nowhere not found; existing branches: main, topic"),
     ]);

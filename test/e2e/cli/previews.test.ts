@@ -7,7 +7,7 @@ import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/aud
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { openPreviewedStack } from "../../support/forge/preview-stack.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
-import { deployment, service, settings } from "../../support/manifests/kube-manifests.ts";
+import { deployment, service, configMapManifest } from "../../support/manifests/kube-manifests.ts";
 import { manifestText } from "../../support/manifests/manifest-text.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 import { runTool } from "../../support/stack/render-stack.ts";
@@ -34,7 +34,7 @@ function secret(name: string, stringData: JsonObject): JsonObject {
 
 function colours(a: string, c: string) {
   return {
-    "shop/colours.yaml": manifestText(settings("colours", { a, b: "red", c })),
+    "shop/colours.yaml": manifestText(configMapManifest("colours", { a, b: "red", c })),
   };
 }
 
@@ -59,46 +59,48 @@ describeReal("Previews on Gitea", () => {
     const { expect } = context;
     const shop = await openShop(context);
     const spareConfigMaps = Array.from({ length: 30 }, (_, index) =>
-      settings(`spare-${index}`, {}),
+      configMapManifest(`spare-${index}`, {}),
     );
-    const first = await shop.commit("main", {
+    const firstCommit = await shop.commit("main", {
       "shop/db.yaml": app("db", "1.0.0"),
       "shop/web.yaml": app("web", "1.0.0", "db"),
       "shop/service.yaml": manifestText(service("web")),
-      "shop/colours.yaml": manifestText(settings("colours", { a: "red", b: "red", c: "red" })),
+      "shop/colours.yaml": manifestText(
+        configMapManifest("colours", { a: "red", b: "red", c: "red" }),
+      ),
       "shop/spare.yaml": manifestText(...spareConfigMaps),
     });
     shop.start();
-    await shop.synced(first);
+    await shop.waitUntilInSync(firstCommit);
     const mark = await auditMark();
     await fixture().openFromFork(shop.repository, "fork");
-    const unrelatedPull = await shop.propose("docs", {
-      "other/map.yaml": manifestText(settings("x", {})),
+    const unrelatedPull = await shop.openPullRequest("docs", {
+      "other/map.yaml": manifestText(configMapManifest("x", {})),
     });
-    const bump = await shop.propose("bump", {
+    const bumpPull = await shop.openPullRequest("bump", {
       "shop/db.yaml": app("db", "1.1.0"),
       "shop/web.yaml": app("web", "1.1.0", "db"),
     });
-    const text = await shop.previewOf(bump);
+    const text = await shop.previewOf(bumpPull);
     expect(text).toMatch(
       /\| 1 \| `Deployment\S+db` \| change, \*\*pods restart\*\* \| {2}\|\n\| 2 \| `Deployment\S+web` \| change, \*\*pods restart\*\* \| `Deployment\S+db`/,
     );
     expect(text).toContain("containers[name=web].image:\n-   web:1.0.0\n+   web:1.1.0\n");
 
-    const broken = await shop.propose("broken", {
+    const brokenPull = await shop.openPullRequest("broken", {
       "shop/web.yaml": app("web", "2.0.0", "db"),
       "shop/service.yaml": manifestText(service("web", { clusterIP: "None" })),
       "shop/cycle.yaml": `${app("hen", "1.0.0", "egg")}---\n${app("egg", "1.0.0", "hen")}`,
       "shop/spare.yaml": "# none\n",
     });
-    const failures = (await shop.previewOf(broken)).split("####")[1];
+    const failures = (await shop.previewOf(brokenPull)).split("####")[1];
     for (const cause of [/web`.*2\.0\.0/, /immutable/, /cycle/, /prune limit/]) {
       expect.soft(failures).toMatch(cause);
     }
     expect
-      .soft(await fixture().statusesOf(shop.repository, broken.head))
+      .soft(await fixture().statusesOf(shop.repository, brokenPull.head))
       .toEqual([expect.stringMatching(/preview failure 4 errors/)]);
-    const writes = await auditSince(mark, { user: shop.location.user.name, isWrite: true });
+    const writes = await auditSince(mark, { user: shop.workspace.user.name, isWrite: true });
     // The running agent renews its Lease, and may still be recording the first rollout.
     expect(
       writes
@@ -106,31 +108,31 @@ describeReal("Previews on Gitea", () => {
         .filter((each) => !/ (?:events|leases|configmaps\/lockstep-shop)/.test(each)),
     ).toEqual([]);
 
-    await shop.synced(
+    await shop.waitUntilInSync(
       await shop.commit("main", { ...colours("red", "blue"), "shop/db.yaml": app("db", "1.1.0") }),
     );
-    expect(await shop.previewOf(bump, "**1 to change**")).not.toContain("colours");
+    expect(await shop.previewOf(bumpPull, "**1 to change**")).not.toContain("colours");
     const head = await shop.commit("bump", colours("green", "red"));
-    const merged = await shop.previewOf({ ...bump, head });
-    expect(merged).toContain("```diff\n  data.a:\n-   red\n+   green\n```");
+    const updatedComment = await shop.previewOf({ ...bumpPull, head });
+    expect(updatedComment).toContain("```diff\n  data.a:\n-   red\n+   green\n```");
     await shop.previewOf(
-      { ...broken, head: await shop.commit("broken", colours("red", "pink")) },
+      { ...brokenPull, head: await shop.commit("broken", colours("red", "pink")) },
       "both branches changed this file",
     );
 
     await shop.stop();
-    await rm(join(shop.location.folder, ".lockstep"), { recursive: true });
+    await rm(join(shop.workspace.folder, ".lockstep"), { recursive: true });
     shop.start();
-    const last = await shop.propose("last", {
+    const lastPull = await shop.openPullRequest("last", {
       "shop/bad.yaml": "apiVersion: v1\nkind: ConfigMap\n",
     });
-    expect(await shop.previewOf(last)).toContain("shop/bad.yaml");
+    expect(await shop.previewOf(lastPull)).toContain("shop/bad.yaml");
     await shop.previewOf(
-      { ...last, head: await shop.commit("last", { "shop/bad.yaml": "# none\n" }) },
+      { ...lastPull, head: await shop.commit("last", { "shop/bad.yaml": "# none\n" }) },
       "no changes",
     );
     expect(shop.countRenders()).toBe(2);
-    expect(await fixture().commentsOf(shop.repository, bump.number)).toEqual([merged]);
+    expect(await fixture().commentsOf(shop.repository, bumpPull.number)).toEqual([updatedComment]);
     expect(await fixture().statusesOf(shop.repository, head)).toEqual([
       "lockstep/test/shop/preview success 2 to change",
     ]);
@@ -144,15 +146,15 @@ describeReal("Previews on Gitea", () => {
   test.concurrent("a change of a kustomize base outside the stack's folder is previewed", async (context) => {
     const { expect } = context;
     const shop = await openShop(context);
-    const first = await shop.commit("main", {
+    const firstCommit = await shop.commit("main", {
       "base/kustomization.yaml": "resources: [web.yaml]\n",
       "base/web.yaml": app("web", "1.0.0"),
       "shop/kustomization.yaml": "resources: [../base]\nnamePrefix: eu-\n",
     });
     shop.start();
-    await shop.synced(first);
+    await shop.waitUntilInSync(firstCommit);
     const text = await shop.previewOf(
-      await shop.propose("bump", { "base/web.yaml": app("web", "1.1.0") }),
+      await shop.openPullRequest("bump", { "base/web.yaml": app("web", "1.1.0") }),
     );
     expect(text).toMatch(/eu-web` \| change, \*\*pods restart/);
     expect(text).toContain("-   web:1.0.0\n+   web:1.1.0\n");
@@ -164,43 +166,43 @@ describeReal("Previews on Gitea", () => {
       decryption: { ageKeyFile: "age.key" },
       substitute: { from: [{ kind: "Secret", name: "variables" }] },
     });
-    const { folder, namespace } = shop.location;
+    const { folder, namespace } = shop.workspace;
     await runTool("age-keygen", "-o age.key", folder);
     const recipient = (await runTool("age-keygen", "-y age.key", folder)).trim();
     async function encrypt(content: JsonObject, sopsFlags = ""): Promise<string> {
       await writeFile(join(folder, "plain.yaml"), stringify(content));
       return runTool("sops", `--encrypt --age ${recipient} ${sopsFlags}plain.yaml`, folder);
     }
-    const dataOnly = "--encrypted-regex ^stringData$ ";
+    const stringDataOnlyFlag = "--encrypted-regex ^stringData$ ";
     await admin().create({
       ...secret("variables", { KEY: "hidden-variable" }),
       metadata: { name: "variables", namespace },
     });
-    await admin().create(settings("foreign", { a: "hidden-foreign" }, { namespace }));
+    await admin().create(configMapManifest("foreign", { a: "hidden-foreign" }, { namespace }));
     const env = { env: [{ name: "KEY", value: `\${KEY}` }] };
-    const first = await shop.commit("main", {
+    const firstCommit = await shop.commit("main", {
       "shop/web.yaml": app("web", "1.0.0", undefined, env),
       "shop/plain.yaml": manifestText(secret("plain", { a: "hidden-plain" })),
-      "shop/login.yaml": await encrypt(secret("login", { a: "hidden-old" }), dataOnly),
+      "shop/login.yaml": await encrypt(secret("login", { a: "hidden-old" }), stringDataOnlyFlag),
       "shop/untouched.yaml": await encrypt(secret("untouched", { a: "hidden-untouched" })),
       "shop/chart/Chart.yaml": "apiVersion: v2\nname: chart\nversion: 1.0.0\n",
       "shop/chart/values.yaml": await encrypt({ password: "hidden-value" }),
       "shop/chart/templates/all.yaml": chart("a: b"),
     });
     shop.start();
-    await shop.synced(first);
+    await shop.waitUntilInSync(firstCommit);
     const markup = `@${fixture().gitea.admin.user} #1 **bold** [link](/x) <img src=x>\n\`\`\`\n</details>\n# heading\n`;
-    const pull = await shop.propose("all", {
+    const pull = await shop.openPullRequest("all", {
       "shop/web.yaml": app("web", "1.1.0", undefined, env),
       "shop/plain.yaml": manifestText(secret("plain", { a: "hidden-changed" })),
-      "shop/login.yaml": await encrypt(secret("login", { a: "hidden-new" }), dataOnly),
+      "shop/login.yaml": await encrypt(secret("login", { a: "hidden-new" }), stringDataOnlyFlag),
       "shop/chart/templates/all.yaml": chart(
         `a: "{{ $generated | trimPrefix "hidden" }}", b: "{{ .Values.password | replace "-" " " | trunc 8 }}"`,
       ),
       "shop/more.yaml": manifestText(
-        settings("foreign", { a: "mine" }),
-        settings("copy", { a: `\${KEY}` }),
-        settings("markup", { markup }),
+        configMapManifest("foreign", { a: "mine" }),
+        configMapManifest("copy", { a: `\${KEY}` }),
+        configMapManifest("markup", { markup }),
       ),
     });
     const text = await shop.previewOf(pull);
@@ -221,8 +223,8 @@ describeReal("Previews on Gitea", () => {
 
     await shop.commit("plan", {
       "shop/web.yaml": app("web", "1.1.0", undefined, env),
-      "shop/login.yaml": await encrypt(secret("login", { a: "hidden-new" }), dataOnly),
-      "shop/map.yaml": manifestText(settings("map", { a: "visible" })),
+      "shop/login.yaml": await encrypt(secret("login", { a: "hidden-new" }), stringDataOnlyFlag),
+      "shop/map.yaml": manifestText(configMapManifest("map", { a: "visible" })),
     });
     for (const output of suiteSize({
       sample: ["text", "json"],

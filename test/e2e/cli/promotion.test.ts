@@ -16,7 +16,7 @@ describeReal("Promotion through Gitea", () => {
   async function openRepository({ onTestFinished }: TestContext) {
     const { gitea, token } = fixture();
     const repository = await fixture().makeRepository();
-    const person = gitea.admin;
+    const giteaAdmin = gitea.admin;
     const forge = { forge: "gitea", api: gitea.api, repository, tokenEnv: "TOKEN" };
 
     /** Prepares an agent with its own user, namespaces and work folder. */
@@ -29,7 +29,7 @@ describeReal("Promotion through Gitea", () => {
           url: `${gitea.url}/${repository}.git`,
           branch,
           tokenEnv: "TOKEN",
-          username: person.user,
+          username: giteaAdmin.user,
         },
         stack: { schedule: "* * * * * *", ...stack },
       });
@@ -58,7 +58,8 @@ describeReal("Promotion through Gitea", () => {
           eventually(
             `the promotion is ${state}`,
             async () => {
-              const [status] = (await (await fetch(`${workspace.page}/status.json`)).json()).stacks;
+              const [status] = (await (await fetch(`${workspace.pageUrl}/status.json`)).json())
+                .stacks;
               if (status.promotion?.commit === commit && status.promotion.state === state) {
                 return status.promotion;
               }
@@ -82,19 +83,29 @@ describeReal("Promotion through Gitea", () => {
       };
     }
 
-    async function bump(branch: string, version: string, pod: JsonObject = {}): Promise<string> {
-      return person.commitFiles(repository, {
+    async function commitVersion(
+      branch: string,
+      version: string,
+      pod: JsonObject = {},
+    ): Promise<string> {
+      return giteaAdmin.commitFiles(repository, {
         branch,
         files: { "web.yaml": versionedDeployment("web", version, { pod }) },
       });
     }
-    return { repository, person, forge, openCluster, bump };
+    return { repository, person: giteaAdmin, forge, openCluster, bump: commitVersion };
   }
 
   test.concurrent("production gets a version bump that was previewed and merged, and never a commit that stalls in staging", async (context) => {
     const { expect } = context;
-    const { repository, person, forge, openCluster, bump } = await openRepository(context);
-    const first = await bump("main", "1.0.0");
+    const {
+      repository,
+      person: giteaAdmin,
+      forge,
+      openCluster,
+      bump: commitVersion,
+    } = await openRepository(context);
+    const firstCommit = await commitVersion("main", "1.0.0");
     const staging = await openCluster("staging", "main", {
       promote: { branch: "production", after: "1s" },
       previews: { enabled: true, ...forge },
@@ -103,31 +114,31 @@ describeReal("Promotion through Gitea", () => {
     const production = await openCluster("production", "production");
     const agent = staging.start();
     production.start();
-    expect(await production.wait(first)).toMatchObject({ code: 0 });
+    expect(await production.wait(firstCommit)).toMatchObject({ code: 0 });
 
-    const bumped = await bump("bump", "1.1.0");
-    const request = await person.request("POST", `/repos/${repository}/pulls`, {
+    const bumped = await commitVersion("bump", "1.1.0");
+    const pullRequest = await giteaAdmin.request("POST", `/repos/${repository}/pulls`, {
       head: "bump",
       base: "main",
       title: "Bump web",
     });
-    const number = numberAt(request, "number") ?? 0;
+    const number = numberAt(pullRequest, "number") ?? 0;
     const preview = await eventually(
       "the preview",
       async () => (await fixture().commentsOf(repository, number))[0],
       { timeoutMs: 120_000 },
     );
     expect(preview).toContain("-   web:1.0.0\n+   web:1.1.0\n");
-    expect(await person.statusesOf(repository, bumped)).toEqual([
+    expect(await giteaAdmin.statusesOf(repository, bumped)).toEqual([
       "lockstep/staging/shop/preview success 1 to change",
     ]);
     expect(await staging.images()).toEqual(new Set(["web:1.0.0"]));
-    await person.merge(repository, number);
-    const merged = await person.tipOf(repository, "main");
+    await giteaAdmin.merge(repository, number);
+    const merged = await giteaAdmin.tipOf(repository, "main");
     expect(await production.wait(bumped)).toMatchObject({ code: 0 });
     expect(await production.images()).toEqual(new Set(["web:1.0.0", "web:1.1.0"]));
 
-    const stalled = await bump("main", "1.2.0", NEVER_READY);
+    const stalled = await commitVersion("main", "1.2.0", NEVER_READY);
     await eventually("staging applies it", async () => (await staging.images()).has("web:1.2.0"));
     await agent.kill();
     // Deleting the Lease avoids waiting for it to expire.
@@ -147,46 +158,57 @@ describeReal("Promotion through Gitea", () => {
       },
       { code: 1, stdout: expect.stringContaining("not found in the history") },
     ]);
-    expect(await person.tipOf(repository, "production")).toBe(merged);
+    expect(await giteaAdmin.tipOf(repository, "production")).toBe(merged);
 
-    expect(await production.wait(await bump("main", "1.2.1"))).toMatchObject({ code: 0 });
+    expect(await production.wait(await commitVersion("main", "1.2.1"))).toMatchObject({ code: 0 });
     expect(await production.images()).toEqual(new Set(["web:1.0.0", "web:1.1.0", "web:1.2.1"]));
   }, 300_000);
 
   test.concurrent("a hotfix on the target branch is kept, and promotion resumes once it is merged back", async (context) => {
-    const { repository, person, openCluster, bump } = await openRepository(context);
+    const {
+      repository,
+      person: giteaAdmin,
+      openCluster,
+      bump: commitVersion,
+    } = await openRepository(context);
     const { expect } = context;
-    const hotfix = await person.commitFiles(repository, {
+    const hotfix = await giteaAdmin.commitFiles(repository, {
       branch: "production",
       files: { "fix.md": "fix" },
     });
-    const commit = await bump("main", "1.0.0");
+    const commit = await commitVersion("main", "1.0.0");
     const staging = await openCluster("staging", "main", { promote: { branch: "production" } });
     const agent = staging.start();
     expect((await staging.promotion(commit, "failed")).reason).toContain(
       "cannot fast-forward production",
     );
-    expect(await person.tipOf(repository, "production")).toBe(hotfix);
+    expect(await giteaAdmin.tipOf(repository, "production")).toBe(hotfix);
 
     // The agent is restarted because it would wait a minute before it retries. The promoter's unit
     // tests cover the retry with a fake clock.
     await agent.stop();
-    await person.request("POST", `/repos/${repository}/pulls`, {
+    await giteaAdmin.request("POST", `/repos/${repository}/pulls`, {
       head: "production",
       base: "main",
       title: "Merge back",
     });
-    await person.merge(repository, 1);
-    const merged = await person.tipOf(repository, "main");
+    await giteaAdmin.merge(repository, 1);
+    const merged = await giteaAdmin.tipOf(repository, "main");
     staging.start();
     await staging.promotion(merged, "promoted");
-    expect(await person.tipOf(repository, "production")).toBe(merged);
+    expect(await giteaAdmin.tipOf(repository, "production")).toBe(merged);
   }, 300_000);
 
   test.concurrent("a promotion pull request contains only commits that were healthy", async (context) => {
     const { expect } = context;
-    const { repository, person, forge, openCluster, bump } = await openRepository(context);
-    const base = await person.commitFiles(repository, {
+    const {
+      repository,
+      person: giteaAdmin,
+      forge,
+      openCluster,
+      bump: commitVersion,
+    } = await openRepository(context);
+    const base = await giteaAdmin.commitFiles(repository, {
       branch: "production",
       files: { "fix.md": "fix" },
     });
@@ -194,22 +216,22 @@ describeReal("Promotion through Gitea", () => {
       promote: { branch: "production", pullRequest: true },
       reports: { pullRequest: forge },
     });
-    const first = await bump("main", "1.0.0");
+    const firstCommit = await commitVersion("main", "1.0.0");
     staging.start();
-    await staging.promotion(first, "proposed");
-    const healthy = await bump("main", "1.1.0");
+    await staging.promotion(firstCommit, "proposed");
+    const healthy = await commitVersion("main", "1.1.0");
     await staging.promotion(healthy, "proposed");
-    await staging.promotion(await bump("main", "1.2.0", NEVER_READY), "held");
+    await staging.promotion(await commitVersion("main", "1.2.0", NEVER_READY), "held");
     await delay(1_500);
-    expect(listAt(await person.request("GET", `/repos/${repository}/pulls`))).toMatchObject([
+    expect(listAt(await giteaAdmin.request("GET", `/repos/${repository}/pulls`))).toMatchObject([
       {
         head: { sha: healthy },
         base: { ref: "production", sha: base },
         body: expect.stringContaining(healthy),
       },
     ]);
-    await person.merge(repository, 1);
-    expect((await staging.promotion(await bump("main", "1.2.1"), "proposed")).url).toMatch(
+    await giteaAdmin.merge(repository, 1);
+    expect((await staging.promotion(await commitVersion("main", "1.2.1"), "proposed")).url).toMatch(
       /pulls\/2$/,
     );
   }, 300_000);

@@ -11,7 +11,7 @@ import { watchVersions } from "../../support/rollout/version-watch.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const WEB = { apiVersion: "apps/v1", kind: "Deployment", namespace: "shop", name: "web" };
-const ELASTIC = [
+const ELASTIC_API_PATHS = [
   "/apis/elasticsearch.k8s.elastic.co/v1/elasticsearches",
   "/apis/kibana.k8s.elastic.co/v1/kibanas",
   "/apis/apm.k8s.elastic.co/v1/apmservers",
@@ -20,7 +20,7 @@ const REPORT_BRANCH = "lockstep/demo/example";
 const REPORT = `${REPORT_BRANCH}:drift-reports/demo/example`;
 
 /** The subjects of the report branch's commits, oldest first. */
-async function reportBranchOf({ repository }: QuickStart): Promise<readonly string[]> {
+async function reportSubjectsOf({ repository }: QuickStart): Promise<readonly string[]> {
   const refs = await git(repository, ["for-each-ref", `refs/heads/${REPORT_BRANCH}`]);
   if (refs === "") return [];
   const subjects = await git(repository, ["log", "--reverse", "--format=%s", REPORT_BRANCH]);
@@ -43,7 +43,7 @@ test("on the embedded cluster, one report commit records a drift, and a second r
   const settings = { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "settings" };
   const data = objectAt(await quickStart.cluster.get(settings), "data") ?? {};
   const [key = ""] = Object.keys(data);
-  expect(await reportBranchOf(quickStart)).toEqual([]);
+  expect(await reportSubjectsOf(quickStart)).toEqual([]);
 
   await quickStart.cluster.patch(
     settings,
@@ -53,25 +53,25 @@ test("on the embedded cluster, one report commit records a drift, and a second r
 
   await eventually(
     "both report commits exist",
-    async () => (await reportBranchOf(quickStart)).length === 2,
+    async () => (await reportSubjectsOf(quickStart)).length === 2,
   );
-  expect(await reportBranchOf(quickStart)).toEqual([
+  expect(await reportSubjectsOf(quickStart)).toEqual([
     `Drift of example on demo: ConfigMap/shop/settings data.${key} by other-manager`,
     expect.stringContaining("No drift of example on demo"),
   ]);
-  const first: unknown = JSON.parse(
+  const firstReport: unknown = JSON.parse(
     await git(quickStart.repository, [
       "show",
       `${REPORT_BRANCH}~1:drift-reports/demo/example.json`,
     ]),
   );
-  expect(first).toMatchObject({
+  expect(firstReport).toMatchObject({
     entries: [{ path: `/data/${key}`, live: "edited", manager: "other-manager" }],
   });
 });
 
 test("the first start serves the page and syncs; a kubectl edit is reverted and reported", async () => {
-  const page = await request(quickStart.page);
+  const page = await request(quickStart.pageUrl);
   expect(page.statusCode).toBe(200);
   expect(await page.body.text()).toContain("in sync");
   const before = await imageOf(quickStart);
@@ -91,7 +91,7 @@ test("the first start serves the page and syncs; a kubectl edit is reverted and 
 });
 
 test("on the embedded cluster, an upgrade in one commit rolls out Elasticsearch, Kibana, then APM Server", async () => {
-  const versions = await watchVersions(quickStart.cluster.address, ELASTIC);
+  const versions = await watchVersions(quickStart.cluster.address, ELASTIC_API_PATHS);
 
   await upgradeElastic(quickStart);
 

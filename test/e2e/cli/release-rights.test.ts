@@ -11,13 +11,13 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { entriesOf } from "../../support/ownership/managed-fields.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
-const SKY = settings("sky", { colour: "blue" });
+const SKY = configMapManifest("sky", { colour: "blue" });
 const WEB = deployment("web");
 
 describeReal("lockstep release with the rights of the shipped rbac.yaml", () => {
@@ -80,9 +80,9 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
 
   test("the rights suffice to release a whole stack and delete its state ConfigMap and Lease", async () => {
     const mark = await auditMark();
-    const released = await run("release", "shop");
-    expect(released).toMatchObject({ code: 0 });
-    expect(released.stdout).toContain("2 objects released");
+    const releaseResult = await run("release", "shop");
+    expect(releaseResult).toMatchObject({ code: 0 });
+    expect(releaseResult.stdout).toContain("2 objects released");
     expect([
       ...(await managedFieldsEntries(SKY)),
       ...(await managedFieldsEntries(WEB)),
@@ -100,9 +100,9 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
 
   test("an object that may not be patched is named, the others are released, and the exit code is 1", async () => {
     await revoke("lockstep-write", { resource: "configmaps", verb: "patch" });
-    const released = await run("release", "shop", "--output", "json");
-    expect(released.code).toBe(1);
-    const objects = listAt(checkSchema("release-document", released.stdout), "objects");
+    const releaseResult = await run("release", "shop", "--output", "json");
+    expect(releaseResult.code).toBe(1);
+    const objects = listAt(checkSchema("release-document", releaseResult.stdout), "objects");
     // `refused` means that the API server rejected the write.
     expect(objects.map((each) => [textAt(each, "id"), textAt(each, "outcome")])).toEqual([
       [idIn(workspace.namespace, SKY), "refused"],
@@ -114,16 +114,16 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     expect(await managedFieldsEntries(SKY)).toContain("lockstep Apply");
     expect(await admin().find(stateConfigMapOf(workspace))).toBeDefined();
 
-    const object = await run("release", idIn(workspace.namespace, SKY));
-    expect(object.code).toBe(1);
-    expect(object.stdout).toContain(`failed ${idIn(workspace.namespace, SKY)}: `);
+    const objectReleaseResult = await run("release", idIn(workspace.namespace, SKY));
+    expect(objectReleaseResult.code).toBe(1);
+    expect(objectReleaseResult.stdout).toContain(`failed ${idIn(workspace.namespace, SKY)}: `);
   });
 
   test("if a kind may not be listed, the exit code is 3 and the state ConfigMap stays", async () => {
     await revoke("lockstep-read", { resource: "configmaps", verb: "list" });
-    const released = await run("release", "shop");
-    expect(released.code).toBe(3);
-    expect(released.stdout).toMatch(
+    const releaseResult = await run("release", "shop");
+    expect(releaseResult.code).toBe(3);
+    expect(releaseResult.stdout).toMatch(
       /failed ConfigMap: .*cannot list resource "configmaps".*; grant the permission, or retry as a user who has it/,
     );
     expect(await managedFieldsEntries(SKY)).toContain("lockstep Apply");

@@ -14,7 +14,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
@@ -22,7 +22,7 @@ import { entriesOf, entryOf } from "../../support/ownership/managed-fields.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const WEB = deployment("web", { metadata: { annotations: { team: "red" } } });
-const SKY = settings("sky", { colour: "blue", only: "here" });
+const SKY = configMapManifest("sky", { colour: "blue", only: "here" });
 
 /**
  * The manifest as a file, with `mode: "off"`. Without the quotes, YAML 1.1 would read `off` as
@@ -83,12 +83,11 @@ describeReal("lockstep release", () => {
     const pods = await workloadUids();
     const mark = await auditMark();
 
-    const released = await run("release", idIn(workspace.namespace, WEB));
+    const releaseResult = await run("release", idIn(workspace.namespace, WEB));
 
-    expect([released.code, released.stdout.includes("released Deployment.apps")]).toEqual([
-      0,
-      true,
-    ]);
+    expect([releaseResult.code, releaseResult.stdout.includes("released Deployment.apps")]).toEqual(
+      [0, true],
+    );
     expect(await writesSince(mark)).toEqual(["patch deployments/web 200"]);
     const after = await live(WEB);
     expect(after["spec"]).toEqual(before["spec"]);
@@ -133,7 +132,7 @@ describeReal("lockstep release", () => {
     const applied = await admin().apply(other, { as: "other-tool" });
     expect(applied["data"]).toEqual({ colour: "grey", only: "here", cloud: "white" });
 
-    await workspace.commit(manifestFiles(settings("sky", { colour: "blue" })));
+    await workspace.commit(manifestFiles(configMapManifest("sky", { colour: "blue" })));
     expect((await run("sync")).code).toBe(0);
     expect((await live(SKY))["data"]).toEqual({ colour: "blue" });
   });
@@ -161,8 +160,11 @@ describeReal("lockstep release", () => {
     });
     expect(await auditSince(mark, { user: workspace.user.name, isWrite: true })).toEqual([]);
 
-    const released = await run("release", "shop");
-    expect([released.code, released.stdout.includes("2 objects released")]).toEqual([0, true]);
+    const releaseResult = await run("release", "shop");
+    expect([releaseResult.code, releaseResult.stdout.includes("2 objects released")]).toEqual([
+      0,
+      true,
+    ]);
     expect([marksOf(await live(SKY)), marksOf(await live(WEB))]).toEqual([[], []]);
     await eventually("its state ConfigMap is deleted", async () =>
       (await admin().find(stateConfigMapOf(workspace))) === undefined ? true : undefined,
@@ -179,18 +181,18 @@ describeReal("lockstep release", () => {
   });
 
   test("waits until a running agent stops managing the object, which then stays released", async () => {
-    const first = await workspace.commit(manifestFiles(SKY, WEB));
+    const firstCommit = await workspace.commit(manifestFiles(SKY, WEB));
     const agent = startLockstep(["run"], { folder: workspace.folder });
     async function untilInSync(commit: string): Promise<void> {
       await eventually("the agent is in sync", async () => {
-        const [stack] = (await (await fetch(`${workspace.page}/status.json`)).json()).stacks;
+        const [stack] = (await (await fetch(`${workspace.pageUrl}/status.json`)).json()).stacks;
         return stack.inSync && stack.revision === commit;
       });
     }
-    await untilInSync(first);
+    await untilInSync(firstCommit);
     await workspace.commit(fileWithModeOff(SKY));
-    const released = await run("release", idIn(workspace.namespace, SKY));
-    expect(released).toMatchObject({ code: 0 });
+    const releaseResult = await run("release", idIn(workspace.namespace, SKY));
+    expect(releaseResult).toMatchObject({ code: 0 });
     await untilInSync(await workspace.commit({ "configmap-sky.yaml": null }));
     expect(marksOf(await live(SKY))).toEqual([]);
     agent.signal("SIGTERM");

@@ -5,10 +5,14 @@ import { textAt } from "../../../src/core/model/object/json.ts";
 import { startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
-import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
-const COLOURS = settings("colours", { sky: "blue" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
 
 describeReal("A configuration that changes while the agent runs", () => {
   let workspace: Workspace;
@@ -28,7 +32,7 @@ describeReal("A configuration that changes while the agent runs", () => {
     const agent = startLockstep(["run"], { folder: workspace.folder });
     await eventually(
       "the agent is ready",
-      async () => (await fetch(`${workspace.probes}/readyz`)).ok,
+      async () => (await fetch(`${workspace.probesUrl}/readyz`)).ok,
     );
     expect(await liveSkyColour()).toBeUndefined();
 
@@ -39,7 +43,7 @@ describeReal("A configuration that changes while the agent runs", () => {
     await eventually("the invalid configuration is rejected", () =>
       agent.output().includes("the previous one stays active"),
     );
-    await workspace.commit(manifestFiles(settings("colours", { sky: "grey" })));
+    await workspace.commit(manifestFiles(configMapManifest("colours", { sky: "grey" })));
     await eventually("the next commit is applied", async () => (await liveSkyColour()) === "grey");
 
     agent.signal("SIGTERM");

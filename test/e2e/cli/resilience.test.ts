@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, type TestContext, test } from "vitest";
 import { textAt } from "../../../src/core/model/object/json.ts";
-import { openReplicaSet, type Replica } from "../../support/cli/replica-set.ts";
+import { openReplicaWorkspace, type Replica } from "../../support/cli/replica-set.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
 import {
   type AuditEntry,
@@ -16,7 +16,7 @@ import { KubeClient } from "../../support/cluster/kube-client.ts";
 import { realCluster } from "../../support/cluster/real-cluster.ts";
 import { git as runGit } from "../../support/git/git-repository.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
-import { settings } from "../../support/manifests/kube-manifests.ts";
+import { configMapManifest } from "../../support/manifests/kube-manifests.ts";
 import { type Fault, startFaultProxy } from "../../support/network/fault-proxy.ts";
 import { startControlPlane } from "../../support/real/start-control-plane.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
@@ -33,7 +33,7 @@ type Values = Record<string, string>;
 
 function manifests(values: Values): string {
   return Object.entries(values)
-    .map(([name, value]) => JSON.stringify(settings(name, { value })))
+    .map(([name, value]) => JSON.stringify(configMapManifest(name, { value })))
     .join("\n---\n");
 }
 
@@ -73,14 +73,17 @@ test(
   "three replicas share the stacks, with one writer each through SIGKILL and SIGSTOP",
   LONG_TEST,
   async (context) => {
-    const set = await openReplicaSet(context);
+    const replicas = await openReplicaWorkspace(context);
     const names = Array.from({ length: STACK_COUNT }, (_, index) => `stack${index}`);
-    const stacks = names.map((name) => ({ name, source: { url: set.repository, path: name } }));
+    const stacks = names.map((name) => ({
+      name,
+      source: { url: replicas.repository, path: name },
+    }));
     async function commit(value: string, objects: readonly string[]): Promise<Values> {
       const values = names.map((name) =>
         Object.fromEntries(objects.map((object) => [`${name}-${object}`, value])),
       );
-      await set.commit(
+      await replicas.commit(
         Object.fromEntries(
           names.map((name, index) => [`${name}/all.yaml`, manifests(values[index])]),
         ),
@@ -89,15 +92,15 @@ test(
     }
     const mark = await auditMark();
     const first = await commit("1", ["x", "y"]);
-    const killed = await set.start(stacks);
-    await untilEqual(set.values, first);
-    const [paused, survivor] = [await set.start(stacks), await set.start(stacks)];
-    await untilEqual(set.leaseCounts, [STACK_COUNT / 3, STACK_COUNT / 3, STACK_COUNT / 3]);
+    const killed = await replicas.start(stacks);
+    await untilEqual(replicas.values, first);
+    const [paused, survivor] = [await replicas.start(stacks), await replicas.start(stacks)];
+    await untilEqual(replicas.leaseCounts, [STACK_COUNT / 3, STACK_COUNT / 3, STACK_COUNT / 3]);
 
     const second = await commit("2", ["x", "y"]);
     await eventually(
       "the rollout starts",
-      async () => Object.values(await set.values()).includes("2"),
+      async () => Object.values(await replicas.values()).includes("2"),
       LONG_WAIT,
     );
     killed.signal("SIGSTOP");
@@ -106,12 +109,12 @@ test(
     // without a successful audit entry.
     await delay(3_000);
     killed.signal("SIGKILL");
-    await untilEqual(set.leaseCounts, [STACK_COUNT]);
-    await untilEqual(set.values, second);
-    await untilEqual(set.values, await commit("3", ["x", "z"]));
+    await untilEqual(replicas.leaseCounts, [STACK_COUNT]);
+    await untilEqual(replicas.values, second);
+    await untilEqual(replicas.values, await commit("3", ["x", "z"]));
     paused.signal("SIGCONT");
-    await untilEqual(set.leaseCounts, [STACK_COUNT / 2, STACK_COUNT / 2]);
-    await untilEqual(set.values, await commit("4", ["x", "z"]));
+    await untilEqual(replicas.leaseCounts, [STACK_COUNT / 2, STACK_COUNT / 2]);
+    await untilEqual(replicas.values, await commit("4", ["x", "z"]));
 
     const users = new Set([killed.user, paused.user, survivor.user]);
     const writes = (await auditSince(mark, { isWrite: true }))
@@ -144,24 +147,24 @@ test
     "a new leader writes no object until it can read the commit that the cluster records",
     LONG_TEST,
     async (context) => {
-      const set = await openReplicaSet(context);
-      const git = await startGitServer({ root: set.folder });
+      const replicas = await openReplicaWorkspace(context);
+      const git = await startGitServer({ root: replicas.folder });
       context.onTestFinished(async () => git.close());
       const source = { url: `${git.url}/repository.git`, caFile: git.caFile };
       const stacks = [{ name: "shop", source, schedule: "*/2 * * * * *" }];
-      const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
-      const leader = await set.start(stacks);
+      const first = await replicas.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
+      const leader = await replicas.start(stacks);
       await untilEqual(async () => syncedRevision(leader), first);
-      const standby = await set.start(stacks);
+      const standby = await replicas.start(stacks);
       await untilEqual(async () => syncedRevision(standby), first);
       standby.signal("SIGSTOP");
-      const second = await set.commit({ "all.yaml": manifests({ x: "2", z: "2" }) });
+      const second = await replicas.commit({ "all.yaml": manifests({ x: "2", z: "2" }) });
       await untilEqual(async () => syncedRevision(leader), second);
 
       git.intercept = (_, response) => Boolean(response.writeHead(503).end());
       leader.signal("SIGTERM");
       await leader.exited;
-      await untilEqual(set.leaseCounts, []);
+      await untilEqual(replicas.leaseCounts, []);
       const mark = await auditMark();
       standby.signal("SIGCONT");
       const filter = { user: standby.user, isWrite: true };
@@ -174,10 +177,14 @@ test
       git.intercept = () => false;
       await untilEqual(async () => syncedRevision(standby), second);
       expect(
-        await auditSince(mark, { ...filter, namespace: set.namespace, resource: "configmaps" }),
+        await auditSince(mark, {
+          ...filter,
+          namespace: replicas.namespace,
+          resource: "configmaps",
+        }),
       ).toEqual([]);
-      await set.edit("x");
-      await untilEqual(set.values, { x: "2", z: "2" });
+      await replicas.edit("x");
+      await untilEqual(replicas.values, { x: "2", z: "2" });
     },
   );
 
@@ -187,73 +194,91 @@ test
     "a new leader does not roll back to a mirror's older commit until a user confirms the rollback",
     LONG_TEST,
     async (context) => {
-      const set = await openReplicaSet(context);
-      const git = await startGitServer({ root: set.folder });
+      const replicas = await openReplicaWorkspace(context);
+      const git = await startGitServer({ root: replicas.folder });
       context.onTestFinished(async () => git.close());
       async function start(name: string): Promise<Replica> {
-        return set.start([
+        return replicas.start([
           { name: "shop", source: { url: `${git.url}/${name}`, caFile: git.caFile, mirror: true } },
         ]);
       }
-      const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
-      await runGit(set.folder, ["clone", "--mirror", set.repository, "mirror.git"]);
-      await set.commit({ "all.yaml": manifests({ x: "2", z: "2" }) });
+      const first = await replicas.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
+      await runGit(replicas.folder, ["clone", "--mirror", replicas.repository, "mirror.git"]);
+      await replicas.commit({ "all.yaml": manifests({ x: "2", z: "2" }) });
       const leader = await start("repository.git");
-      await untilEqual(set.values, { x: "2", z: "2" });
+      await untilEqual(replicas.values, { x: "2", z: "2" });
       leader.signal("SIGTERM");
       await leader.exited;
 
-      const next = await start("mirror.git");
+      const newLeader = await start("mirror.git");
       // `refusals` lists the errors in the status.
-      await untilEqual(async () => (await next.status())[0].refusals[0]?.code, "behind-cluster");
-      expect(await set.values()).toEqual({ x: "2", z: "2" });
+      await untilEqual(
+        async () => (await newLeader.status())[0].refusals[0]?.code,
+        "behind-cluster",
+      );
+      expect(await replicas.values()).toEqual({ x: "2", z: "2" });
 
-      const advice = (await next.status())[0].refusals[0].message.split("run: lockstep ")[1];
-      const result = await lockstep([...advice.split(" "), "--config", `${next.user}.yaml`], {
-        folder: set.folder,
-        ...LONG_WAIT,
-      });
+      const advisedCommand = (await newLeader.status())[0].refusals[0].message.split(
+        "run: lockstep ",
+      )[1];
+      const result = await lockstep(
+        [...advisedCommand.split(" "), "--config", `${newLeader.user}.yaml`],
+        {
+          folder: replicas.folder,
+          ...LONG_WAIT,
+        },
+      );
       expect(result).toMatchObject({ code: 0 });
-      await untilEqual(async () => syncedRevision(next), first);
-      expect(await set.values()).toEqual({ x: "1", y: "1" });
+      await untilEqual(async () => syncedRevision(newLeader), first);
+      expect(await replicas.values()).toEqual({ x: "1", y: "1" });
     },
   );
 
 async function openBehindProxy(context: TestContext) {
-  const set = await openReplicaSet(context);
-  const proxy = await startFaultProxy({ ...realCluster(), token: set.user.token }, set.folder);
+  const replicas = await openReplicaWorkspace(context);
+  const proxy = await startFaultProxy(
+    { ...realCluster(), token: replicas.user.token },
+    replicas.folder,
+  );
   context.onTestFinished(() => proxy.close());
-  const kubeconfig = await writeKubeconfig(join(set.folder, "proxy.kubeconfig"), proxy.address);
-  return { set, proxy, start: async () => set.start([{ name: "shop" }], kubeconfig) };
+  const kubeconfig = await writeKubeconfig(
+    join(replicas.folder, "proxy.kubeconfig"),
+    proxy.address,
+  );
+  return {
+    set: replicas,
+    proxy,
+    start: async () => replicas.start([{ name: "shop" }], kubeconfig),
+  };
 }
 
 test.concurrent(
   "a request that hangs delays only its object, and the stack is not in sync meanwhile",
   LONG_TEST,
   async (context) => {
-    const { set, proxy, start } = await openBehindProxy(context);
-    const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
+    const { set: replicas, proxy, start } = await openBehindProxy(context);
+    const first = await replicas.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
     const agent = await start();
     await untilEqual(async () => syncedRevision(agent), first);
 
     proxy.choose = ({ method, url }) =>
       method === "PATCH" && url?.includes("/configmaps/x?") ? "hang" : undefined;
-    await set.edit("x");
+    await replicas.edit("x");
     await eventually("a request hangs", () => proxy.injected.length > 0);
-    await set.edit("y");
+    await replicas.edit("y");
     // The default timeout of `eventually` is shorter than the request timeout, so y cannot have
     // waited for x.
-    await eventually("y is reverted", async () => (await set.values()).y === "1");
+    await eventually("y is reverted", async () => (await replicas.values()).y === "1");
     expect(await syncedRevision(agent)).toBeUndefined();
-    const second = await set.commit({ "all.yaml": manifests({ x: "1", y: "2" }) });
-    await eventually("y is updated", async () => (await set.values()).y === "2");
+    const second = await replicas.commit({ "all.yaml": manifests({ x: "1", y: "2" }) });
+    await eventually("y is updated", async () => (await replicas.values()).y === "2");
     expect(await syncedRevision(agent)).toBeUndefined();
-    expect((await fetch(`${agent.probes}/healthz`)).status).toBe(200);
+    expect((await fetch(`${agent.probesUrl}/healthz`)).status).toBe(200);
 
     proxy.choose = () => undefined;
     proxy.cutConnections();
     await untilEqual(async () => syncedRevision(agent), second);
-    expect(await set.values()).toEqual({ x: "1", y: "2" });
+    expect(await replicas.values()).toEqual({ x: "1", y: "2" });
   },
 );
 
@@ -261,19 +286,19 @@ test.concurrent(
   "many new objects are created although the request to list their kind hangs",
   LONG_TEST,
   async (context) => {
-    const { set, proxy, start } = await openBehindProxy(context);
-    const first = await set.commit({ "all.yaml": manifests({ x: "1" }) });
+    const { set: replicas, proxy, start } = await openBehindProxy(context);
+    const first = await replicas.commit({ "all.yaml": manifests({ x: "1" }) });
     const agent = await start();
     await untilEqual(async () => syncedRevision(agent), first);
 
     proxy.choose = ({ url }) => (url?.endsWith("/configmaps?limit=500") ? "hang" : undefined);
     const added = Array.from({ length: 25 }, (_, index) => [`new-${index}`, "2"]);
     const values = { x: "2", ...Object.fromEntries(added) };
-    const second = await set.commit({ "all.yaml": manifests(values) });
+    const second = await replicas.commit({ "all.yaml": manifests(values) });
     // The default timeout of `eventually` is shorter than the request timeout, so the agent cannot
     // have waited for the list.
     await eventually("the commit is applied", async () => (await syncedRevision(agent)) === second);
-    expect([await set.values(), proxy.injected]).toEqual([values, ["hang"]]);
+    expect([await replicas.values(), proxy.injected]).toEqual([values, ["hang"]]);
   },
 );
 
@@ -281,17 +306,17 @@ test.concurrent(
   "a stack is not in sync while the API server is unreachable, and an edit made then is reverted",
   LONG_TEST,
   async (context) => {
-    const { set, proxy, start } = await openBehindProxy(context);
-    const commit = await set.commit({ "all.yaml": manifests({ x: "1" }) });
+    const { set: replicas, proxy, start } = await openBehindProxy(context);
+    const commit = await replicas.commit({ "all.yaml": manifests({ x: "1" }) });
     const agent = await start();
     await untilEqual(async () => syncedRevision(agent), commit);
     proxy.choose = () => "fail";
     proxy.cutConnections();
-    await set.edit("x");
+    await replicas.edit("x");
     await untilEqual(async () => syncedRevision(agent), undefined);
     proxy.choose = () => undefined;
     await untilEqual(async () => syncedRevision(agent), commit);
-    expect(await set.values()).toEqual({ x: "1" });
+    expect(await replicas.values()).toEqual({ x: "1" });
   },
 );
 
@@ -301,7 +326,7 @@ test
     "a stack converges while every fifth request fails, and is not reported as in sync before that",
     LONG_TEST,
     async (context) => {
-      const { set, proxy, start } = await openBehindProxy(context);
+      const { set: replicas, proxy, start } = await openBehindProxy(context);
       const faults: readonly Fault[] = ["throttle", "cut-response", "fail", "cut-request", "hang"];
       let count = 0;
       proxy.choose = ({ socket }) => {
@@ -316,7 +341,7 @@ test
       // Each letter is the name of a ConfigMap, so each later round adds one and removes one.
       for (const [round, names] of ["abcdefgh", "bcdefghi", "cdefghij"].entries()) {
         const values = Object.fromEntries(names.split("").map((name) => [name, String(round)]));
-        const commit = await set.commit({ "all.yaml": manifests(values) });
+        const commit = await replicas.commit({ "all.yaml": manifests(values) });
         const running = agent ?? (await start());
         agent = running;
         await eventually(
@@ -324,15 +349,15 @@ test
           async () => (await syncedRevision(running)) === commit,
           LONG_WAIT,
         );
-        expect(await set.values()).toEqual(values);
+        expect(await replicas.values()).toEqual(values);
         proxy.cutConnections();
-        await set.edit(names[3]);
-        await untilEqual(set.values, values);
+        await replicas.edit(names[3]);
+        await untilEqual(replicas.values, values);
       }
       expect(new Set(proxy.injected)).toEqual(new Set(faults));
       const writes = await auditSince(mark, {
-        user: set.user.name,
-        namespace: set.namespace,
+        user: replicas.user.name,
+        namespace: replicas.namespace,
         resource: "configmaps",
         isWrite: true,
       });
@@ -347,20 +372,20 @@ test
     "a new, empty cluster at the same address gets the stack's objects",
     LONG_TEST,
     async (context) => {
-      const rebuilt = await startControlPlane({ hasControllers: false });
-      const client = new KubeClient(rebuilt.address);
+      const newCluster = await startControlPlane({ hasControllers: false });
+      const client = new KubeClient(newCluster.address);
       context.onTestFinished(async () => {
         await client.close();
-        await rebuilt.stop();
+        await newCluster.stop();
       });
-      const { set, proxy, start } = await openBehindProxy(context);
-      const { namespace } = set;
+      const { set: replicas, proxy, start } = await openBehindProxy(context);
+      const { namespace } = replicas;
       await client.create({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
-      const commit = await set.commit({ "all.yaml": manifests({ x: "1" }) });
+      const commit = await replicas.commit({ "all.yaml": manifests({ x: "1" }) });
       const agent = await start();
       await untilEqual(async () => syncedRevision(agent), commit);
 
-      proxy.target = rebuilt.address;
+      proxy.target = newCluster.address;
       proxy.cutConnections();
       const x = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "x" };
       const created = await eventually("x is created", async () => client.find(x), LONG_WAIT);
@@ -375,11 +400,11 @@ test.concurrent(
   "a paused replica that resumes without its Lease does not retry a pending create",
   LONG_TEST,
   async (context) => {
-    const { set, proxy, start } = await openBehindProxy(context);
-    await set.commit({ "all.yaml": manifests({ x: "1" }) });
+    const { set: replicas, proxy, start } = await openBehindProxy(context);
+    await replicas.commit({ "all.yaml": manifests({ x: "1" }) });
     const paused = await start();
-    await untilEqual(set.values, { x: "1" });
-    const standby = await set.start([{ name: "shop" }]);
+    await untilEqual(replicas.values, { x: "1" });
+    const standby = await replicas.start([{ name: "shop" }]);
     proxy.choose = ({ method, url = "" }) => {
       const isCreate =
         method === "PATCH" && url.includes("/configmaps/y?") && !url.includes("dryRun");
@@ -387,10 +412,10 @@ test.concurrent(
       paused.signal("SIGSTOP");
       return "throttle";
     };
-    await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
+    await replicas.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
     await eventually("the leader is paused", () => proxy.injected.length > 0, LONG_WAIT);
     const mark = await auditMark();
-    const last = await set.commit({ "all.yaml": manifests({ x: "2" }) });
+    const last = await replicas.commit({ "all.yaml": manifests({ x: "2" }) });
     await untilEqual(async () => syncedRevision(standby), last);
     paused.signal("SIGCONT");
     await untilEqual(async () => syncedRevision(paused), last);
@@ -398,7 +423,11 @@ test.concurrent(
     paused.signal("SIGTERM");
     await paused.exited;
     expect(
-      await auditSince(mark, { namespace: set.namespace, user: set.user.name, isWrite: true }),
+      await auditSince(mark, {
+        namespace: replicas.namespace,
+        user: replicas.user.name,
+        isWrite: true,
+      }),
     ).toEqual([]);
   },
 );

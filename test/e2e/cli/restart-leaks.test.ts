@@ -24,7 +24,7 @@ import { suiteSize } from "../../support/runner/soak.ts";
 // The Secret `managed` is in Git, and `external` is not.
 const WEB = secretConsumer("web", "external", "managed");
 const API = secretConsumer("api", "external");
-const KEYS = "lockstep-digest-keys";
+const DIGEST_KEYS_SECRET = "lockstep-digest-keys";
 
 /** Generates random secret values, and finds them in outputs. */
 class CanarySecrets {
@@ -39,10 +39,10 @@ class CanarySecrets {
   }
 
   /** A Secret with one random value, labelled so that the agent watches it. */
-  secret(name: string, what: string): JsonObject {
+  secret(name: string, label: string): JsonObject {
     const value = secret(name, {
-      password: this.randomValue(what),
-      [`key of ${what}`.replaceAll(" ", "-")]: "x",
+      password: this.randomValue(label),
+      [`key of ${label}`.replaceAll(" ", "-")]: "x",
     });
     this.secretData.push(objectAt(value, "data") ?? {});
     return value;
@@ -70,15 +70,17 @@ describeReal("Secrets that restart workloads", () => {
     const canaries = new CanarySecrets();
     const outputs: Record<string, string> = {};
     await applySecret(workspace, canaries.secret("external", "first"));
-    const frozen = { ...canaries.secret("frozen", "immutable"), immutable: true };
-    await workspace.commit(manifestFiles(WEB, API, canaries.secret("managed", "in Git"), frozen));
+    const immutableSecret = { ...canaries.secret("frozen", "immutable"), immutable: true };
+    await workspace.commit(
+      manifestFiles(WEB, API, canaries.secret("managed", "in Git"), immutableSecret),
+    );
     const agent = startLockstep(["run"], { folder, env: { LOCKSTEP_DEBUG: "1" } });
     await until(workspace, ({ inSync }) => inSync === true);
 
     // Covers a changed Secret, drift, rejected Secrets and a new digest key.
-    for (const what of ["second", "third"]) {
-      await applySecret(workspace, canaries.secret("external", what));
-      await untilRestarted(workspace, what === "second" ? 1 : 2);
+    for (const label of ["second", "third"]) {
+      await applySecret(workspace, canaries.secret("external", label));
+      await untilRestarted(workspace, label === "second" ? 1 : 2);
     }
     await editManagedSecret(workspace, {
       password: base64(canaries.randomValue("drifted")),
@@ -89,7 +91,7 @@ describeReal("Secrets that restart workloads", () => {
       apiVersion: "v1",
       kind: "Secret",
       namespace: workspace.agentNamespace,
-      name: KEYS,
+      name: DIGEST_KEYS_SECRET,
     };
     const k2 = randomBytes(32).toString("base64");
     await admin().patch(keysSecret, { merge: { data: { k2 } } }, { as: "person" });
@@ -107,9 +109,9 @@ describeReal("Secrets that restart workloads", () => {
     await until(workspace, ({ refusals }) => Array.isArray(refusals) && refusals.length >= 4);
     await applySecret(workspace, canaries.secret("external", "under a newer key"));
     await untilRestarted(workspace, 3);
-    outputs["page"] = await fetchText(`${workspace.page}/`);
-    outputs["status.json"] = await fetchText(`${workspace.page}/status.json`);
-    outputs["metrics"] = await fetchText(`${workspace.probes}/metrics`);
+    outputs["page"] = await fetchText(`${workspace.pageUrl}/`);
+    outputs["status.json"] = await fetchText(`${workspace.pageUrl}/status.json`);
+    outputs["metrics"] = await fetchText(`${workspace.probesUrl}/metrics`);
     agent.signal("SIGTERM");
     await agent.exited;
     outputs["log"] = agent.output();
@@ -123,7 +125,7 @@ describeReal("Secrets that restart workloads", () => {
     await workspace.commit(
       manifestFiles(canaries.secret("managed", "next in Git"), secretConsumer("web", "external")),
     );
-    Object.assign(outputs, await runCommands(workspace), await readCluster(workspace));
+    Object.assign(outputs, await runCommands(workspace), await readClusterAndReports(workspace));
 
     // Four outputs of the agent, one per command, one of `sync`, and five from the cluster and Git.
     expect(Object.keys(outputs)).toHaveLength(4 + COMMANDS.length + 1 + 5);
@@ -164,8 +166,8 @@ async function editManagedSecret({ namespace }: Workspace, data: JsonObject): Pr
 }
 
 /** The status of the agent's only stack. */
-async function statusOf({ page }: Workspace): Promise<JsonObject> {
-  const text = await fetchText(`${page}/status.json`);
+async function statusOf({ pageUrl }: Workspace): Promise<JsonObject> {
+  const text = await fetchText(`${pageUrl}/status.json`);
   const [stack = null] = listAt(checkSchema("status-document", text), "stacks");
   return isJsonObject(stack) ? stack : {};
 }
@@ -232,7 +234,7 @@ async function list(apiVersion: string, kind: string, namespace: string): Promis
 }
 
 /** What the agent wrote to the cluster and the repository, except for the Secrets themselves. */
-async function readCluster(workspace: Workspace): Promise<Record<string, string>> {
+async function readClusterAndReports(workspace: Workspace): Promise<Record<string, string>> {
   const { agentNamespace, namespace, repository } = workspace;
   const events = await Promise.all(
     [namespace, agentNamespace, "default"].map(async (where) =>

@@ -12,7 +12,7 @@ import { IS_SOAK } from "../../support/runner/soak.ts";
 const NEVER_READY = { "test.lockstep.dev/ready": "never" };
 
 /** A Deployment that reads the Secret `db`. The annotations are those of its pods. */
-function reader(name: string, annotations: JsonObject = {}): JsonObject {
+function secretConsumer(name: string, annotations: JsonObject = {}): JsonObject {
   return deployment(name, {
     spec: {
       template: {
@@ -41,13 +41,13 @@ describeReal("a change of the restart settings while restarts are due", () => {
 
   async function startAgent(
     secrets: JsonObject,
-    source: JsonObject,
+    watchedSecret: JsonObject,
     ...manifests: readonly JsonObject[]
   ): Promise<void> {
     await configure(secrets);
     await workspace.commit(manifestFiles(...manifests));
-    const metadata = { ...objectAt(source, "metadata"), namespace: workspace.namespace };
-    await admin().create({ ...source, metadata });
+    const metadata = { ...objectAt(watchedSecret, "metadata"), namespace: workspace.namespace };
+    await admin().create({ ...watchedSecret, metadata });
     agent = startLockstep(["run"], { folder: workspace.folder });
   }
 
@@ -119,7 +119,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
   }
 
   test("shortening the window starts a pending restart", async () => {
-    await startAgent({ window: "1h" }, secret("db", { a: "one" }), reader("web"));
+    await startAgent({ window: "1h" }, secret("db", { a: "one" }), secretConsumer("web"));
     await untilInSync();
     await changeSecret("two");
     await untilRestartDue();
@@ -131,7 +131,11 @@ describeReal("a change of the restart settings while restarts are due", () => {
   });
 
   test("watch: off cancels a pending restart, and changes made meanwhile cause no restart later", async () => {
-    await startAgent({ window: "1h", watch: "all" }, secret("db", { a: "one" }, {}), reader("web"));
+    await startAgent(
+      { window: "1h", watch: "all" },
+      secret("db", { a: "one" }, {}),
+      secretConsumer("web"),
+    );
     await untilInSync();
     await changeSecret("two");
     await untilRestartDue();
@@ -154,7 +158,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
   });
 
   test.runIf(IS_SOAK)("raising rollAtOnce starts the restarts that were waiting", async () => {
-    const both = [reader("a", NEVER_READY), reader("b", NEVER_READY)];
+    const both = [secretConsumer("a", NEVER_READY), secretConsumer("b", NEVER_READY)];
     await startAgent({ window: "0s", rollAtOnce: 1 }, secret("db", { a: "one" }), ...both);
     await eventually("their pods run", async () => {
       const { namespace } = workspace;

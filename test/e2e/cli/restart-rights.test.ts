@@ -17,7 +17,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
@@ -29,9 +29,9 @@ import {
 } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
-const SKY = settings("sky", { colour: "blue" });
+const SKY = configMapManifest("sky", { colour: "blue" });
 const WEB = secretConsumer("web", "db");
-const SECRETS = { window: "300ms" } as const;
+const RESTART_SETTINGS = { window: "300ms" } as const;
 
 describeReal("restarts with the rights of the shipped rbac.yaml", () => {
   let workspace: Workspace;
@@ -39,7 +39,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
   beforeEach(async () => {
     workspace = await openWorkspace();
     kubeconfig = await grantShippedRoles(workspace);
-    await workspace.configure({ cluster: { kubeconfig }, stack: { secrets: SECRETS } });
+    await workspace.configure({ cluster: { kubeconfig }, stack: { secrets: RESTART_SETTINGS } });
     await workspace.commit(manifestFiles(SKY, WEB));
     const db = secret("db", { password: "one" });
     const metadata = { ...objectAt(db, "metadata"), namespace: workspace.namespace };
@@ -95,7 +95,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     await admin().delete(roleIn(workspace, "sources"));
     await revokeSecretAccess(roleIn(workspace, "own"));
     const agent = startLockstep(["run"], workspace);
-    const state = targetIn(workspace.agentNamespace, settings("lockstep-shop", {}));
+    const state = targetIn(workspace.agentNamespace, configMapManifest("lockstep-shop", {}));
     await eventually("the stored status is in sync", async () =>
       textAt(await admin().get(state), "data", "status.json")?.includes('"inSync":true'),
     );
@@ -111,15 +111,15 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     const mark = await auditMark();
     for (let round = 0; round < 12; round += 1) {
       // A different field each time, so that this is not a fight.
-      const cloud = `key-${round}`;
+      const dataKey = `key-${round}`;
       await admin().patch(
         targetIn(workspace.namespace, SKY),
-        { merge: { data: { [cloud]: "white" } } },
+        { merge: { data: { [dataKey]: "white" } } },
         { as: "kubectl-edit" },
       );
       await eventually("it is reverted", async () => {
         const live = await admin().get(targetIn(workspace.namespace, SKY));
-        return textAt(live, "data", cloud) === undefined ? true : undefined;
+        return textAt(live, "data", dataKey) === undefined ? true : undefined;
       });
     }
     await changePassword("two");
@@ -138,9 +138,9 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
   test("with access to the digest keys only, ConfigMaps restart their consumers, and Secrets get a warning", async () => {
     await admin().delete(roleIn(workspace, "sources"));
     const map = deployment("map", { pod: podWithEnv({ configMapRef: { name: "map" } }) });
-    await workspace.commit(manifestFiles(WEB, map, watchedMap("one")));
+    await workspace.commit(manifestFiles(WEB, map, watchedConfigMap("one")));
     expect((await run("sync")).code).toBe(0);
-    await workspace.commit(manifestFiles(WEB, map, watchedMap("two")));
+    await workspace.commit(manifestFiles(WEB, map, watchedConfigMap("two")));
     await changePassword("two");
     const synced = await run("sync", "--output", "json");
     expect(synced.code).toBe(0);
@@ -160,8 +160,8 @@ function lintsIn({ stdout }: LockstepResult): readonly Json[] {
   return listAt(checkSchema("status-document", stdout), "stacks", 0, "lints");
 }
 
-function watchedMap(value: string): JsonObject {
-  const map = settings("map", { value });
+function watchedConfigMap(value: string): JsonObject {
+  const map = configMapManifest("map", { value });
   return withMetadata(map, { labels: WATCH_LABEL });
 }
 

@@ -13,7 +13,7 @@ import {
   deployment,
   manifestFiles,
   service,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../support/runner/eventually.ts";
@@ -45,7 +45,7 @@ async function openFixture(): Promise<Fixture> {
     status: async () => firstStack((await run("status -o json")).stdout),
     until: async (what, check) =>
       eventually(what, async () => {
-        const status = firstStack(await (await fetch(`${workspace.page}/status.json`)).text());
+        const status = firstStack(await (await fetch(`${workspace.pageUrl}/status.json`)).text());
         return check(status) && status;
       }),
   };
@@ -68,9 +68,9 @@ function web(image: string): JsonObject {
 describeReal("status is either current or marked as stale", () => {
   test("an agent that starts while Git is down reports that it is not enforcing, and shows a suspension", async () => {
     const workspace = await openFixture();
-    const git = await startGitServer({ root: workspace.folder });
-    onTestFinished(async () => git.close());
-    const source = { url: `${git.url}/repository.git`, caFile: git.caFile };
+    const gitServer = await startGitServer({ root: workspace.folder });
+    onTestFinished(async () => gitServer.close());
+    const source = { url: `${gitServer.url}/repository.git`, caFile: gitServer.caFile };
     await workspace.configure({
       source,
       agent: { workDir: "work" },
@@ -79,7 +79,7 @@ describeReal("status is either current or marked as stale", () => {
     const commit = await workspace.commit(manifestFiles(WEB));
     expect((await workspace.run("sync")).code).toBe(0);
 
-    git.intercept = (_, response) => Boolean(response.writeHead(503).end());
+    gitServer.intercept = (_, response) => Boolean(response.writeHead(503).end());
     await rm(join(workspace.folder, "work"), { recursive: true });
     startLockstep(["run"], { folder: workspace.folder });
     // `refusals` lists the errors in the status.
@@ -103,12 +103,12 @@ describeReal("status is either current or marked as stale", () => {
       "the agent sees the suspension",
       ({ suspended }) => suspended !== undefined,
     );
-    const page = await (await fetch(workspace.page)).text();
+    const page = await (await fetch(workspace.pageUrl)).text();
     expect(page).toContain(sentence);
     expect(page).toContain("incident-42");
     expect(page).not.toContain("Ready");
 
-    git.intercept = () => false;
+    gitServer.intercept = () => false;
     await workspace.run("resume shop");
     expect(
       (await workspace.until("it recovers", ({ inSync }) => inSync)).notEnforcing,
@@ -117,7 +117,7 @@ describeReal("status is either current or marked as stale", () => {
 
   test("`suspend` fails until the stack has been synced, and `suspend` and `sync` print the kubeconfig context", async () => {
     const workspace = await openFixture();
-    await workspace.commit(manifestFiles(settings("a", {})));
+    await workspace.commit(manifestFiles(configMapManifest("a", {})));
     const kubeconfig = JSON.parse(await readFile(workspace.user.kubeconfig, "utf8"));
     const contexts = [{ ...kubeconfig.contexts[0], name: "staging" }];
     const switchedKubeconfig = { ...kubeconfig, contexts, "current-context": "staging" };
@@ -159,7 +159,7 @@ describeReal("status is either current or marked as stale", () => {
       await workspace.configure({ stack });
       startLockstep(["run"], { folder: workspace.folder });
       for (const [index, each] of [`${image}:1.0.0`, `${image}:2.0.0`].entries()) {
-        const values = settings("settings", { step: String(index) });
+        const values = configMapManifest("settings", { step: String(index) });
         const commit = await workspace.commit(manifestFiles(web(each), values));
         await workspace.until(
           "it is in sync",
@@ -217,7 +217,7 @@ describeReal("status is either current or marked as stale", () => {
     async () => {
       const workspace = await openFixture();
       const objects = Array.from({ length: 60 }, (_, index) =>
-        settings(`c${index}`, { a: "content" }),
+        configMapManifest(`c${index}`, { a: "content" }),
       );
       await workspace.commit(manifestFiles(...objects));
       const plan = (await workspace.run("plan")).stdout.split("\n");
@@ -235,7 +235,7 @@ describeReal("status is either current or marked as stale", () => {
       });
       expect((await workspace.run("sync")).code).toBe(0);
       expect(
-        await admin().find(targetIn(workspace.namespace, settings("c59", {}))),
+        await admin().find(targetIn(workspace.namespace, configMapManifest("c59", {}))),
       ).toBeUndefined();
     },
   );

@@ -15,7 +15,7 @@ import { commitFiles, git, makeRepository } from "../../support/git/git-reposito
 import {
   deployment,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { secret, secretConsumer } from "../../support/plan/restart-fixture.ts";
@@ -23,7 +23,7 @@ import { eventually } from "../../support/runner/eventually.ts";
 
 const RBAC = "rbac.authorization.k8s.io";
 const EVERYTHING = { apiGroups: ["*"], resources: ["*"], verbs: ["*"] };
-const SKY = settings("sky", { colour: "blue" });
+const SKY = configMapManifest("sky", { colour: "blue" });
 const DB = secret("db", { password: "one" });
 const WEB = secretConsumer("web", "db");
 
@@ -82,14 +82,14 @@ describeReal("limited rights", () => {
     const namespace = workspace.agentNamespace;
     await workspace.configure({ cluster, stack: { namespace } });
     await workspace.commit(manifestFiles(SKY, DB, WEB));
-    const first = await sync(workspace);
-    expect([first.code, first.errors]).toEqual([0, ""]);
+    const firstSync = await sync(workspace);
+    expect([firstSync.code, firstSync.errors]).toEqual([0, ""]);
     // `lints` lists the warnings, and `what` is the text of each.
-    expect(first.stacks[0].lints.map(({ what }) => what)).toEqual([
+    expect(firstSync.stacks[0].lints.map(({ what }) => what)).toEqual([
       expect.stringContaining("in other namespaces are not seen"),
     ]);
 
-    await admin().delete(targetIn(namespace, settings("lockstep-shop", {})));
+    await admin().delete(targetIn(namespace, configMapManifest("lockstep-shop", {})));
     await workspace.commit(deletionsOf(DB, WEB));
     startLockstep(["run"], workspace);
     await eventually(
@@ -112,9 +112,9 @@ describeReal("limited rights", () => {
       { ...EVERYTHING, resources: ["configmaps"] },
       { ...EVERYTHING, resources: ["namespaces"], resourceNames: [other] },
     );
-    const otherNamespaceMap = settings("far", {}, { namespace: other });
+    const otherNamespaceConfigMap = configMapManifest("far", {}, { namespace: other });
     await workspace.commit(
-      manifestFiles(DB, otherNamespaceMap, {
+      manifestFiles(DB, otherNamespaceConfigMap, {
         apiVersion: "v1",
         kind: "Namespace",
         metadata: { name: other },
@@ -161,9 +161,9 @@ describeReal("limited rights", () => {
       serviceAccount: `${bank}/deployer`,
       source: { url: "bank.git" },
     };
-    await workspace.configure({ cluster, stack, more: [bankStack] });
-    const vault = settings("vault", { pin: "bank-only" });
-    const word = settings("word", { word: `\${WORD}` });
+    await workspace.configure({ cluster, stack, extraStacks: [bankStack] });
+    const vault = configMapManifest("vault", { pin: "bank-only" });
+    const word = configMapManifest("word", { word: `\${WORD}` });
     await workspace.commit(manifestFiles(word, DB, WEB));
     await commitFiles(bankRepository, { files: manifestFiles(vault, deployment("teller")) });
     expect(await sync(workspace)).toMatchObject({ code: 0, errors: "" });
@@ -173,11 +173,11 @@ describeReal("limited rights", () => {
       `Deployment.apps/${bank}/teller`,
       `ConfigMap/${workspace.agentNamespace}/lockstep-shop`,
     ].map((target, index) =>
-      settings(`gated-${index}`, {}, { annotations: { "lockstep.dev/after": target } }),
+      configMapManifest(`gated-${index}`, {}, { annotations: { "lockstep.dev/after": target } }),
     );
     await workspace.commit(
       manifestFiles(
-        settings(
+        configMapManifest(
           "vault",
           { pin: "0" },
           { namespace: bank, annotations: { "lockstep.dev/take-over": "bank" } },
@@ -186,7 +186,7 @@ describeReal("limited rights", () => {
       ),
     );
     await commitFiles(bankRepository, {
-      files: manifestFiles(settings("planted", {}, { namespace: shop })),
+      files: manifestFiles(configMapManifest("planted", {}, { namespace: shop })),
     });
     const crossTenantSync = await sync(workspace);
     expect(crossTenantSync.errors).toContain(`${shop}:deployer" cannot list resource "configmaps"`);
@@ -198,7 +198,7 @@ describeReal("limited rights", () => {
     );
     expect(gatedSync.errors).toContain("reserved for the agent");
     expect(textAt(await admin().get(targetIn(bank, vault)), "data", "pin")).toBe("bank-only");
-    for (const object of [...gated, settings("planted", {})]) {
+    for (const object of [...gated, configMapManifest("planted", {})]) {
       expect(await admin().find(targetIn(shop, object))).toBeUndefined();
     }
     expect(
@@ -224,7 +224,9 @@ describeReal("limited rights", () => {
     await workspace.configure({ cluster, stack: { ...stack, mode: "off" } });
     expect(await lockstep(["release", "shop"], workspace)).toMatchObject({ code: 0 });
     expect(
-      await admin().find(targetIn(workspace.agentNamespace, settings("lockstep-shop", {}))),
+      await admin().find(
+        targetIn(workspace.agentNamespace, configMapManifest("lockstep-shop", {})),
+      ),
     ).toBeUndefined();
   });
 
@@ -233,7 +235,7 @@ describeReal("limited rights", () => {
     await workspace.configure({
       stack: { allow: { namespaces: [workspace.namespace], kinds: ["ConfigMap"] } },
     });
-    const outside = settings("outside", {}, { namespace: workspace.agentNamespace });
+    const outside = configMapManifest("outside", {}, { namespace: workspace.agentNamespace });
     await workspace.commit(manifestFiles(SKY, DB, outside));
     for (const command of ["validate", "sync"]) {
       const { code, stdout, stderr } = await lockstep([command], workspace);
@@ -244,7 +246,7 @@ describeReal("limited rights", () => {
     }
     expect(await admin().find(targetIn(workspace.namespace, SKY))).toBeUndefined();
 
-    const gated = settings(
+    const gated = configMapManifest(
       "gated",
       {},
       { annotations: { "lockstep.dev/after": "Service/default/kubernetes" } },

@@ -17,7 +17,7 @@ import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
   deployment,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { workload } from "../../support/manifests/workload-manifests.ts";
@@ -40,12 +40,12 @@ const RELEASES = [...BUILDS.keys()];
 const ROOT = join(import.meta.dirname, "../../..");
 const exec = promisify(execFile);
 
-const builds = await mkdtemp(join(tmpdir(), "lockstep-release-"));
+const buildsFolder = await mkdtemp(join(tmpdir(), "lockstep-release-"));
 
 // Releases are built against the installed packages, so the test needs no registry.
 beforeAll(async () => {
   for (const [release, command] of BUILDS) {
-    const cwd = join(builds, release);
+    const cwd = join(buildsFolder, release);
     await mkdir(cwd);
     await exec("git", ["archive", "--output", join(cwd, "source.tar"), release], { cwd: ROOT });
     await exec("tar", ["-xf", "source.tar"], { cwd });
@@ -53,10 +53,10 @@ beforeAll(async () => {
     await exec("sh", ["-c", `PATH="$PWD/node_modules/.bin:$PATH"; ${command}`], { cwd });
   }
 }, 240_000);
-afterAll(async () => rm(builds, { recursive: true, force: true }));
+afterAll(async () => rm(buildsFolder, { recursive: true, force: true }));
 
 function mainOf(release: string): string {
-  return join(builds, release, "dist/main.js");
+  return join(buildsFolder, release, "dist/main.js");
 }
 
 function job(name: string, annotations: JsonObject = {}): JsonObject {
@@ -77,7 +77,7 @@ function exportedDeployment(image: string): JsonObject {
   });
 }
 
-const SETTINGS = settings("settings", { level: "info" });
+const SETTINGS = configMapManifest("settings", { level: "info" });
 const FILES: Files = {
   ...manifestFiles(
     SETTINGS,
@@ -114,7 +114,7 @@ async function run(main: string, { folder }: Workspace, line: string): Promise<v
 }
 
 /** `name uid` of each object of a kind that is not being deleted. */
-async function identities(
+async function namesAndUids(
   { namespace }: Workspace,
   apiVersion: string,
   kind: string,
@@ -126,15 +126,15 @@ async function identities(
 
 async function workloads(workspace: Workspace): Promise<unknown> {
   return Promise.all([
-    identities(workspace, "v1", "Pod"),
-    identities(workspace, "apps/v1", "ReplicaSet"),
-    identities(workspace, "batch/v1", "Job"),
+    namesAndUids(workspace, "v1", "Pod"),
+    namesAndUids(workspace, "apps/v1", "ReplicaSet"),
+    namesAndUids(workspace, "batch/v1", "Job"),
   ]);
 }
 
 // The Deployment name of each ReplicaSet, so a name appears once per rollout.
 async function rollouts(workspace: Workspace): Promise<string> {
-  return (await identities(workspace, "apps/v1", "ReplicaSet"))
+  return (await namesAndUids(workspace, "apps/v1", "ReplicaSet"))
     .map((each) => each.split("-")[0])
     .join(" ");
 }
@@ -173,10 +173,10 @@ describeReal("an upgrade from a release", () => {
       const { folder, namespace, repository, user } = workspace;
       await createStateWithRelease(mainOf(release), workspace);
       expect(await rollouts(workspace)).toBe("built exported web web");
-      expect(await identities(workspace, "batch/v1", "Job")).toHaveLength(3);
+      expect(await namesAndUids(workspace, "batch/v1", "Job")).toHaveLength(3);
       const before = await workloads(workspace);
-      const report = await readBranch(repository, "shop");
-      expect(summarizeEntries(report.report)).toEqual([
+      const reportBranchBefore = await readBranch(repository, "shop");
+      expect(summarizeEntries(reportBranchBefore.report)).toEqual([
         expect.stringContaining("by debug: reverted"),
       ]);
 
@@ -186,20 +186,22 @@ describeReal("an upgrade from a release", () => {
         const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
         return entries.filter(({ resource }) => resource !== "events").map(summarizeEntry);
       }
-      const suspended = await lockstep(["sync", "--one-pass"], {
+      const suspendedSync = await lockstep(["sync", "--one-pass"], {
         folder,
         env: { PATH: pathWith("kustomize") },
       });
-      expect(suspended.stdout).toContain("upgrading");
+      expect(suspendedSync.stdout).toContain("upgrading");
       expect(await writes()).toEqual([]);
 
       await run(MAIN, workspace, "resume shop");
       await run(MAIN, workspace, "sync");
       expect(await workloads(workspace)).toEqual(before);
       expect(await writes()).toContain("patch configmaps/settings 200");
-      const reportAfterUpgrade = await readBranch(repository, "shop");
-      expect(reportAfterUpgrade.commits.slice(0, report.commits.length)).toEqual(report.commits);
-      expect(summarizeEntries(reportAfterUpgrade.report)).toContainEqual(
+      const reportBranchAfter = await readBranch(repository, "shop");
+      expect(reportBranchAfter.commits.slice(0, reportBranchBefore.commits.length)).toEqual(
+        reportBranchBefore.commits,
+      );
+      expect(summarizeEntries(reportBranchAfter.report)).toContainEqual(
         expect.stringContaining("by trace: reverted"),
       );
       const written = await writes();

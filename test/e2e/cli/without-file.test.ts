@@ -10,7 +10,7 @@ import { startGitServer } from "../../support/git/git-server.ts";
 import {
   deployment,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
@@ -40,7 +40,9 @@ describeReal("starting without a configuration file", () => {
     folder = join(workspace.folder, "empty");
     await mkdir(folder);
     server = await startGitServer({ root: workspace.folder, token: TOKEN });
-    await workspace.commit(manifestFiles(settings("sky", { colour: "blue" }), deployment("web")));
+    await workspace.commit(
+      manifestFiles(configMapManifest("sky", { colour: "blue" }), deployment("web")),
+    );
     await git(workspace.repository, ["branch", "-m", "main", "trunk"]);
     await writeKubeconfig(join(workspace.folder, "kubeconfig"), {
       ...realCluster(),
@@ -67,7 +69,8 @@ describeReal("starting without a configuration file", () => {
   }
 
   async function colourOf(name: string) {
-    return (await admin().get(targetIn(workspace.namespace, settings(name, {})))).data.colour;
+    return (await admin().get(targetIn(workspace.namespace, configMapManifest(name, {})))).data
+      .colour;
   }
 
   test.each(suiteSize({ sample: FAILURES.slice(0, 3), soak: FAILURES }))(
@@ -104,7 +107,7 @@ describeReal("starting without a configuration file", () => {
     expect(plan.stderr).toContain(`context test (${realCluster().url})`);
     expect(await run("sync URL --token-env VALID_TOKEN")).toMatchObject({ code: 0 });
     await admin().patch(
-      targetIn(workspace.namespace, settings("sky", {})),
+      targetIn(workspace.namespace, configMapManifest("sky", {})),
       { merge: { data: { colour: "red" } } },
       { as: "kubectl-edit" },
     );
@@ -140,7 +143,7 @@ describeReal("starting without a configuration file", () => {
     async function write(name: string, colour: string) {
       await writeFile(
         join(folder, "deploy", `${name}.json`),
-        JSON.stringify(settings(name, { colour })),
+        JSON.stringify(configMapManifest(name, { colour })),
       );
     }
     await write("sea", "green");

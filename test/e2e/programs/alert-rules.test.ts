@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { programPath } from "../../support/real/programs.ts";
-import { MONITORING } from "../../support/real/prometheus.ts";
+import { MONITORING_FOLDER } from "../../support/real/prometheus.ts";
 
-const RULES = join(MONITORING, "alerts.yaml");
+const RULES = join(MONITORING_FOLDER, "alerts.yaml");
 const LEADER = {
   stack_lease_held: 1,
   stack_in_sync: 1,

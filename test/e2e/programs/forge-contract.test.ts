@@ -10,7 +10,7 @@ import { errorOf } from "../../support/git/source-helpers.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 
-function request(): {
+function newPullRequest(): {
   readonly head: string;
   readonly base: string;
   readonly title: string;
@@ -52,14 +52,14 @@ describe.each([
 
   test("is found once it is opened, with its head commit and URL", async () => {
     const { host, repository, forge, commit } = await setUp();
-    expect(await forge.findPullRequest(request())).toBeUndefined();
-    const created = await forge.createPullRequest(request());
+    expect(await forge.findPullRequest(newPullRequest())).toBeUndefined();
+    const created = await forge.createPullRequest(newPullRequest());
     expect(summarize(created)).toBe("1 open Adopt 2 changes: as *found*");
     expect(created.headCommit).toBe(commit);
     expect(created.url).toMatch(new RegExp(`^https?://.*${repository}/.*/1$`));
-    expect(await forge.findPullRequest(request())).toEqual(created);
+    expect(await forge.findPullRequest(newPullRequest())).toEqual(created);
     const next = await host.push(repository, HEAD);
-    expect((await forge.findPullRequest(request()))?.headCommit).toBe(next);
+    expect((await forge.findPullRequest(newPullRequest()))?.headCommit).toBe(next);
     expect(await forge.findPullRequest({ head: HEAD, base: "other" })).toMatchObject({
       number: 1,
       base: "main",
@@ -69,16 +69,19 @@ describe.each([
 
   test("is still found after its base is changed, and by its number after it is closed", async () => {
     const { host, repository, forge } = await setUp();
-    const { number } = await forge.createPullRequest(request());
+    const { number } = await forge.createPullRequest(newPullRequest());
     await host.push(repository, "release");
     await host.retarget(repository, number, "release");
     const retargeted = { number, state: "open", base: "release" };
-    expect(await forge.findPullRequest(request())).toMatchObject(retargeted);
-    const other = await forge.createPullRequest(request());
-    expect(await forge.findPullRequest(request())).toMatchObject({ base: "main", state: "open" });
+    expect(await forge.findPullRequest(newPullRequest())).toMatchObject(retargeted);
+    const other = await forge.createPullRequest(newPullRequest());
+    expect(await forge.findPullRequest(newPullRequest())).toMatchObject({
+      base: "main",
+      state: "open",
+    });
     await forge.closePullRequest(number);
     await forge.closePullRequest(other.number);
-    expect((await forge.findPullRequest(request()))?.number).toBe(other.number);
+    expect((await forge.findPullRequest(newPullRequest()))?.number).toBe(other.number);
     const base = "nothing";
     expect(await forge.findPullRequest({ head: HEAD, base })).toBeUndefined();
     expect(await forge.findPullRequest({ head: HEAD, base, knownNumber: number })).toMatchObject({
@@ -90,14 +93,16 @@ describe.each([
 
   test("is returned unchanged if another client opened it first", async () => {
     const { host, repository, forge } = await setUp();
-    const first = await host.open(repository).createPullRequest({ ...request(), title: "By hand" });
-    const second = await forge.createPullRequest(request());
+    const first = await host
+      .open(repository)
+      .createPullRequest({ ...newPullRequest(), title: "By hand" });
+    const second = await forge.createPullRequest(newPullRequest());
     expect(second).toEqual(first);
   });
 
   test("gets existing and new labels, and keeps those it has", async () => {
     const { host, repository, forge } = await setUp();
-    await forge.createPullRequest(request());
+    await forge.createPullRequest(newPullRequest());
     await forge.addLabels(1, ["drift", "kind: report"]);
     expect(await host.labelsOf(repository, 1)).toEqual(["drift", "kind: report"]);
     await forge.addLabels(1, ["drift", "🚦"]);
@@ -106,13 +111,15 @@ describe.each([
 
   test("can be updated and commented on", async () => {
     const { host, repository, forge } = await setUp();
-    await forge.createPullRequest(request());
+    await forge.createPullRequest(newPullRequest());
     await forge.updatePullRequest(1, { title: "Adopt 3 changes", body: "ünï <!-- x -->" });
-    expect(summarize(await forge.findPullRequest(request()))).toBe(
+    expect(summarize(await forge.findPullRequest(newPullRequest()))).toBe(
       "1 open Adopt 3 changes: ünï <!-- x -->",
     );
     await forge.updatePullRequest(1, { title: "Adopt 3 changes", body: "" });
-    expect(summarize(await forge.findPullRequest(request()))).toBe("1 open Adopt 3 changes: ");
+    expect(summarize(await forge.findPullRequest(newPullRequest()))).toBe(
+      "1 open Adopt 3 changes: ",
+    );
     await forge.comment(1, "one");
     await forge.comment(1, "two\n<!-- marker -->");
     expect(await host.commentsOf(repository, 1)).toEqual(["one", "two\n<!-- marker -->"]);
@@ -120,49 +127,53 @@ describe.each([
 
   test("stays closed, and the next one gets a new number", async () => {
     const { forge } = await setUp();
-    await forge.createPullRequest(request());
+    await forge.createPullRequest(newPullRequest());
     await forge.closePullRequest(1);
-    expect(summarize(await forge.findPullRequest(request()))).toBe(
+    expect(summarize(await forge.findPullRequest(newPullRequest()))).toBe(
       "1 closed Adopt 2 changes: as *found*",
     );
     await forge.closePullRequest(1);
-    expect((await forge.createPullRequest({ ...request(), title: "Again" })).number).toBe(2);
-    expect(summarize(await forge.findPullRequest(request()))).toBe("2 open Again: as *found*");
+    expect((await forge.createPullRequest({ ...newPullRequest(), title: "Again" })).number).toBe(2);
+    expect(summarize(await forge.findPullRequest(newPullRequest()))).toBe(
+      "2 open Again: as *found*",
+    );
     await forge.closePullRequest(2);
-    expect(summarize(await forge.findPullRequest(request()))).toBe("2 closed Again: as *found*");
+    expect(summarize(await forge.findPullRequest(newPullRequest()))).toBe(
+      "2 closed Again: as *found*",
+    );
   });
 
   test("is reported as merged after a merge, and closing it then changes nothing", async () => {
     const { host, repository, forge } = await setUp();
-    await forge.createPullRequest(request());
+    await forge.createPullRequest(newPullRequest());
     await host.merge(repository, 1);
-    expect(summarize(await forge.findPullRequest(request()))).toBe(
+    expect(summarize(await forge.findPullRequest(newPullRequest()))).toBe(
       "1 merged Adopt 2 changes: as *found*",
     );
     await forge.closePullRequest(1);
-    expect((await forge.findPullRequest(request()))?.state).toBe("merged");
+    expect((await forge.findPullRequest(newPullRequest()))?.state).toBe("merged");
   });
 
   test("from a fork is ignored, even if its branch has the same name", async () => {
     const { host, repository, forge } = await setUp();
     await host.openFromFork(repository, HEAD);
-    expect(await forge.findPullRequest(request())).toBeUndefined();
-    const created = await forge.createPullRequest(request());
+    expect(await forge.findPullRequest(newPullRequest())).toBeUndefined();
+    const created = await forge.createPullRequest(newPullRequest());
     expect(created.title).toBe("Adopt 2 changes");
-    expect((await forge.findPullRequest(request()))?.number).toBe(created.number);
+    expect((await forge.findPullRequest(newPullRequest()))?.number).toBe(created.number);
   });
 
   test("a file's URL is below the repository's, with each path segment escaped", async () => {
     const { repository, forge } = await setUp();
     const fileRoute = { Gitea: "src/branch", GitHub: "blob", GitLab: "-/blob" }[name];
     const path = "drift reports/(x)/#1?.md";
-    const page = await forge.findFilePage({ branch: HEAD, path });
-    const { origin, pathname, search, hash } = new URL(page ?? "");
+    const fileUrl = await forge.findFilePage({ branch: HEAD, path });
+    const { origin, pathname, search, hash } = new URL(fileUrl ?? "");
     expect(origin).toMatch(/^https?:\/\/(?:git(?:hub|lab)\.example|127\.0\.0\.1:\d+)$/);
     expect(`${pathname}${search}${hash}`).toBe(
       `/${repository}/${fileRoute}/${HEAD}/drift%20reports/%28x%29/%231%3F.md`,
     );
-    expect(await forge.findFilePage({ branch: HEAD, path })).toBe(page);
+    expect(await forge.findFilePage({ branch: HEAD, path })).toBe(fileUrl);
   });
 
   test("the newest commit status of a context is read back in every state", async () => {
@@ -198,15 +209,15 @@ describe.each([
       title: "t".repeat(title),
       body: `${"ü".repeat(1_000)}${"b".repeat(body - 1_000)}`,
     };
-    await forge.createPullRequest({ ...request(), ...longestTexts });
-    expect(await forge.findPullRequest(request())).toMatchObject(longestTexts);
+    await forge.createPullRequest({ ...newPullRequest(), ...longestTexts });
+    expect(await forge.findPullRequest(newPullRequest())).toMatchObject(longestTexts);
     await forge.setCommitStatus(commit, {
       context: "c",
       state: "success",
       description: "d".repeat(description),
     });
     const oversizedCalls = [
-      forge.createPullRequest({ ...request(), title: `${longestTexts.title}t` }),
+      forge.createPullRequest({ ...newPullRequest(), title: `${longestTexts.title}t` }),
       forge.updatePullRequest(1, { title: "t", body: `${longestTexts.body}b` }),
       forge.comment(1, `${longestTexts.body}b`),
       forge.setCommitStatus(commit, {
@@ -228,10 +239,10 @@ describe.each([
     const wrongTokenClient = host.open(repository, { connection: { token: "0123456789abcdef" } });
     const codes = await Promise.all(
       [
-        wrongTokenClient.findPullRequest(request()),
+        wrongTokenClient.findPullRequest(newPullRequest()),
         wrongTokenClient.comment(1, "x"),
-        missingRepository.findPullRequest(request()),
-        missingRepository.createPullRequest(request()),
+        missingRepository.findPullRequest(newPullRequest()),
+        missingRepository.createPullRequest(newPullRequest()),
         forge.updatePullRequest(77, { title: "t", body: "b" }),
         forge.closePullRequest(77),
       ].map(async (call) => (await errorOf(call)).split(":")[0]),
@@ -245,7 +256,7 @@ describe.each([
       "not-found",
     ]);
     const missingBranchError = await errorOf(
-      forge.createPullRequest({ ...request(), head: "nothing" }),
+      forge.createPullRequest({ ...newPullRequest(), head: "nothing" }),
     );
     // `refused` means that the forge rejected a valid request.
     expect(missingBranchError.split(":")[0]).toBe(name === "Gitea" ? "not-found" : "refused");

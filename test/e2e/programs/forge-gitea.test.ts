@@ -81,13 +81,13 @@ describe("behaviour of a real Gitea", () => {
     const { host, repository } = await setUp();
     const { admin } = host.gitea;
     const reader = await admin.makeUser("reader", ["read:repository", "read:issue"]);
-    const port = host.open(repository, { connection: { token: reader.token } });
-    expect(await port.findPullRequest(REQUEST)).toBeUndefined();
-    expect(await errorOf(port.createPullRequest(REQUEST))).toMatch(
+    const readOnlyForge = host.open(repository, { connection: { token: reader.token } });
+    expect(await readOnlyForge.findPullRequest(REQUEST)).toBeUndefined();
+    expect(await errorOf(readOnlyForge.createPullRequest(REQUEST))).toMatch(
       /^forbidden: .*: the token lacks permission to open a pull request \(403: .+\): grant it read and write/,
     );
     await admin.request("PATCH", `/repos/${repository}`, { private: true });
-    expect(await errorOf(port.findPullRequest(REQUEST))).toMatch(/^not-found: /);
+    expect(await errorOf(readOnlyForge.findPullRequest(REQUEST))).toMatch(/^not-found: /);
   });
 
   test("the report branch is pushed with the same token, and its commit gets a status", async () => {

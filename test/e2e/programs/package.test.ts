@@ -6,7 +6,7 @@ import { delimiter, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
-import { manifestFiles, settings } from "../../support/manifests/kube-manifests.ts";
+import { manifestFiles, configMapManifest } from "../../support/manifests/kube-manifests.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { IS_SOAK } from "../../support/runner/soak.ts";
 
@@ -62,11 +62,11 @@ test.each(INSTALLS)(
   "the %s install contains the program and its data, but no source or test",
   async (name) => {
     const files = await installedFiles(name);
-    const data = sources.filter(
+    const dataFiles = sources.filter(
       (path) =>
         /^(src|simulator\/src|charts|manifests-example)\//.test(path) && !/\.(ts|md)$/.test(path),
     );
-    const requiredFiles = [...data, "dist/web/page/page.js", "dist/THIRD-PARTY-LICENSES.txt"];
+    const requiredFiles = [...dataFiles, "dist/web/page/page.js", "dist/THIRD-PARTY-LICENSES.txt"];
     expect(requiredFiles.filter((path) => !files.includes(path))).toEqual([]);
     expect(files.filter((path) => /^((simulator\/)?test\/|\.)|\.(ts|map)$/.test(path))).toEqual([]);
   },
@@ -106,7 +106,7 @@ test.concurrent.each([...INSTALLS.map((name) => [name, "current"] as const), ...
   async (name, node) => {
     const cwd = await mkdtemp(join(folder, "work-"));
     const url = await makeRepository(join(cwd, "repository"));
-    await commitFiles(url, { files: manifestFiles(settings("colours", { sky: "blue" })) });
+    await commitFiles(url, { files: manifestFiles(configMapManifest("colours", { sky: "blue" })) });
     const config = {
       cluster: { name: "test", connect: "embedded" },
       stacks: [{ name: "shop", namespace: "default", source: { url } }],

@@ -74,11 +74,11 @@ describe("a signed commit", () => {
 
   test.each(["folder", "url"] as const)(
     "is verified by Git with and without a parent, when pushed to a %s",
-    async (address) => {
+    async (addressKind) => {
       const key = await makeSshKey(await mkdtemp(join(folder, "key-")), ["-t", "ed25519"]);
       const repository = await fixture.makeRepository();
       const reportBranch = openReportBranch(
-        sourceOf(repository[address]),
+        sourceOf(repository[addressKind]),
         { branch: BRANCH, committer: COMMITTER, sign: openCommitSigner(key.path) },
         connectionOptions(),
       );
@@ -152,9 +152,9 @@ describe("a signed commit", () => {
         "-s",
         signature,
       ];
-      const verified = run("ssh-keygen", ["-Y", "verify", ...options]);
-      verified.child.stdin?.end(content);
-      const { stdout } = await verified.catch(() => ({ stdout: "invalid" }));
+      const verification = run("ssh-keygen", ["-Y", "verify", ...options]);
+      verification.child.stdin?.end(content);
+      const { stdout } = await verification.catch(() => ({ stdout: "invalid" }));
       return stdout.split(" ")[0] ?? "";
     }
     expect([

@@ -85,7 +85,7 @@ describe("an unusable signing key", () => {
 
   test("a truncated or altered key gives a source error or a signature, never an internal error", async () => {
     const { path } = await makeSshKey(folder, ["-t", "ecdsa", "-b", "384", "-a", "4"]);
-    const [first = "", ...lines] = (await readFile(path, "utf8")).trim().split("\n");
+    const [beginLine = "", ...lines] = (await readFile(path, "utf8")).trim().split("\n");
     const bytes = Buffer.from(lines.slice(0, -1).join(""), "base64");
     const stride = suiteSize({ sample: 5, soak: 1 });
     const outcomes = new Set<string>();
@@ -94,7 +94,7 @@ describe("an unusable signing key", () => {
       const changed = Buffer.from(bytes);
       changed[offset] = (changed[offset] ?? 0) ^ 0x80;
       for (const each of [truncated, changed]) {
-        const text = [first, each.toString("base64"), lines.at(-1), ""].join("\n");
+        const text = [beginLine, each.toString("base64"), lines.at(-1), ""].join("\n");
         await writeFile(`${path}-changed`, text);
         const outcome = await openCommitSigner(`${path}-changed`)("x").then(
           () => "signed",

@@ -14,7 +14,7 @@ import { freePorts } from "../../support/real/free-ports.ts";
 import { programPath } from "../../support/real/programs.ts";
 
 /** A login script that reads the request, never responds, and exits when the client disconnects. */
-const HANG = "cat >/dev/null; exit";
+const HANG_SCRIPT = "cat >/dev/null; exit";
 
 let server: SshServer;
 let fixture: GitFixture;
@@ -130,8 +130,11 @@ test("user@host:path takes its port from ssh_config, which cannot turn off the h
   );
   const url = `${userInfo().username}@127.0.0.1:${shop.folder}`;
   expect(await fixture.openSource(url, { searchPath }).findTip()).toBe(tip);
-  const unknown = fixture.openSource(url, { searchPath, config: { knownHostsFile: "empty" } });
-  expect(await errorOf(unknown.findTip())).toMatch(/^host-key-rejected: /);
+  const unknownHostSource = fixture.openSource(url, {
+    searchPath,
+    config: { knownHostsFile: "empty" },
+  });
+  expect(await errorOf(unknownHostSource.findTip())).toMatch(/^host-key-rejected: /);
 });
 
 test("shell metacharacters in the path are not interpreted", async () => {
@@ -216,7 +219,7 @@ test.each([
 test.each([{ idleTimeoutMs: 800 }, { shortTimeoutMs: 800 }])(
   "a server that hangs after login times out with %o",
   async (limits) => {
-    await server.intercept(HANG);
+    await server.intercept(HANG_SCRIPT);
     expect(await errorOf(fixture.openSource(shop.url, { limits }).findTip())).toMatch(
       /^timed-out: .*0\.8s/,
     );
@@ -236,7 +239,7 @@ test("a server that sends no SSH banner times out", async () => {
 
 test("closing the source aborts a hanging request", async () => {
   const marker = join(fixture.root, "logged-in");
-  await server.intercept(`touch ${marker}; ${HANG}`);
+  await server.intercept(`touch ${marker}; ${HANG_SCRIPT}`);
   const source = fixture.openSource(shop.url);
   const error = errorOf(source.findTip());
   await expect.poll(() => existsSync(marker), { timeout: 30_000 }).toBe(true);

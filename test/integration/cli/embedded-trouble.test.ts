@@ -88,28 +88,28 @@ describe("the embedded cluster does not start", () => {
   test.each([
     ["an older", 0, "state-older"],
     ["a newer", 2, "state-newer"],
-  ])("from the state of %s Lockstep", async (age, version, code) => {
+  ])("from the state of %s Lockstep", async (olderOrNewer, version, code) => {
     const { folder } = await openEmbeddedWorkspace();
-    const state = join(folder, ".lockstep/cluster/state.jsonl");
+    const stateFile = join(folder, ".lockstep/cluster/state.jsonl");
     await mkdir(join(folder, ".lockstep/cluster"), { recursive: true });
     const stateBytes = encodeStateLine({ format: "lockstep-embedded-state", version });
-    await writeFile(state, stateBytes);
+    await writeFile(stateFile, stateBytes);
     await expect(openCluster(folder)).rejects.toMatchObject({
       code,
       message: expect.stringMatching(
-        `^The embedded cluster's state file .*state\\.jsonl has format ${version} from ${age} version of Lockstep, but this version reads format 1: remove it to start with an empty cluster, or use that version\\.$`,
+        `^The embedded cluster's state file .*state\\.jsonl has format ${version} from ${olderOrNewer} version of Lockstep, but this version reads format 1: remove it to start with an empty cluster, or use that version\\.$`,
       ),
     });
-    expect(await readFile(state)).toEqual(stateBytes);
+    expect(await readFile(stateFile)).toEqual(stateBytes);
   });
 
   test("from a state file that is corrupt in the middle", async () => {
     const { folder } = await openEmbeddedWorkspace();
     await (await openCluster(folder)).close();
-    const state = join(folder, ".lockstep/cluster/state.jsonl");
-    const bytes = await readFile(state);
+    const stateFile = join(folder, ".lockstep/cluster/state.jsonl");
+    const bytes = await readFile(stateFile);
     bytes.write("#", bytes.length / 2, "latin1");
-    await writeFile(state, bytes);
+    await writeFile(stateFile, bytes);
     await expect(openCluster(folder)).rejects.toMatchObject({
       code: "state-damaged",
       message: expect.stringMatching(

@@ -34,11 +34,13 @@ async function openGitHub() {
     await rm(folder, { recursive: true });
   });
   const clock = { aheadMs: 0, now: () => Date.now() + clock.aheadMs };
-  function respond(line: string, bearer: string): [number, object] {
+  function respond(requestLine: string, bearer: string): [number, object] {
     if (bearer === TOKEN) return [200, []];
     if (!isAppJwt(bearer, clock.now())) return [401, { message: `Bad credentials ${bearer}` }];
-    if (line === "GET /api/v3/repos/team/shop/installation") return [200, { id: 42 }];
-    return line === TOKEN_REQUEST ? [201, { token: TOKEN }] : [404, { message: "Not Found" }];
+    if (requestLine === "GET /api/v3/repos/team/shop/installation") return [200, { id: 42 }];
+    return requestLine === TOKEN_REQUEST
+      ? [201, { token: TOKEN }]
+      : [404, { message: "Not Found" }];
   }
   server.intercept = ({ method, url = "", headers }, response) => {
     if (!url.startsWith("/api/")) return false;
@@ -82,7 +84,7 @@ test("a token is shared by concurrent requests, and renewed after ten minutes", 
   for (const minutes of [0, 9, 10]) {
     clock.aheadMs = minutes * 60_000;
     expect(await Promise.all([app.readToken(), app.readGitToken()])).toEqual([TOKEN, TOKEN]);
-    counts.push(server.requests.filter((line) => line === TOKEN_REQUEST).length);
+    counts.push(server.requests.filter((requestLine) => requestLine === TOKEN_REQUEST).length);
   }
   expect(counts).toEqual([1, 1, 2]);
 });

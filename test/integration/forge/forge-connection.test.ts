@@ -90,8 +90,8 @@ describe.each([
       return true;
     };
     const limits = code === "timed-out" ? SHORT_TIMEOUTS : {};
-    const port = fixture.open(repository, { connection: { limits } });
-    expect((await forgeErrorOf(port.findPullRequest(REQUEST), fixture.token)).code).toBe(code);
+    const client = fixture.open(repository, { connection: { limits } });
+    expect((await forgeErrorOf(client.findPullRequest(REQUEST), fixture.token)).code).toBe(code);
   });
 
   test("a redirect to another origin, or to a path outside the API, does not get the token", async () => {
@@ -156,18 +156,18 @@ describe.each([
 
   test("a token file is read at each use, and the token is never shown", async () => {
     const tokenFile = join(folder, `token-${name}`);
-    const port = fixture.open(repository, { config: { tokenFile } });
-    expect(await errorOf(port.findPullRequest(REQUEST))).toBe(
+    const client = fixture.open(repository, { config: { tokenFile } });
+    expect(await errorOf(client.findPullRequest(REQUEST))).toBe(
       `unauthorized: the token file ${tokenFile} cannot be read`,
     );
     await writeFile(tokenFile, "an-old-token\n");
-    expect((await forgeErrorOf(port.findPullRequest(REQUEST), "an-old-token")).code).toBe(
+    expect((await forgeErrorOf(client.findPullRequest(REQUEST), "an-old-token")).code).toBe(
       "unauthorized",
     );
     await writeFile(tokenFile, `${fixture.token}\n`);
-    expect(await port.findPullRequest(REQUEST)).toBeUndefined();
+    expect(await client.findPullRequest(REQUEST)).toBeUndefined();
     await writeFile(tokenFile, "two lines\nof hunter2secret");
-    const error = await forgeErrorOf(port.findPullRequest(REQUEST), "hunter2secret");
+    const error = await forgeErrorOf(client.findPullRequest(REQUEST), "hunter2secret");
     expect(error.code).toBe("unauthorized");
   });
 

@@ -27,11 +27,11 @@ function mergeRequest(iid: number, project: number) {
   };
 }
 
-function comments(key: string) {
+function comments(authorField: string) {
   return [
-    { id: 11, body: "marker ours", [key]: { id: 5, type: "Bot" } },
-    { id: 12, body: "marker copied", [key]: { id: 6, type: "User" } },
-    { id: 13, body: "> marker quoted", [key]: { id: 5, type: "Bot" } },
+    { id: 11, body: "marker ours", [authorField]: { id: 5, type: "Bot" } },
+    { id: 12, body: "marker copied", [authorField]: { id: 6, type: "User" } },
+    { id: 13, body: "> marker quoted", [authorField]: { id: 5, type: "Bot" } },
   ];
 }
 
@@ -89,21 +89,21 @@ test.each([
         : { status: 200, json };
     }
     const server = await startMockForge({ ...dialect, respond }, "token");
-    const port = openForge(
+    const client = openForge(
       { forge, api: server.api, caFile: server.caFile, repository: "a/b" },
       { configFolder: "/", token: "token" },
     );
     onTestFinished(async () => {
-      await port.close();
+      await client.close();
       await server.close();
     });
-    const open = await port.previews.listOpen("main");
-    expect(open).toEqual([
+    const openPulls = await client.previews.listOpen("main");
+    expect(openPulls).toEqual([
       { number: 1, url: "pull-request-url", branch: "bump", headCommit: HEAD },
     ]);
-    expect(await port.previews.findMergeBase(open[0], TIP)).toBe(BASE);
-    expect(await port.previews.findComment(1, "marker")).toEqual({ id: 11, body: "marker ours" });
-    await port.previews.editComment(1, { id: 11, body: "/merge" });
+    expect(await client.previews.findMergeBase(openPulls[0], TIP)).toBe(BASE);
+    expect(await client.previews.findComment(1, "marker")).toEqual({ id: 11, body: "marker ours" });
+    await client.previews.editComment(1, { id: 11, body: "/merge" });
     expect(bodies).toEqual([{ body: expectedBody }]);
   },
 );

@@ -29,9 +29,10 @@ async function openPacks() {
 
 test("files that are stored as deltas are read whole", async () => {
   const { store, blobs } = await openPacks();
-  const read: string[] = [];
-  for (const { oid } of blobs) read.push(Buffer.from(await store.read(oid, "blob")).toString());
-  expect(read).toEqual(blobs.map(({ text }) => text));
+  const actualTexts: string[] = [];
+  for (const { oid } of blobs)
+    actualTexts.push(Buffer.from(await store.read(oid, "blob")).toString());
+  expect(actualTexts).toEqual(blobs.map(({ text }) => text));
 });
 
 test("an unpacked object is cached", async () => {

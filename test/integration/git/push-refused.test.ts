@@ -3,7 +3,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { BRANCH, filesOnBranch, PATH, reportChange } from "../../support/git/report-branch.ts";
+import {
+  BRANCH,
+  filesOnBranch,
+  REPORT_PATH,
+  reportChange,
+} from "../../support/git/report-branch.ts";
 import { errorOf } from "../../support/git/source-helpers.ts";
 
 let fixture: ServedFixture;
@@ -96,7 +101,7 @@ test("a server that denies force pushes accepts reports, but rejects a rebuilt p
   const reportBranch = fixture.openReportBranch(url);
   await reportBranch.commit(reportChange("1"));
   await reportBranch.commit(reportChange("2"));
-  expect(await filesOnBranch(folder)).toEqual([`${PATH}: 2`]);
+  expect(await filesOnBranch(folder)).toEqual([`${REPORT_PATH}: 2`]);
 
   const proposalBranch = fixture.openProposalBranch(url);
   const first = { base, files: new Map([["a.yaml", "a: 2\n"]]), message: "A", expected: undefined };

@@ -12,12 +12,12 @@ function pktLine(text: string | Buffer): Buffer {
 }
 
 // A sideband packet. Band 1 carries data, 2 progress messages, and 3 a fatal error.
-function sideband(number: number, data: string | Buffer): Buffer {
-  return pktLine(Buffer.concat([Buffer.from([number]), Buffer.from(data)]));
+function sideband(band: number, data: string | Buffer): Buffer {
+  return pktLine(Buffer.concat([Buffer.from([band]), Buffer.from(data)]));
 }
 
 // The server's status after a push. An `ng <ref> <reason>` line rejects a ref.
-function statusReport(...lines: readonly string[]): Buffer {
+function encodePushStatus(...lines: readonly string[]): Buffer {
   return Buffer.concat([...lines.map((each) => pktLine(`${each}\n`)), Buffer.from("0000")]);
 }
 
@@ -53,11 +53,11 @@ describe("a server's response to a push", () => {
   test.each<[string, Buffer, string]>([
     [
       "a branch protection rule",
-      statusReport("unpack ok", `ng ${REF} protected branch`),
+      encodePushStatus("unpack ok", `ng ${REF} protected branch`),
       "protected branch",
     ],
-    ["a rejected pack", statusReport("unpack index-pack failed"), "index-pack failed"],
-    ["a push status that omits our branch", statusReport("unpack ok"), "rejected the push"],
+    ["a rejected pack", encodePushStatus("unpack index-pack failed"), "index-pack failed"],
+    ["a push status that omits our branch", encodePushStatus("unpack ok"), "rejected the push"],
   ])("%s: push-refused, with the server's message", async (_, pushStatus, expectedText) => {
     const bands = Buffer.concat([sideband(1, pushStatus), FLUSH_PACKET]);
     expect(await push({ post: bands })).toMatchObject({
@@ -70,7 +70,7 @@ describe("a server's response to a push", () => {
     const post = Buffer.concat([
       sideband(2, "GH006: ask t0ken-of-a-push "),
       sideband(2, "for help\n"),
-      sideband(1, statusReport("unpack ok", `ng ${REF} pre-receive hook declined`)),
+      sideband(1, encodePushStatus("unpack ok", `ng ${REF} pre-receive hook declined`)),
       FLUSH_PACKET,
     ]);
     const failure = await push({ post });

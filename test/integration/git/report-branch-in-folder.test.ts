@@ -3,7 +3,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type GitFixture, makeFolderFixture } from "../../support/git/git-fixture.ts";
 import { git } from "../../support/git/git-repository.ts";
-import { BRANCH, instantClock, PATH, reportChange } from "../../support/git/report-branch.ts";
+import {
+  BRANCH,
+  instantClock,
+  REPORT_PATH,
+  reportChange,
+} from "../../support/git/report-branch.ts";
 import { errorOf } from "../../support/git/source-helpers.ts";
 
 describe("a report branch in a local repository", () => {
@@ -32,7 +37,7 @@ describe("a report branch in a local repository", () => {
     );
     expect(failure).toMatch(/^lost-race: /);
     expect(failure).toContain(`${BRANCH}.lock`);
-    expect(await git(folder, ["show", `${BRANCH}:${PATH}`])).toBe("1");
+    expect(await git(folder, ["show", `${BRANCH}:${REPORT_PATH}`])).toBe("1");
     await expect(
       git(folder, ["update-ref", `refs/heads/${BRANCH}`, `${BRANCH}^0`, BRANCH]),
     ).rejects.toThrow(/lock/);

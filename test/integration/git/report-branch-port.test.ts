@@ -12,7 +12,7 @@ import {
   filesOnBranch,
   instantClock,
   logOfBranch,
-  PATH,
+  REPORT_PATH,
   reportChange,
 } from "../../support/git/report-branch.ts";
 
@@ -32,15 +32,15 @@ describe.each([
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { "web.yaml": "1" } });
     const reportBranch = fixture.openReportBranch(url, { clock: instantClock });
-    expect(await reportBranch.readFiles([PATH])).toEqual(new Map());
+    expect(await reportBranch.readFiles([REPORT_PATH])).toEqual(new Map());
     const commit = await reportBranch.commit(reportChange("# Drift ü\n"));
     // Hash, author name and email, committer, author time and date, parents, message.
     expect(await logOfBranch(folder, "%H|%an|%ae|%cn|%at %ai|%P|%B")).toBe(
       `${commit}|Lockstep lockstep|lockstep@demo|Lockstep lockstep|1700000000 2023-11-14 22:13:20 +0000||Report drift`,
     );
-    expect(await filesOnBranch(folder)).toEqual([`${PATH}: # Drift ü`]);
-    expect(await reportBranch.readFiles([PATH, "drift-reports", "none/x.md"])).toEqual(
-      new Map([[PATH, "# Drift ü\n"]]),
+    expect(await filesOnBranch(folder)).toEqual([`${REPORT_PATH}: # Drift ü`]);
+    expect(await reportBranch.readFiles([REPORT_PATH, "drift-reports", "none/x.md"])).toEqual(
+      new Map([[REPORT_PATH, "# Drift ü\n"]]),
     );
     await git(folder, ["fsck", "--strict"]);
   });
@@ -66,9 +66,9 @@ describe.each([
       "drift-reports/demo-x/y": "c",
       link: { symlink: "README.md" },
     };
-    const foreign = await commitFiles(folder, { branch: BRANCH, files });
+    const foreignCommit = await commitFiles(folder, { branch: BRANCH, files });
     const commit = await reportBranch.commit(reportChange("2"));
-    expect(await logOfBranch(folder, "%H %P", ["-1"])).toBe(`${commit} ${foreign}`);
+    expect(await logOfBranch(folder, "%H %P", ["-1"])).toBe(`${commit} ${foreignCommit}`);
     expect(await filesOnBranch(folder)).toEqual([
       "README.md: hello",
       "drift-reports/demo-x/y: c",
@@ -92,7 +92,7 @@ describe.each([
     });
     const commit = await reportBranch.commit(reportChange("1"));
     expect(await logOfBranch(folder, "%H %P", ["-1"])).toBe(`${commit} ${rewritten}`);
-    expect(await filesOnBranch(folder)).toEqual([`${PATH}: 1`]);
+    expect(await filesOnBranch(folder)).toEqual([`${REPORT_PATH}: 1`]);
     await git(folder, ["update-ref", "-d", `refs/heads/${BRANCH}`]);
     await reportBranch.commit(reportChange("1"));
     expect(await logOfBranch(folder, "%P|%s")).toBe("|Report drift");
@@ -104,7 +104,7 @@ describe.each([
     await git(folder, ["pack-refs", "--all"]);
     await git(folder, ["gc", "--quiet"]);
     await fixture.openReportBranch(url).commit(reportChange("2"));
-    expect(await filesOnBranch(folder)).toEqual([`${PATH}: 2`]);
+    expect(await filesOnBranch(folder)).toEqual([`${REPORT_PATH}: 2`]);
   });
 
   test("commits several files at once", async () => {
@@ -137,27 +137,27 @@ describe.each([
 
   test("after losing five push races, commits on top without a merge and keeps all other commits", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const commits = await foreignCommits(folder, 6);
+    const commits = await createForeignCommits(folder, 6);
     const reportBranch = fixture.openReportBranch(url, {
       clock: raceClock(fixture, folder, commits),
     });
-    raceRequests(fixture, folder, commits);
+    injectCompetingPushes(fixture, folder, commits);
     const commit = await reportBranch.commit(reportChange("1"));
     expect((await logOfBranch(folder, "%H")).split("\n")).toEqual([
       commit,
       ...commits.toReversed(),
     ]);
     expect(await logOfBranch(folder, "%H", ["--merges"])).toBe("");
-    expect(await filesOnBranch(folder)).toEqual([`${PATH}: 1`, "foreign: 5"]);
+    expect(await filesOnBranch(folder)).toEqual([`${REPORT_PATH}: 1`, "foreign: 5"]);
   });
 
   test("gives up after eight lost races", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const commits = await foreignCommits(folder, 10);
+    const commits = await createForeignCommits(folder, 10);
     const reportBranch = fixture.openReportBranch(url, {
       clock: raceClock(fixture, folder, commits),
     });
-    raceRequests(fixture, folder, commits);
+    injectCompetingPushes(fixture, folder, commits);
     await expect(reportBranch.commit(reportChange("1"))).rejects.toMatchObject({
       code: "lost-race",
       retry: "after-wait",
@@ -199,7 +199,7 @@ describe.each([
 });
 
 /** Creates a chain of commits, and points the branch at the first. */
-async function foreignCommits(folder: string, count: number): Promise<readonly string[]> {
+async function createForeignCommits(folder: string, count: number): Promise<readonly string[]> {
   const stream = Array.from({ length: count }, (_, index) => {
     const committerLine = `committer Ada <ada@example.com> ${1_600_000_000 + index} +0000`;
     return `commit refs/heads/${BRANCH}\n${committerLine}\ndata 1\nx\nM 100644 inline foreign\ndata 1\n${index}\n`;
@@ -233,20 +233,24 @@ function raceClock(fixture: GitFixture, folder: string, commits: readonly string
  * Simulates races on a server. A competing push lands alternately just before our push and just
  * before the refs are advertised.
  */
-function raceRequests(fixture: GitFixture, folder: string, commits: readonly string[]): void {
+function injectCompetingPushes(
+  fixture: GitFixture,
+  folder: string,
+  commits: readonly string[],
+): void {
   const { server } = fixture;
   if (server === undefined) return;
   const pendingCommits = commits.slice(1);
   server.intercept = async (request) => {
-    const isLate = pendingCommits.length % 2 === 0;
-    const urlSuffix = isLate ? "/git-receive-pack" : "service=git-receive-pack";
+    const isAtPush = pendingCommits.length % 2 === 0;
+    const urlSuffix = isAtPush ? "/git-receive-pack" : "service=git-receive-pack";
     if (
       request.url?.endsWith(urlSuffix) !== true ||
       !request.url.includes(folder.split("/").at(-1) ?? "")
     ) {
       return false;
     }
-    if ((request.method === "POST") !== isLate) return false;
+    if ((request.method === "POST") !== isAtPush) return false;
     const next = pendingCommits.shift();
     if (next !== undefined) await git(folder, ["update-ref", `refs/heads/${BRANCH}`, next]);
     return false;

@@ -49,14 +49,14 @@ describe("a source over HTTPS that requires credentials", () => {
   test("follows a redirect on the same server, and sends no credentials to another server", async () => {
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { a: "1" } });
-    const other = await makeServedFixture();
-    const bothCas = join(fixture.root, "both.pem");
-    const pems = [fixture.server.caFile, other.server.caFile].map(
+    const otherFixture = await makeServedFixture();
+    const combinedCaFile = join(fixture.root, "both.pem");
+    const pems = [fixture.server.caFile, otherFixture.server.caFile].map(
       async (file) => await readFile(file, "utf8"),
     );
-    await writeFile(bothCas, (await Promise.all(pems)).join(""));
+    await writeFile(combinedCaFile, (await Promise.all(pems)).join(""));
     const authorizationHeaders: (string | undefined)[] = [];
-    other.server.intercept = (request, response) => {
+    otherFixture.server.intercept = (request, response) => {
       authorizationHeaders.push(request.headers.authorization);
       response.writeHead(404).end();
       return true;
@@ -70,7 +70,7 @@ describe("a source over HTTPS that requires credentials", () => {
       if (!path.startsWith("/away/")) return false;
       response
         .writeHead(302, {
-          location: `${other.server.url.replace("localhost", "127.0.0.1")}${path}`,
+          location: `${otherFixture.server.url.replace("localhost", "127.0.0.1")}${path}`,
         })
         .end();
       return true;
@@ -79,10 +79,10 @@ describe("a source over HTTPS that requires credentials", () => {
     expect(await movedSource.findTip()).toBe(commit);
     const otherServerSource = fixture.openSource(url.replace(/([^/]+)$/, "away/$1"), {
       token: TOKEN,
-      config: { caFile: bothCas },
+      config: { caFile: combinedCaFile },
     });
     expect(await errorOf(otherServerSource.findTip())).toMatch(/^not-found: /);
     expect(authorizationHeaders).toEqual([undefined]);
-    await other.close();
+    await otherFixture.close();
   });
 });

@@ -80,12 +80,12 @@ describe("a source in a folder", () => {
 
   test("can still read after git gc has packed the objects", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const one = await commitFiles(folder, { files: { "a.yaml": "1" } });
+    const firstCommit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const source = fixture.openSource(url);
-    expect(await readFileAt(source, one, "a.yaml")).toBe("1");
-    const two = await commitFiles(folder, { files: { "a.yaml": "2", "b.yaml": "3" } });
+    expect(await readFileAt(source, firstCommit, "a.yaml")).toBe("1");
+    const secondCommit = await commitFiles(folder, { files: { "a.yaml": "2", "b.yaml": "3" } });
     await git(folder, ["gc", "--quiet", "--prune=now"]);
-    expect(await readFileAt(source, two, "b.yaml")).toBe("3");
+    expect(await readFileAt(source, secondCommit, "b.yaml")).toBe("3");
   });
 
   test.each([
@@ -105,26 +105,26 @@ describe("a source in a folder", () => {
   ])("notifies when the branch changes by $how, but not for other changes", async ({ act }) => {
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
-    const calls = await watchCalls(url, clockWithoutPolling);
+    const notifications = await countNotifications(url, clockWithoutPolling);
     await commitFiles(folder, { files: { a: "1" }, branch: "other" });
     await git(folder, ["pack-refs", "--all"]);
-    await settle();
-    expect(calls.count).toBe(0);
+    await waitForCoalescing();
+    expect(notifications.count).toBe(0);
     await act(folder);
-    await expect.poll(() => calls.count).toBe(1);
-    calls.stop();
+    await expect.poll(() => notifications.count).toBe(1);
+    notifications.stop();
   });
 
   test("notifies when the repository is created, and not after stop", async () => {
-    const calls = await watchCalls("later.git", realClock);
+    const notifications = await countNotifications("later.git", realClock);
     const folder = await makeRepository(join(fixture.root, "later.git"));
     await commitFiles(folder, { files: { a: "1" } });
-    await expect.poll(() => calls.count).toBeGreaterThan(0);
-    calls.stop();
-    const before = calls.count;
+    await expect.poll(() => notifications.count).toBeGreaterThan(0);
+    notifications.stop();
+    const countAtStop = notifications.count;
     await commitFiles(folder, { files: { a: "2" } });
-    await settle();
-    expect(calls.count).toBe(before);
+    await waitForCoalescing();
+    expect(notifications.count).toBe(countAtStop);
   });
 
   test("notifies of a commit that the watch's first read already sees", async () => {
@@ -141,7 +141,7 @@ describe("a source in a folder", () => {
   });
 
   /** Watches a source, and counts the notifications that follow the initial one. */
-  async function watchCalls(
+  async function countNotifications(
     url: string,
     clock: ClockPort,
   ): Promise<{ readonly count: number; stop(): void }> {
@@ -181,7 +181,7 @@ const clockWithoutPolling: ClockPort = {
 };
 
 /** Waits longer than the interval in which events are coalesced. */
-async function settle(): Promise<void> {
+async function waitForCoalescing(): Promise<void> {
   await new Promise((resolve) => {
     setTimeout(resolve, 200);
   });

@@ -37,9 +37,9 @@ describe("a source over HTTPS", () => {
     await commitFiles(folder, { files: { "big.bin": noise, "a.yaml": "1" } });
     const source = fixture.openSource(url, { limits: { fetchBytesMax: 2_000 } });
     await source.findTip();
-    const two = await commitFiles(folder, { files: { "a.yaml": "2" } });
+    const secondCommit = await commitFiles(folder, { files: { "a.yaml": "2" } });
     fixture.server.requests.splice(0);
-    expect(await source.findTip()).toBe(two);
+    expect(await source.findTip()).toBe(secondCommit);
     // A fetch above the limit would have caused a new clone, with two more requests.
     expect(fixture.server.requests).toHaveLength(4);
   });
@@ -48,7 +48,7 @@ describe("a source over HTTPS", () => {
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { big: randomText(7_000_000, 0) } });
     const fork = await commitFiles(folder, { files: { big: null, a: "1" } });
-    const cloned = await commitFiles(folder, { files: { a: "2" } });
+    const clonedCommit = await commitFiles(folder, { files: { a: "2" } });
     const workDir = join(fixture.root, "merged");
     const source = fixture.openSource(url, { workDir });
     await source.findTip();
@@ -63,7 +63,7 @@ describe("a source over HTTPS", () => {
     const tip = await commitFiles(folder, { from: merge.trim(), files: { b: "1" } });
     expect(await readFileAt(source, await source.findTip(), "a")).toBe("3");
     // The agent compares each new commit with the one before, which also fetches history.
-    await source.relate(cloned, tip);
+    await source.relate(clonedCommit, tip);
     const files = await readdir(workDir, { recursive: true });
     const sizes = await Promise.all(
       files.map(async (file) => (await stat(join(workDir, file))).size),
@@ -81,12 +81,15 @@ describe("a source over HTTPS", () => {
     await commitFiles(folder, { files: { "a.yaml": "old" }, from: base });
     const source = fixture.openSource(url, { limits: { fetchBytesMax: 20_000 } });
     await source.findTip();
-    const side = await commitFiles(folder, {
+    const sideCommit = await commitFiles(folder, {
       files: { "bulk.txt": "small" },
       from: "refs/heads/side^0",
     });
-    expect(await source.findTip()).toBe(side);
-    expect(summarizeTree(await source.readTree(side))).toEqual(["file a.yaml", "file bulk.txt"]);
+    expect(await source.findTip()).toBe(sideCommit);
+    expect(summarizeTree(await source.readTree(sideCommit))).toEqual([
+      "file a.yaml",
+      "file bulk.txt",
+    ]);
   });
 
   test.each([
@@ -98,25 +101,25 @@ describe("a source over HTTPS", () => {
   ])("a commit that the clone lacks is fetched when the server $server", async ({ config }) => {
     const { folder, url } = await fixture.makeRepository();
     await git(folder, ["config", ...config]);
-    const one = await commitFiles(folder, { files: { "a.yaml": "1" } });
+    const firstCommit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     await commitFiles(folder, { files: { "a.yaml": "2" } });
-    const three = await commitFiles(folder, { files: { "a.yaml": "3" } });
+    const thirdCommit = await commitFiles(folder, { files: { "a.yaml": "3" } });
     const source = fixture.openSource(url);
     await source.findTip();
-    expect(await readFileAt(source, one, "a.yaml")).toBe("1");
-    expect(await source.relate(one, three)).toBe("ancestor");
-    expect(await source.relate(three, one)).toBe("descendant");
+    expect(await readFileAt(source, firstCommit, "a.yaml")).toBe("1");
+    expect(await source.relate(firstCommit, thirdCommit)).toBe("ancestor");
+    expect(await source.relate(thirdCommit, firstCommit)).toBe("descendant");
   });
 
   test("an unreferenced commit is fetched if the server allows fetching by id", async () => {
     const { folder, url } = await fixture.makeRepository();
     await git(folder, ["config", "uploadpack.allowAnySHA1InWant", "true"]);
     const base = await commitFiles(folder, { files: { "a.yaml": "0" } });
-    const lost = await commitFiles(folder, { files: { "a.yaml": "1" } });
+    const unreferencedCommit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     await commitFiles(folder, { files: { "a.yaml": "2" }, from: base });
     const source = fixture.openSource(url);
     await source.findTip();
-    expect(await readFileAt(source, lost, "a.yaml")).toBe("1");
+    expect(await readFileAt(source, unreferencedCommit, "a.yaml")).toBe("1");
   });
 
   test.each([
@@ -163,11 +166,11 @@ describe("a source over HTTPS", () => {
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const source = fixture.openSource(url);
-    let packs = 0;
+    let packCount = 0;
     fixture.server.intercept = (request, response) => {
       const isPack = request.method === "POST" && request.headers["git-protocol"] === undefined;
-      if (!isPack || packs > 0) return false;
-      packs += 1;
+      if (!isPack || packCount > 0) return false;
+      packCount += 1;
       response.writeHead(200, {
         "content-type": "application/x-git-upload-pack-result",
         "content-length": "5000",
@@ -235,8 +238,8 @@ describe("a source over HTTPS", () => {
     expect(await errorOf(withoutCa.findTip())).toMatch(
       /^unreachable: .*certificate is not trusted.*caFile/,
     );
-    const down = fixture.openSource("https://localhost:1/shop.git");
-    await expect(down.findTip()).rejects.toMatchObject({ code: "unreachable" });
+    const unreachableSource = fixture.openSource("https://localhost:1/shop.git");
+    await expect(unreachableSource.findTip()).rejects.toMatchObject({ code: "unreachable" });
     const withMissingCa = fixture.openSource(url, { config: { caFile: "missing.pem" } });
     await expect(withMissingCa.findTip()).rejects.toMatchObject({ code: "not-found" });
   });

@@ -38,8 +38,8 @@ test.each([{}, { token: "wrong" }, { token, config: { username: "other" } }])(
   async (credentials) => {
     const { url, commit, pool, a } = await openStacks();
     await a.findTip();
-    const other = fixture.openSource(url, { pool, ...credentials });
-    await expect(other.readTree(commit)).rejects.toMatchObject({ code: "unauthorized" });
+    const otherSource = fixture.openSource(url, { pool, ...credentials });
+    await expect(otherSource.readTree(commit)).rejects.toMatchObject({ code: "unauthorized" });
   },
 );
 

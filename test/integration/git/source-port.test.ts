@@ -77,20 +77,20 @@ describe.each([
   test("follows new commits, and can still read and compare older ones", async () => {
     const { folder, url } = await fixture.makeRepository();
     const source = fixture.openSource(url);
-    const one = await commitFiles(folder, { files: { "a.yaml": "1", "b.yaml": "same" } });
-    expect(await source.findTip()).toBe(one);
-    const two = await commitFiles(folder, { files: { "a.yaml": "2" } });
-    const three = await commitFiles(folder, { files: { "a.yaml": "3" } });
-    expect(await source.findTip()).toBe(three);
-    const texts = [one, two, three].map(
+    const firstCommit = await commitFiles(folder, { files: { "a.yaml": "1", "b.yaml": "same" } });
+    expect(await source.findTip()).toBe(firstCommit);
+    const secondCommit = await commitFiles(folder, { files: { "a.yaml": "2" } });
+    const thirdCommit = await commitFiles(folder, { files: { "a.yaml": "3" } });
+    expect(await source.findTip()).toBe(thirdCommit);
+    const texts = [firstCommit, secondCommit, thirdCommit].map(
       async (commit) => await readFileAt(source, commit, "a.yaml"),
     );
     expect(await Promise.all(texts)).toEqual(["1", "2", "3"]);
     expect([
-      await source.relate(one, three),
-      await source.relate(three, one),
-      await source.relate(two, two),
-      await source.relate(UNKNOWN_COMMIT, three),
+      await source.relate(firstCommit, thirdCommit),
+      await source.relate(thirdCommit, firstCommit),
+      await source.relate(secondCommit, secondCommit),
+      await source.relate(UNKNOWN_COMMIT, thirdCommit),
     ]).toEqual(["ancestor", "descendant", "same", "unknown"]);
   });
 
@@ -98,13 +98,13 @@ describe.each([
     const { folder, url } = await fixture.makeRepository();
     const source = fixture.openSource(url);
     const base = await commitFiles(folder, { files: { "a.yaml": "0" } });
-    const lost = await commitFiles(folder, { files: { "a.yaml": "1" } });
-    expect(await source.findTip()).toBe(lost);
+    const replacedCommit = await commitFiles(folder, { files: { "a.yaml": "1" } });
+    expect(await source.findTip()).toBe(replacedCommit);
     const rewritten = await commitFiles(folder, { files: { "a.yaml": "2" }, from: base });
     expect(await source.findTip()).toBe(rewritten);
     expect(await readFileAt(source, rewritten, "a.yaml")).toBe("2");
-    expect(await readFileAt(source, lost, "a.yaml")).toBe("1");
-    expect(await source.relate(lost, rewritten)).toBe("diverged");
+    expect(await readFileAt(source, replacedCommit, "a.yaml")).toBe("1");
+    expect(await source.relate(replacedCommit, rewritten)).toBe("diverged");
     // `from: "none"` creates a commit without a parent.
     const newRoot = await commitFiles(folder, { files: { "z.yaml": "9" }, from: "none" });
     expect(await source.findTip()).toBe(newRoot);
@@ -242,15 +242,17 @@ describe.each([
   test("serves concurrent readers while the branch moves", async () => {
     const { folder, url } = await fixture.makeRepository();
     const source = fixture.openSource(url);
-    const one = await commitFiles(folder, { files: { "a.yaml": "1" } });
+    const firstCommit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     await source.findTip();
-    const two = await commitFiles(folder, { files: { "a.yaml": "2" } });
+    const secondCommit = await commitFiles(folder, { files: { "a.yaml": "2" } });
     const tips = Promise.all([source.findTip(), source.findTip(), source.findTip()]);
     const trees = Promise.all(
-      [one, one, one].map(async (commit) => summarizeTree(await source.readTree(commit))),
+      [firstCommit, firstCommit, firstCommit].map(async (commit) =>
+        summarizeTree(await source.readTree(commit)),
+      ),
     );
     expect([await tips, await trees]).toEqual([
-      [two, two, two],
+      [secondCommit, secondCommit, secondCommit],
       [["file a.yaml"], ["file a.yaml"], ["file a.yaml"]],
     ]);
   });

@@ -9,7 +9,7 @@ import {
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { errorOf, readFileAt } from "../../support/git/source-helpers.ts";
 
-async function release(folder: string, tag: string, ...options: string[]): Promise<string> {
+async function commitAndTag(folder: string, tag: string, ...options: string[]): Promise<string> {
   const commit = await commitFiles(folder, { files: { version: tag } });
   await git(folder, ["tag", "--force", ...options, tag]);
   return commit;
@@ -27,12 +27,12 @@ describe.each([
 
   test("a tag resolves to its commit: lightweight, moved, annotated, nested and packed", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const first = await release(folder, "env/prod");
-    await release(folder, "env/prod-eu");
+    const first = await commitAndTag(folder, "env/prod");
+    await commitAndTag(folder, "env/prod-eu");
     await git(folder, ["branch", "env/prod"]);
     const source = fixture.openSource(url, { config: { tag: "env/prod" } });
     expect(await source.findTip()).toBe(first);
-    const second = await release(folder, "inner", "-mrelease");
+    const second = await commitAndTag(folder, "inner", "-mrelease");
     await git(folder, ["tag", "--force", "-mnested", "env/prod", "inner"]);
     await git(folder, ["pack-refs", "--all"]);
     expect(await source.findTip()).toBe(second);
@@ -41,13 +41,13 @@ describe.each([
 
   test("a semver range follows the highest matching tag as tags are added and deleted", async () => {
     const { folder, url } = await fixture.makeRepository();
-    await release(folder, "v1.8.0", "-mrelease");
-    const nine = await release(folder, "v1.9.0");
+    await commitAndTag(folder, "v1.8.0", "-mrelease");
+    const v190Commit = await commitAndTag(folder, "v1.9.0");
     await git(folder, ["pack-refs", "--all"]);
     const source = fixture.openSource(url, { config: { semver: "1.x" } });
-    expect(await source.findTip()).toBe(nine);
-    await release(folder, "v1.10.0", "-mrelease");
-    await release(folder, "v2.0.0");
+    expect(await source.findTip()).toBe(v190Commit);
+    await commitAndTag(folder, "v1.10.0", "-mrelease");
+    await commitAndTag(folder, "v2.0.0");
     expect(await readFileAt(source, await source.findTip(), "version")).toBe("v1.10.0");
     await git(folder, ["tag", "--delete", "v1.9.0", "v1.10.0"]);
     expect(await readFileAt(source, await source.findTip(), "version")).toBe("v1.8.0");
@@ -55,19 +55,19 @@ describe.each([
 
   test("a missing tag is an error, and the last good commit can still be read", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const commit = await release(folder, "v1.0.0");
+    const commit = await commitAndTag(folder, "v1.0.0");
     const source = fixture.openSource(url, { config: { tag: "v1" } });
     expect(await errorOf(source.findTip())).toMatch(
       /^no-such-tag: .*tag v1 not found; existing tags: v1.0.0$/,
     );
     expect(await readFileAt(source, commit, "version")).toBe("v1.0.0");
-    const range = fixture.openSource(url, { config: { semver: "2.x" } });
-    expect(await errorOf(range.findTip())).toMatch(/^no-such-tag: .*no tag matches 2.x/);
+    const rangeSource = fixture.openSource(url, { config: { semver: "2.x" } });
+    expect(await errorOf(rangeSource.findTip())).toMatch(/^no-such-tag: .*no tag matches 2.x/);
   });
 
   test("a tag of a tree is an error", async () => {
     const { folder, url } = await fixture.makeRepository();
-    await release(folder, "v1");
+    await commitAndTag(folder, "v1");
     await git(folder, ["tag", "-mtree", "tree", "main^{tree}"]);
     const source = fixture.openSource(url, { config: { tag: "tree" } });
     expect(await errorOf(source.findTip())).toContain("tag tree does not point to a commit");
@@ -76,25 +76,28 @@ describe.each([
   test("a pinned commit ignores the branch and survives the loss of the work folder", async () => {
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { version: "pinned" } });
-    await release(folder, "v2");
+    await commitAndTag(folder, "v2");
     const workDir = join(fixture.root, "pinned");
     const source = fixture.openSource(url, { workDir, config: { commit } });
     expect(await source.findTip()).toBe(commit);
     await rm(workDir, { recursive: true, force: true });
     expect(await readFileAt(source, commit, "version")).toBe("pinned");
-    const missing = fixture.openSource(url, { config: { commit: "1".repeat(40) } });
-    expect(await errorOf(missing.findTip())).toMatch(/^lost-commit: /);
+    const missingCommitSource = fixture.openSource(url, { config: { commit: "1".repeat(40) } });
+    expect(await errorOf(missingCommitSource.findTip())).toMatch(/^lost-commit: /);
   });
 
   test("with mayBeTag, a name resolves to the branch if there is one, and otherwise to the tag", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const tagged = await release(folder, "next", "-mrelease");
+    const taggedCommit = await commitAndTag(folder, "next", "-mrelease");
     const source = fixture.openSource(url, { config: { branch: "next", mayBeTag: true } });
-    expect(await source.findTip()).toBe(tagged);
-    const strict = fixture.openSource(url, { config: { branch: "next" } });
-    expect(await errorOf(strict.findTip())).toMatch(/^no-such-branch: /);
-    const branched = await commitFiles(folder, { branch: "next", files: { version: "branch" } });
-    expect(await source.findTip()).toBe(branched);
+    expect(await source.findTip()).toBe(taggedCommit);
+    const branchOnlySource = fixture.openSource(url, { config: { branch: "next" } });
+    expect(await errorOf(branchOnlySource.findTip())).toMatch(/^no-such-branch: /);
+    const branchCommit = await commitFiles(folder, {
+      branch: "next",
+      files: { version: "branch" },
+    });
+    expect(await source.findTip()).toBe(branchCommit);
   });
 });
 
@@ -102,7 +105,7 @@ test("a new matching tag in a local repository triggers the watch", async () => 
   const fixture = await makeFolderFixture();
   onTestFinished(async () => fixture.close());
   const { folder, url } = await fixture.makeRepository();
-  const commit = await release(folder, "a");
+  const commit = await commitAndTag(folder, "a");
   const onChange = vi.fn<() => void>();
   fixture.openSource(url, { config: { semver: "1.x" } }).watch(onChange);
   await vi.waitFor(() => expect(onChange).toHaveBeenCalledTimes(1), { timeout: 20_000 });

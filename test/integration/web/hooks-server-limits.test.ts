@@ -70,11 +70,11 @@ describe("a request that is not a webhook", () => {
   });
 
   test("an endless body is rejected after 25 MiB, and the connection is closed", async () => {
-    const { socket, receivedText } = await beginHook("Transfer-Encoding: chunked");
+    const { socket, receivedText } = await sendWebhookHeaders("Transfer-Encoding: chunked");
     const chunk = `10000\r\n${"x".repeat(0x1_00_00)}\r\n`;
-    let sent = 0;
-    while (!socket.destroyed && sent < 2048) {
-      sent += 1;
+    let sentChunkCount = 0;
+    while (!socket.destroyed && sentChunkCount < 2048) {
+      sentChunkCount += 1;
       await new Promise<void>((resolve) => {
         if (socket.write(chunk)) setImmediate(resolve);
         else socket.once("drain", resolve).once("close", () => resolve());
@@ -86,7 +86,7 @@ describe("a request that is not a webhook", () => {
   });
 
   test("closes the connection of a client that sends its body too slowly", async () => {
-    const { socket } = await beginHook("Content-Length: 1000");
+    const { socket } = await sendWebhookHeaders("Content-Length: 1000");
     const trickle = setInterval(() => socket.write("x"), 200);
     await new Promise((resolve) => {
       socket.once("close", resolve);
@@ -99,7 +99,9 @@ describe("a request that is not a webhook", () => {
 });
 
 /** Sends the headers of a webhook on a raw connection. */
-async function beginHook(length: string): Promise<{ socket: Socket; receivedText: () => string }> {
+async function sendWebhookHeaders(
+  lengthHeader: string,
+): Promise<{ socket: Socket; receivedText: () => string }> {
   let text = "";
   const socket = connect(fixture.port, "127.0.0.1");
   socket.on("data", (data) => {
@@ -110,7 +112,7 @@ async function beginHook(length: string): Promise<{ socket: Socket; receivedText
     socket.once("connect", resolve);
   });
   socket.write(
-    `POST /hooks/git HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nX-Gitlab-Token: x\r\n${length}\r\n\r\n`,
+    `POST /hooks/git HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nX-Gitlab-Token: x\r\n${lengthHeader}\r\n\r\n`,
   );
   return { socket, receivedText: () => text };
 }

@@ -122,10 +122,10 @@ describe("a webhook with a valid signature", () => {
 
   test("is accepted while a hundred other clients send their bodies slowly", async () => {
     const head = "POST /hooks/git HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n";
-    const slow = `${head}X-Gitlab-Token: guess\r\nContent-Length: 1000\r\n\r\n{`;
+    const partialRequest = `${head}X-Gitlab-Token: guess\r\nContent-Length: 1000\r\n\r\n{`;
     const sockets = Array.from({ length: 100 }, () => connect(fixture.port, "127.0.0.1"));
     onTestFinished(() => sockets.forEach((each) => each.destroy()));
-    for (const each of sockets) each.on("error", () => undefined).write(slow);
+    for (const each of sockets) each.on("error", () => undefined).write(partialRequest);
     await Promise.all(sockets.slice(0, 30).map(async (each) => once(each, "close")));
     const headers = githubHeaders(WEBHOOK_SECRET, GITHUB_PUSH);
     const response = await sendWebhook(fixture.port, { body: GITHUB_PUSH, headers });
@@ -135,10 +135,12 @@ describe("a webhook with a valid signature", () => {
   test("is accepted when it is repeated, even a hundred times", async () => {
     const headers = githubHeaders(WEBHOOK_SECRET, GITHUB_PUSH);
     for (let count = 0; count < 5; count += 1) {
-      const all = Array.from({ length: 20 }, async () =>
+      const pendingResponses = Array.from({ length: 20 }, async () =>
         sendWebhook(fixture.port, { body: GITHUB_PUSH, headers }),
       );
-      expect(new Set((await Promise.all(all)).map(({ status }) => status))).toEqual(new Set([202]));
+      expect(new Set((await Promise.all(pendingResponses)).map(({ status }) => status))).toEqual(
+        new Set([202]),
+      );
     }
     expect(fixture.triggered).toHaveLength(100);
   });

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from "vitest";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
-import type { HubTiming } from "../../../src/web/events/hub.ts";
+import type { HubLimits } from "../../../src/web/events/hub.ts";
 import { startPageServer } from "../../../src/web/page-server.ts";
 import { type FakeView, fakeView } from "../../support/agent/fake-view.ts";
 import { NOW_MS, objectStatus, stackStatus } from "../../support/documents/status-builder.ts";
@@ -19,8 +19,8 @@ interface PageFixture extends FakeView {
   readonly stop: () => Promise<void>;
 }
 
-async function serve(timing: Partial<HubTiming> = {}): Promise<PageFixture> {
-  const fake = fakeView(shop("a"));
+async function serve(timing: Partial<HubLimits> = {}): Promise<PageFixture> {
+  const fake = fakeView(pageWithConfigMaps("a"));
   const server = await startPageServer(
     { host: "127.0.0.1", port: 0 },
     {
@@ -34,7 +34,7 @@ async function serve(timing: Partial<HubTiming> = {}): Promise<PageFixture> {
   return { ...fake, port: server.port, stop: async () => server.close() };
 }
 
-async function listen(port: number, path = "/events", headers = {}): Promise<EventStream> {
+async function subscribe(port: number, path = "/events", headers = {}): Promise<EventStream> {
   const stream = await openEventStream(port, path, headers);
   cleanups.push(() => {
     stream.close();
@@ -42,7 +42,7 @@ async function listen(port: number, path = "/events", headers = {}): Promise<Eve
   return stream;
 }
 
-function shop(...names: readonly string[]): PageDocument {
+function pageWithConfigMaps(...names: readonly string[]): PageDocument {
   const objects = names.map((name) => objectStatus(`ConfigMap/shop/${name}`));
   return pageOf(pageStack(stackStatus({ objects })));
 }
@@ -67,7 +67,7 @@ async function waitForEvents(stream: EventStream, count: number): Promise<readon
 describe("/events", () => {
   test("starts with the whole page, and forbids caching and content sniffing", async () => {
     const { port } = await serve();
-    const stream = await listen(port);
+    const stream = await subscribe(port);
     expect(await waitForEvents(stream, 1)).toEqual(["whole frame"]);
     expect([
       stream.status,
@@ -80,11 +80,11 @@ describe("/events", () => {
   });
 
   test("sends a change to all readers, coalesces a burst, and sends nothing if the page is unchanged", async () => {
-    const { port, show } = await serve();
-    const streams = [await listen(port), await listen(port)];
+    const { port, setDocument } = await serve();
+    const streams = [await subscribe(port), await subscribe(port)];
     await Promise.all(streams.map(async (stream) => waitForEvents(stream, 1)));
-    show(shop("a"));
-    for (const name of ["b", "c", "d"]) show(shop("a", name));
+    setDocument(pageWithConfigMaps("a"));
+    for (const name of ["b", "c", "d"]) setDocument(pageWithConfigMaps("a", name));
     await Promise.all(streams.map(async (stream) => waitForEvents(stream, 2)));
     expect(streams.map(eventTypes)).toEqual(streams.map(() => ["whole frame", "delta frame"]));
     expect(streams.map(({ events }) => events[1]?.data.includes("ConfigMap/shop/d"))).toEqual([
@@ -100,28 +100,28 @@ describe("/events", () => {
   test.each([
     [
       "a page that was just loaded",
-      async (id: string, port: number) => listen(port, `/events?frame=${id}`),
+      async (id: string, port: number) => subscribe(port, `/events?frame=${id}`),
     ],
     [
       "a client that reconnects",
-      async (id: string, port: number) => listen(port, "/events", { "last-event-id": id }),
+      async (id: string, port: number) => subscribe(port, "/events", { "last-event-id": id }),
     ],
   ])("%s gets a heartbeat, and then only changes", async (_, open) => {
-    const { port, show } = await serve();
-    const html = await httpRequest(port, "/");
-    const id = /data-frame="([^"]+)"/.exec(html.body)?.[1] ?? "";
+    const { port, setDocument } = await serve();
+    const pageResponse = await httpRequest(port, "/");
+    const id = /data-frame="([^"]+)"/.exec(pageResponse.body)?.[1] ?? "";
     const stream = await open(id, port);
     expect(await waitForEvents(stream, 1)).toEqual(["beat"]);
-    show(shop("a", "b"));
+    setDocument(pageWithConfigMaps("a", "b"));
     expect(await waitForEvents(stream, 2)).toEqual(["beat", "delta frame"]);
   });
 
   test.each([["older%20frame"], ["1-1"], [""], ["%00"]])(
     "a client with the unknown frame id %j gets the whole page",
     async (id) => {
-      const { port, show } = await serve();
-      show(shop("a", "b"));
-      expect(await waitForEvents(await listen(port, `/events?frame=${id}`), 1)).toEqual([
+      const { port, setDocument } = await serve();
+      setDocument(pageWithConfigMaps("a", "b"));
+      expect(await waitForEvents(await subscribe(port, `/events?frame=${id}`), 1)).toEqual([
         "whole frame",
       ]);
     },
@@ -129,7 +129,7 @@ describe("/events", () => {
 
   test("sends heartbeats repeatedly", async () => {
     const { port } = await serve({ heartbeatMs: 20 });
-    const stream = await listen(port);
+    const stream = await subscribe(port);
     await expect
       .poll(() => eventTypes(stream).slice(0, 3))
       .toEqual(["whole frame", "beat", "beat"]);
@@ -138,43 +138,47 @@ describe("/events", () => {
 
   test("rejects a reader above the limit, and accepts it once another has left", async () => {
     const { port } = await serve({ readersMax: 2 });
-    const streams = [await listen(port), await listen(port)];
-    const refused = await httpRequest(port, "/events");
-    expect([refused.status, refused.headers["retry-after"], refused.body]).toEqual([
+    const streams = [await subscribe(port), await subscribe(port)];
+    const rejectedResponse = await httpRequest(port, "/events");
+    expect([
+      rejectedResponse.status,
+      rejectedResponse.headers["retry-after"],
+      rejectedResponse.body,
+    ]).toEqual([
       503,
       "10",
       "Too many open connections to this page. Close another tab and retry.\n",
     ]);
     expect((await httpRequest(port, "/")).status).toBe(200);
     streams[0]?.close();
-    await expect.poll(async () => (await listen(port)).status).toBe(200);
+    await expect.poll(async () => (await subscribe(port)).status).toBe(200);
   });
 
   test("ends a stream at its maximum lifetime", async () => {
     const { port } = await serve({ heartbeatMs: 20, streamLifetimeMs: 0 });
-    const stream = await listen(port);
-    await expect.poll(() => stream.isEnded()).toBe(true);
+    const stream = await subscribe(port);
+    await expect.poll(() => stream.isClosed()).toBe(true);
   });
 
   test("HEAD returns only headers, and does not count as a reader", async () => {
     const { port } = await serve({ readersMax: 1 });
     const head = await httpRequest(port, "/events", { method: "HEAD" });
     expect([head.status, head.body]).toEqual([200, ""]);
-    expect((await listen(port)).status).toBe(200);
+    expect((await subscribe(port)).status).toBe(200);
   });
 
   test("closing the server ends the streams cleanly, and stops watching", async () => {
-    const { port, stop, watchers } = await serve();
-    const stream = await listen(port);
+    const { port, stop, subscriberCount } = await serve();
+    const stream = await subscribe(port);
     expect(await waitForEvents(stream, 1)).toEqual(["whole frame"]);
     await stop();
     await expect.poll(() => stream.isComplete()).toBe(true);
-    expect(watchers()).toBe(0);
+    expect(subscriberCount()).toBe(0);
   });
 
   test("rejects a request with a foreign Host header", async () => {
     const { port } = await serve();
-    const stream = await listen(port, "/events", { host: "evil.example" });
+    const stream = await subscribe(port, "/events", { host: "evil.example" });
     expect([stream.status, stream.headers["content-type"]]).toEqual([
       421,
       "text/plain; charset=utf-8",

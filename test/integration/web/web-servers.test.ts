@@ -19,13 +19,13 @@ afterEach(async () => {
   await Promise.all(openServers.splice(0).map(async (server) => server.close()));
 });
 
-async function startProbes(isReady = true, stuck: readonly string[] = []): Promise<number> {
+async function startProbes(isReady = true, stuckLoops: readonly string[] = []): Promise<number> {
   const [port] = await freePorts(1);
   const server = await startProbesServer(
     { ...LOOPBACK, port },
     {
       isReady: () => isReady,
-      findStuck: () => stuck,
+      findStuck: () => stuckLoops,
       metrics: {
         text: async () => "lockstep_passes_total 1\n",
         contentType: "text/plain; version=0.0.4",
@@ -204,18 +204,18 @@ describe("closing connections", () => {
           sendCallbacks.push(() => resolve({ status: 200, contentType: "text/plain", body: "ok" }));
         }),
     );
-    const busy = await sendPartialRequest(port);
-    busy.write("Host: x\r\n\r\nGET /healthz HTTP/1.1\r\nHost: x\r\n\r\n");
+    const busySocket = await sendPartialRequest(port);
+    busySocket.write("Host: x\r\n\r\nGET /healthz HTTP/1.1\r\nHost: x\r\n\r\n");
     await expect.poll(() => sendCallbacks.length).toBe(2);
-    const first = new Promise((resolve) => busy.once("data", resolve));
+    const first = new Promise((resolve) => busySocket.once("data", resolve));
     sendCallbacks[0]?.();
     await first;
     const sockets = await Promise.all(
       Array.from({ length: 100 }, async () => sendPartialRequest(port)),
     );
     await Promise.race(sockets.map(waitForClose));
-    expect(busy.closed).toBe(false);
-    for (const socket of [busy, ...sockets]) socket.destroy();
+    expect(busySocket.closed).toBe(false);
+    for (const socket of [busySocket, ...sockets]) socket.destroy();
   });
 });
 

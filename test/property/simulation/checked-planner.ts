@@ -38,11 +38,11 @@ export class CheckedPlanner {
     return plan;
   }
 
-  summarize(record: PassResult): PassSummary {
-    const summary = this.#summarizer.summarize(record);
+  summarize(passResult: PassResult): PassSummary {
+    const summary = this.#summarizer.summarize(passResult);
     // Only `active` objects are summarized again, so listing all forces a full computation.
-    const plan = { ...record.plan, active: record.plan.objects };
-    assertSame(summary.status, summarizePass({ ...record, plan }).status);
+    const plan = { ...passResult.plan, active: passResult.plan.objects };
+    assertSame(summary.status, summarizePass({ ...passResult, plan }).status);
     return summary;
   }
 

@@ -33,7 +33,7 @@ const KINDS: readonly [SimKind, ...SimKind[]] = [
 ];
 
 /** The number of different configurations per object. */
-const CONFIGS = 3;
+const CONFIG_COUNT = 3;
 
 /** The highest minor version. The lowest is 1. */
 const VERSION_MAX = 4;
@@ -93,9 +93,9 @@ function drawSpecCommit(
     const isOmitted = drawIsOmitted(random, specOptions, before === undefined);
     // Keeps the last object if all others are gone, because the agent does not prune for an empty
     // source and would never get in sync.
-    const isKept =
+    const isOnlyObjectLeft =
       options.isSatisfiable && specs.length === identities.length - 1 && isEmpty(specs);
-    specs.push(isOmitted && !isKept ? undefined : drawNextSpec(random, specOptions));
+    specs.push(isOmitted && !isOnlyObjectLeft ? undefined : drawNextSpec(random, specOptions));
   }
   return commitOf(identities, specs);
 }
@@ -109,16 +109,18 @@ function drawConfigCommit(
   const specs: (DesiredSpec | undefined)[] = [];
   for (const { index } of identities) {
     const previousSpec = before.specs[index];
-    const configOffset = random.chance(0.8) ? 1 + random.int(CONFIGS - 1) : 0;
+    const configOffset = random.chance(0.8) ? 1 + random.int(CONFIG_COUNT - 1) : 0;
     const desiredSpec = previousSpec && {
       ...previousSpec,
-      config: (previousSpec.config + configOffset) % CONFIGS,
+      config: (previousSpec.config + configOffset) % CONFIG_COUNT,
     };
-    const good =
+    const nextSpec =
       desiredSpec && options.isHealthy
         ? { ...desiredSpec, neverGetsReady: false, isPaused: false }
         : desiredSpec;
-    specs.push(good && options.isSatisfiable ? limitToTargets(good, specs, options) : good);
+    specs.push(
+      nextSpec && options.isSatisfiable ? limitToTargets(nextSpec, specs, options) : nextSpec,
+    );
   }
   return commitOf(identities, specs);
 }
@@ -215,7 +217,7 @@ function drawSpec(
   const base = previousSpec ?? firstSpec(random, identity);
   return {
     version: random.chance(0.5) ? drawVersion(random) : base.version,
-    config: random.chance(0.3) ? random.int(CONFIGS) : base.config,
+    config: random.chance(0.3) ? random.int(CONFIG_COUNT) : base.config,
     replicas: random.chance(0.07) ? 0 : Math.max(base.replicas, 1),
     neverGetsReady: random.chance(0.08),
     isPaused: identity.kind === "Deployment.apps" && random.chance(0.06),
@@ -226,7 +228,7 @@ function drawSpec(
 function firstSpec(random: Random, identity: ObjectIdentity): DesiredSpec {
   return {
     version: drawVersion(random),
-    config: random.int(CONFIGS),
+    config: random.int(CONFIG_COUNT),
     replicas: 1 + random.int(3),
     neverGetsReady: false,
     isPaused: false,
@@ -239,8 +241,8 @@ const OTHER_GATES = ["rolled-out", "rolled-out", "exists", "range"] as const;
 function drawEdges(random: Random, { index }: ObjectIdentity): readonly SimEdge[] {
   const edges: SimEdge[] = [];
   for (let target = 0; target < index; target += 1) {
-    const isNear = target === index - 1;
-    if (!random.chance(isNear ? 0.92 : 0.4)) continue;
+    const isPreviousObject = target === index - 1;
+    if (!random.chance(isPreviousObject ? 0.92 : 0.4)) continue;
     const from = drawVersion(random);
     const gate = random.chance(0.6) ? "lockstep" : random.pick(OTHER_GATES);
     edges.push({ target, gate, from, to: from + random.int(3) });
@@ -268,29 +270,29 @@ function makeSatisfiable(
 /** Limits the version to that of the targets, and drops edges to missing objects. */
 function limitToTargets(
   desiredSpec: DesiredSpec,
-  earlier: readonly (DesiredSpec | undefined)[],
+  targetSpecs: readonly (DesiredSpec | undefined)[],
   { runningVersions = [] }: CommitOptions,
 ): DesiredSpec {
-  const validEdges = desiredSpec.edges.filter(({ target }) => earlier[target] !== undefined);
+  const validEdges = desiredSpec.edges.filter(({ target }) => targetSpecs[target] !== undefined);
   const edges = validEdges.map((edge) => {
-    const version = earlier[edge.target]?.version ?? edge.from;
+    const version = targetSpecs[edge.target]?.version ?? edge.from;
     const to = Math.max(edge.to, version, runningVersions[edge.target] ?? version);
     return { ...edge, from: Math.min(edge.from, version), to };
   });
   return {
     ...desiredSpec,
-    version: Math.min(desiredSpec.version, ...targetVersions(desiredSpec, earlier)),
+    version: Math.min(desiredSpec.version, ...targetVersions(desiredSpec, targetSpecs)),
     edges,
   };
 }
 
 function targetVersions(
   { edges }: DesiredSpec,
-  earlier: readonly (DesiredSpec | undefined)[],
+  targetSpecs: readonly (DesiredSpec | undefined)[],
 ): readonly number[] {
   return edges
     .filter(({ gate }) => gate === "lockstep")
-    .flatMap(({ target }) => earlier[target]?.version ?? []);
+    .flatMap(({ target }) => targetSpecs[target]?.version ?? []);
 }
 
 /** One shared empty list, because the catalogue is resolved once per list. */

@@ -74,16 +74,17 @@ export function manifestOf(
 ): Manifest {
   const id = objectIdOf(identity);
   const apiVersion = `${id.group}/v1`;
-  const reference = referenceOf(identity, desiredSpec, identities);
-  const others = desiredSpec.edges.filter((edge) => edge.target !== reference);
-  const after = others.map((edge) => afterText(edge, identities)).join(", ");
+  const referenceTarget = referenceOf(identity, desiredSpec, identities);
+  const annotatedEdges = desiredSpec.edges.filter((edge) => edge.target !== referenceTarget);
+  const after = annotatedEdges.map((edge) => afterText(edge, identities)).join(", ");
   const metadata: JsonObject = {
     name: id.name,
     namespace: NAMESPACE,
     labels: { app: id.name },
     ...(after === "" ? {} : { annotations: { "lockstep.dev/after": after } }),
   };
-  const ref = reference === undefined ? {} : { elasticsearchRef: { name: `o${reference}` } };
+  const ref =
+    referenceTarget === undefined ? {} : { elasticsearchRef: { name: `o${referenceTarget}` } };
   const spec = hasHiddenPods(identity)
     ? {
         version: versionText(desiredSpec.version),
@@ -180,7 +181,7 @@ function targetsOf(live: JsonObject): readonly number[] {
       valueAt(entry, "fieldsV1", "f:metadata", "f:annotations", `f:${AFTER}`) !== undefined,
   );
   const after = isOurs ? (textAt(live, "metadata", "annotations", AFTER) ?? "") : "";
-  const reference = textAt(live, "spec", "elasticsearchRef", "name") ?? "";
-  const matches = [...after.matchAll(/\/o(\d+)@/g), ...reference.matchAll(/^o(\d+)$/g)];
+  const referenceTarget = textAt(live, "spec", "elasticsearchRef", "name") ?? "";
+  const matches = [...after.matchAll(/\/o(\d+)@/g), ...referenceTarget.matchAll(/^o(\d+)$/g)];
   return matches.map(([, index]) => Number(index));
 }

@@ -14,7 +14,7 @@ import { type DesiredSpec, manifestOf, readSpec, revisionText } from "./desired-
 import { currentState, highestVersion } from "./observer.ts";
 import type { Random } from "./random.ts";
 import { isSettled, podsOf, type SimObject } from "./sim-object.ts";
-import { operate } from "./sim-operator.ts";
+import { stepOperator } from "./sim-operator.ts";
 import type { SimServer } from "./sim-server.ts";
 
 /** The state that all events of a scenario act on. */
@@ -27,13 +27,14 @@ export interface SimEnvironment {
 }
 
 /** Runs a few operator steps on random objects. */
-export function operateSome(environment: SimEnvironment, timesMax: number): void {
+export function runRandomOperatorSteps(environment: SimEnvironment, timesMax: number): void {
   const times = 1 + environment.random.int(timesMax);
-  for (let time = 0; time < times; time += 1) operateOne(environment, someObject(environment));
+  for (let time = 0; time < times; time += 1)
+    runOperatorStep(environment, randomObject(environment));
 }
 
-function operateOne({ random, server, trace }: SimEnvironment, object: SimObject): void {
-  if (!operate(object, random)) return;
+function runOperatorStep({ random, server, trace }: SimEnvironment, object: SimObject): void {
+  if (!stepOperator(object, random)) return;
   server.recordChange(object);
   trace(() => `  o${object.identity.index} is ${formatObject(object)}`);
 }
@@ -45,12 +46,12 @@ function operateOne({ random, server, trace }: SimEnvironment, object: SimObject
 const STEPS_PER_ROUND = { writesPending: 14, allWritten: 100 } as const;
 
 /** Runs all operators for one round of the final convergence. */
-export function operateAll(environment: SimEnvironment): void {
+export function runAllOperators(environment: SimEnvironment): void {
   const times = isAllWritten(environment)
     ? STEPS_PER_ROUND.allWritten
     : STEPS_PER_ROUND.writesPending;
   for (const object of environment.server.objects) {
-    for (let time = 0; time < times; time += 1) operateOne(environment, object);
+    for (let time = 0; time < times; time += 1) runOperatorStep(environment, object);
   }
 }
 
@@ -80,7 +81,7 @@ function desiredSpecOf(
   return commits.at(-1)?.specs[identity.index];
 }
 
-export function someObject({ random, server }: SimEnvironment): SimObject {
+export function randomObject({ random, server }: SimEnvironment): SimObject {
   const [first, ...rest] = server.objects;
   if (first === undefined) throw new Error("a scenario without objects");
   return random.pick([first, ...rest]);
@@ -122,7 +123,7 @@ export function editExternally(environment: SimEnvironment): void {
     setVersions(environment);
     return;
   }
-  const object = someObject(environment);
+  const object = randomObject(environment);
   const name = `o${object.identity.index}`;
   if (object.live === undefined) {
     if (random.chance(0.5)) createAsUser(environment, object);
@@ -163,14 +164,14 @@ export function rollBackPair(environment: SimEnvironment): boolean {
   if (first === undefined) return false;
   const [dependent, target] = random.pick([first, ...rest]);
   if (dependent.live === undefined) return false;
-  const older = 1 + random.int(readSpec(dependent.live).version - 1);
+  const olderVersion = 1 + random.int(readSpec(dependent.live).version - 1);
   trace(
     () =>
-      `a user takes o${dependent.identity.index} and o${target.identity.index} back to ${older}`,
+      `a user takes o${dependent.identity.index} and o${target.identity.index} back to ${olderVersion}`,
   );
   target.isSilent ||= random.chance(0.3);
   for (const object of [dependent, target]) {
-    server.edit(object, editVersion(object.identity, older));
+    server.edit(object, editVersion(object.identity, olderVersion));
     runUntilSettled(environment, object);
   }
   return true;
@@ -193,9 +194,9 @@ function setVersions(environment: SimEnvironment): void {
 /** Runs the object's operator until it has settled, or clearly never will. */
 function runUntilSettled(environment: SimEnvironment, object: SimObject): void {
   for (let time = 0; time < STEPS_MAX && !isSettled(object); time += 1) {
-    operateOne(environment, object);
+    runOperatorStep(environment, object);
   }
-  for (let time = 0; time < 6; time += 1) operateOne(environment, object);
+  for (let time = 0; time < 6; time += 1) runOperatorStep(environment, object);
 }
 
 const STEPS_MAX = 120;
@@ -218,7 +219,7 @@ function createAsUser({ commits, random, trace, server }: SimEnvironment, object
 
 /** Toggles a fault: a stuck operator, a silent operator, or pods that do not terminate. */
 export function disruptOperator(environment: SimEnvironment): void {
-  const object = someObject(environment);
+  const object = randomObject(environment);
   const roll = environment.random.int(3);
   if (roll === 0) object.isStuck = !object.isStuck;
   else if (roll === 1) object.isSilent = !object.isSilent;
@@ -254,8 +255,8 @@ function formatCommit(commit: Commit, objects: readonly SimObject[]): string {
     const edges = desiredSpec.edges.map(({ target, gate, from, to }) =>
       gate === "range" ? `o${target}@${from}-${to}` : `o${target}@${gate}`,
     );
-    const marks = `${desiredSpec.neverGetsReady ? " bad" : ""}${desiredSpec.isPaused ? " paused" : ""}`;
-    return `o${index} ${kind} 9.${desiredSpec.version} c${desiredSpec.config} x${desiredSpec.replicas}${marks} after [${edges.join(" ")}]`;
+    const flags = `${desiredSpec.neverGetsReady ? " bad" : ""}${desiredSpec.isPaused ? " paused" : ""}`;
+    return `o${index} ${kind} 9.${desiredSpec.version} c${desiredSpec.config} x${desiredSpec.replicas}${flags} after [${edges.join(" ")}]`;
   });
   return `${commit.revision.slice(0, 6)}: ${specs.join("; ")}`;
 }

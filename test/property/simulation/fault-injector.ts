@@ -1,7 +1,7 @@
 import { ClusterError } from "../../../src/core/model/base/errors.ts";
 import { LateRequests, serveLateRequest } from "./late-requests.ts";
 import type { Random } from "./random.ts";
-import { Killed, type RequestLine, WRITES } from "./sim-port.ts";
+import { KilledError, type SimRequest, WRITE_VERBS } from "./sim-port.ts";
 
 /** Injects failed requests, and kills the agent in the middle of a request. */
 export class FaultInjector {
@@ -39,32 +39,32 @@ export class FaultInjector {
    *
    * @throws {Killed}
    */
-  maybeKill(line: RequestLine, port: { isDead: boolean }): void {
-    if (!this.#isTimeToDie(line)) return;
+  maybeKill(request: SimRequest, port: { isDead: boolean }): void {
+    if (!this.#isKillDue(request)) return;
     this.#requestsUntilKill = undefined;
     port.isDead = true;
     // 0 loses the request, 1 serves it now, and 2 serves it later.
-    const outcome = WRITES.has(line.verb) ? this.#random.int(3) : 0;
-    if (outcome === 1) serveLateRequest(line.send);
-    if (outcome === 2) this.lateRequests.add(line.send);
-    throw new Killed();
+    const outcome = WRITE_VERBS.has(request.verb) ? this.#random.int(3) : 0;
+    if (outcome === 1) serveLateRequest(request.send);
+    if (outcome === 2) this.lateRequests.add(request.send);
+    throw new KilledError();
   }
 
   /**
    * Rejects the request if writes of its object are set to fail.
    * @throws {ClusterError}
    */
-  maybeReject({ verb, key }: RequestLine): void {
+  maybeReject({ verb, key }: SimRequest): void {
     if (key !== this.#rejectedKey || !REJECTABLE_VERBS.has(verb)) return;
-    const isFinal = verb !== "dry-run" && this.#random.chance(0.5);
-    throw new ClusterError(isFinal ? "invalid" : "throttled", `${key}: injected failure`);
+    const isPermanent = verb !== "dry-run" && this.#random.chance(0.5);
+    throw new ClusterError(isPermanent ? "invalid" : "throttled", `${key}: injected failure`);
   }
 
   /**
    * Whether to kill the process at this request. Deletes have an extra chance, because they are too
    * rare to be hit otherwise.
    */
-  #isTimeToDie({ verb }: RequestLine): boolean {
+  #isKillDue({ verb }: SimRequest): boolean {
     if (verb === "delete" && !this.isStopped && this.#random.chance(0.15)) return true;
     if (this.#requestsUntilKill === undefined) return false;
     this.#requestsUntilKill -= 1;
@@ -72,4 +72,4 @@ export class FaultInjector {
   }
 }
 
-const REJECTABLE_VERBS: ReadonlySet<RequestLine["verb"]> = new Set(["apply", "dry-run", "delete"]);
+const REJECTABLE_VERBS: ReadonlySet<SimRequest["verb"]> = new Set(["apply", "dry-run", "delete"]);

@@ -2,20 +2,20 @@ import { ClusterError } from "../../../src/core/model/base/errors.ts";
 
 /** Requests that a killed process had already sent. They arrive before the next process writes. */
 export class LateRequests {
-  #waiting: (() => void)[] = [];
+  #pendingSends: (() => void)[] = [];
 
   isEmpty(): boolean {
-    return this.#waiting.length === 0;
+    return this.#pendingSends.length === 0;
   }
 
   add(send: () => void): void {
-    this.#waiting.push(send);
+    this.#pendingSends.push(send);
   }
 
   serveAll(): void {
-    const all = this.#waiting;
-    this.#waiting = [];
-    for (const send of all) serveLateRequest(send);
+    const sends = this.#pendingSends;
+    this.#pendingSends = [];
+    for (const send of sends) serveLateRequest(send);
   }
 }
 

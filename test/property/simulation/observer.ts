@@ -104,20 +104,24 @@ export class Observer {
     return write.edges.flatMap(({ target: index, gate }) => {
       const target = write.target(index);
       if (gate !== "lockstep" || target === undefined) return [];
-      const since = this.statesSince(target, write.readAt(target));
-      const spec = Math.max(...since.map((each) => (each.isActive ? each.specVersion : -1)));
-      const pods = Math.max(...since.map((each) => (each.isActive ? each.lowestPodVersion : -1)));
-      const floor = Math.min(spec, pods);
+      const statesSinceRead = this.statesSince(target, write.readAt(target));
+      const spec = Math.max(
+        ...statesSinceRead.map((each) => (each.isActive ? each.specVersion : -1)),
+      );
+      const podVersion = Math.max(
+        ...statesSinceRead.map((each) => (each.isActive ? each.lowestPodVersion : -1)),
+      );
+      const floor = Math.min(spec, podVersion);
       return floor < version ? [`rises above ${nameOf(target)}, which runs ${floor}`] : [];
     });
   }
 
   #checkDowngrade(write: ObservedWrite, version: number): readonly string[] {
     return write.dependents.flatMap((object) => {
-      const since = this.statesSince(object, write.readAt(object));
-      const spec = Math.min(...since.map((each) => each.specVersion));
-      const pods = Math.min(...since.map((each) => each.highestPodVersion));
-      const ceil = Math.max(spec, pods);
+      const statesSinceRead = this.statesSince(object, write.readAt(object));
+      const spec = Math.min(...statesSinceRead.map((each) => each.specVersion));
+      const podVersion = Math.min(...statesSinceRead.map((each) => each.highestPodVersion));
+      const ceil = Math.max(spec, podVersion);
       return ceil > version ? [`falls below ${nameOf(object)}, which runs ${ceil}`] : [];
     });
   }
@@ -127,18 +131,18 @@ export class Observer {
     const reportedOrLowest = Number.isFinite(reportedVersion)
       ? reportedVersion
       : Number.NEGATIVE_INFINITY;
-    const isLower = write.version < Math.max(highestVersion(write.before), reportedOrLowest);
+    const isDowngrade = write.version < Math.max(highestVersion(write.before), reportedOrLowest);
     return write.edges.flatMap((edge) => {
       const target = write.target(edge.target);
-      if (target === undefined || (edge.gate === "lockstep" && isLower)) return [];
-      const since = this.statesSince(target, write.readAt(target));
-      const wanted = write.desiredVersion(edge.target);
-      const isDowngrading = since.some(
-        (each) => highestVersion(each) > (wanted?.version ?? highestVersion(each)),
+      if (target === undefined || (edge.gate === "lockstep" && isDowngrade)) return [];
+      const statesSinceRead = this.statesSince(target, write.readAt(target));
+      const desired = write.desiredVersion(edge.target);
+      const isDowngrading = statesSinceRead.some(
+        (each) => highestVersion(each) > (desired?.version ?? highestVersion(each)),
       );
       // In a downgrade, dependents go first. The skew rule checks that order.
       const isExcused = edge.gate !== "range" && isDowngrading;
-      return isExcused || since.some((each) => isGateOpen(edge, each, wanted?.revision))
+      return isExcused || statesSinceRead.some((each) => isGateOpen(edge, each, desired?.revision))
         ? []
         : [`is applied although ${nameOf(target)} is not ${edge.gate}`];
     });
@@ -152,7 +156,7 @@ export class Observer {
   }
 }
 
-function isGateOpen(edge: SimEdge, state: ObjectState, wanted: string | undefined): boolean {
+function isGateOpen(edge: SimEdge, state: ObjectState, desired: string | undefined): boolean {
   if (!state.isActive) return false;
   switch (edge.gate) {
     case "exists":
@@ -160,7 +164,7 @@ function isGateOpen(edge: SimEdge, state: ObjectState, wanted: string | undefine
     // The skew rule checks versions. This only checks that the target's own change has rolled out.
     case "lockstep":
     case "rolled-out":
-      return state.isSettled && (wanted === undefined || state.revision === wanted);
+      return state.isSettled && (desired === undefined || state.revision === desired);
     case "range":
       return (
         Math.min(state.specVersion, state.lowestPodVersion) >= edge.from &&

@@ -50,7 +50,7 @@ function filesOf(entries: Commit, isInOtherNamespace: boolean): Record<string, s
     const annotations = `{ ${[...after, ...disabled].join(", ")} }`;
     return [[`${NAMES[index]}.yaml`, configMapText(NAMES[index] ?? "", each.value, annotations)]];
   });
-  const other = `apiVersion: v1
+  const otherNamespaceYaml = `apiVersion: v1
 kind: Namespace
 metadata: { name: other }
 ---
@@ -58,7 +58,10 @@ apiVersion: v1
 kind: ConfigMap
 metadata: { name: inside, namespace: other }
 `;
-  return { ...Object.fromEntries(files), ...(isInOtherNamespace ? { "other.yaml": other } : {}) };
+  return {
+    ...Object.fromEntries(files),
+    ...(isInOtherNamespace ? { "other.yaml": otherNamespaceYaml } : {}),
+  };
 }
 
 function edit(fake: FakeStack, userEdits: readonly Edit[]): void {
@@ -73,7 +76,7 @@ function edit(fake: FakeStack, userEdits: readonly Edit[]): void {
 }
 
 /** Runs passes until one does not requeue. */
-async function sync(fake: FakeStack): Promise<void> {
+async function passUntilSettled(fake: FakeStack): Promise<void> {
   for (let pass = 0; pass < PASSES_MAX; pass += 1) {
     await fake.stack.source.fetch();
     const { needsRequeue } = await fake.stack.pass();
@@ -83,7 +86,7 @@ async function sync(fake: FakeStack): Promise<void> {
 }
 
 /** The ids of the objects that a preview would write, now or when their gates open. */
-function plannedIn(status: StackStatus): readonly string[] {
+function plannedWriteIds(status: StackStatus): readonly string[] {
   const stuck = findStuck(status);
   const written = status.objects.filter(
     ({ id, action }) =>
@@ -98,10 +101,10 @@ function plannedIn(status: StackStatus): readonly string[] {
  * write them.
  */
 function findStuck({ objects, orphans }: StackStatus): ReadonlySet<string> {
-  const kept = orphans.filter(({ reason }) =>
+  const neededOrphans = orphans.filter(({ reason }) =>
     /which (?:depends on it in Git|is kept and depends on it)/.test(reason),
   );
-  const stuck = new Set(kept.map(({ id }) => id));
+  const stuck = new Set(neededOrphans.map(({ id }) => id));
   for (let size = -1; size < stuck.size; ) {
     size = stuck.size;
     for (const { id, blockers } of objects) {
@@ -132,7 +135,7 @@ test("a preview lists exactly the objects that the following passes write, and w
       async ({ before, after, userEdits, hasNamespace }) => {
         const fake = openFakeStack();
         fake.source.commit({ ...filesOf(before, false), "keep.yaml": configMapText("keep", "1") });
-        await sync(fake);
+        await passUntilSettled(fake);
         edit(fake, userEdits);
         fake.source.commit({
           ...filesOf(after, hasNamespace),
@@ -140,9 +143,11 @@ test("a preview lists exactly the objects that the following passes write, and w
         });
         const requestOffset = fake.cluster.requests.length;
         // A second stack on the same cluster and repository.
-        const planned = plannedIn(await previewStack(openFakeStack({ like: fake }).stack));
+        const planned = plannedWriteIds(
+          await previewStack(openFakeStack({ reuseFrom: fake }).stack),
+        );
         expect(writtenSince(fake, requestOffset)).toEqual([]);
-        await sync(fake);
+        await passUntilSettled(fake);
         expect(writtenSince(fake, requestOffset)).toEqual(planned);
       },
     ),

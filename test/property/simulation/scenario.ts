@@ -10,26 +10,26 @@ import {
   editExternally,
   isAllWritten,
   matchesGit,
-  operateAll,
-  operateSome,
+  runAllOperators,
+  runRandomOperatorSteps,
   rollBackPair,
   type SimEnvironment,
-  someObject,
+  randomObject,
   toggleWatchLag,
 } from "./environment.ts";
 import { FaultInjector } from "./fault-injector.ts";
 import { type Random, seededRandom } from "./random.ts";
 import {
-  isAtRest,
+  isSyncedAndIdle,
   isTriggered,
   passOnce,
   type SimAgent,
   startAgent,
-  takeCommit,
+  fetchCommits,
 } from "./sim-agent.ts";
 import { SimClock } from "./sim-clock.ts";
 import type { SimObject } from "./sim-object.ts";
-import { type RequestLine, SimPort, WRITES } from "./sim-port.ts";
+import { type SimRequest, SimPort, WRITE_VERBS } from "./sim-port.ts";
 import { SimServer } from "./sim-server.ts";
 import { WriteMonitor } from "./write-monitor.ts";
 
@@ -96,8 +96,8 @@ export class Scenario {
   }
 
   async run(): Promise<ScenarioResult> {
-    const length = 8 + this.#random.int(14);
-    for (let step = 0; step < length; step += 1) {
+    const eventCount = 8 + this.#random.int(14);
+    for (let step = 0; step < eventCount; step += 1) {
       await this.#runRandomEvent();
       this.#clock.advance(this.#random.int(20_000));
     }
@@ -110,7 +110,7 @@ export class Scenario {
   async #runRandomEvent(): Promise<void> {
     const roll = this.#random.int(100);
     if (roll < 29) await this.#passIfUseful();
-    else if (roll < 48) operateSome(this.#environment, OPERATOR_STEPS_MAX.perEvent);
+    else if (roll < 48) runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.perEvent);
     else if (roll < 62) addRandomCommit(this.#environment);
     else this.#injectFault();
   }
@@ -122,18 +122,18 @@ export class Scenario {
     else if (roll < 72) disruptOperator(this.#environment);
     else if (roll < 80) {
       this.#faultInjector.toggleRejection(
-        objectKey(objectIdOf(someObject(this.#environment).identity)),
+        objectKey(objectIdOf(randomObject(this.#environment).identity)),
       );
     } else if (roll < 93) this.#faultInjector.scheduleKill();
     else this.#moveLease();
   }
 
   async #passIfUseful(): Promise<void> {
-    const isIdle = !this.#isBehind() && isAllWritten(this.#environment);
+    const isIdle = !this.#hasUnseenCommit() && isAllWritten(this.#environment);
     if (!isIdle || this.#random.chance(IDLE_PASS_PROBABILITY)) await this.#passIfTriggered();
   }
 
-  #isBehind(): boolean {
+  #hasUnseenCommit(): boolean {
     return this.#holder().commit !== this.#commits.at(-1);
   }
 
@@ -144,20 +144,20 @@ export class Scenario {
   async #passIfTriggered(): Promise<void> {
     this.#clock.fireDueTimers();
     const agent = this.#holder();
-    if (this.#isBehind() || isTriggered(agent, this.#clock.now())) await this.#pass(agent);
+    if (this.#hasUnseenCommit() || isTriggered(agent, this.#clock.now())) await this.#pass(agent);
   }
 
   async #pass(agent: SimAgent): Promise<void> {
-    takeCommit(agent, this.#commits);
+    fetchCommits(agent, this.#commits);
     if (this.#faultInjector.lateRequests.isEmpty()) this.#monitor.trimHistory();
     agent.reads.clear();
     agent.transferred.clear();
     this.#passes += 1;
     this.#environment.trace(() => `pass of ${agent.name} at ${agent.stack.source.tip.slice(0, 6)}`);
-    const faults = this.#monitor.violations.length;
+    const previousViolationCount = this.#monitor.violations.length;
     const outcome = await passOnce(agent);
-    for (const fault of this.#monitor.violations.slice(faults)) {
-      this.#environment.trace(() => `VIOLATION ${fault}`);
+    for (const violation of this.#monitor.violations.slice(previousViolationCount)) {
+      this.#environment.trace(() => `VIOLATION ${violation}`);
     }
     if (outcome !== undefined) return;
     this.#environment.trace(() => `${agent.name} is killed`);
@@ -183,8 +183,8 @@ export class Scenario {
     const reads = new Map<SimObject, number>();
     const transferred = new Set<SimObject>();
     const port: SimPort = new SimPort(this.#server, {
-      onBegin: (line) => this.#checkWriteStart(line, agent),
-      onRequest: (line) => this.#onRequest(line, agent),
+      onBegin: (request) => this.#checkWriteStart(request, agent),
+      onRequest: (request) => this.#onRequest(request, agent),
       onRead: (key) => {
         const object = this.#server.find(key);
         if (object !== undefined) reads.set(object, this.#server.serial);
@@ -211,10 +211,10 @@ export class Scenario {
   }
 
   /** Checks that no write starts for a superseded commit, or without the Lease. */
-  #checkWriteStart({ verb, key }: Pick<RequestLine, "verb" | "key">, agent: SimAgent): void {
+  #checkWriteStart({ verb, key }: Pick<SimRequest, "verb" | "key">, agent: SimAgent): void {
     const { commit, stack, port } = agent;
     const object = this.#server.find(key);
-    if (object === undefined || port.isDead || !WRITES.has(verb)) return;
+    if (object === undefined || port.isDead || !WRITE_VERBS.has(verb)) return;
     // An apply after an ownership transfer completes a write that has already started.
     const hasStarted = agent.transferred.has(object);
     if (verb === "patch") agent.transferred.add(object);
@@ -224,22 +224,22 @@ export class Scenario {
     );
   }
 
-  #onRequest(line: RequestLine, agent: SimAgent): void {
-    const isWrite = WRITES.has(line.verb);
-    if (isWrite) this.#environment.trace(() => `  ${line.verb} ${line.key}`);
-    this.#faultInjector.maybeKill(line, agent.port);
+  #onRequest(request: SimRequest, agent: SimAgent): void {
+    const isWrite = WRITE_VERBS.has(request.verb);
+    if (isWrite) this.#environment.trace(() => `  ${request.verb} ${request.key}`);
+    this.#faultInjector.maybeKill(request, agent.port);
     if (isWrite) this.#faultInjector.lateRequests.serveAll();
     if (!this.#faultInjector.isStopped && this.#random.chance(0.06)) {
-      this.#interleaveEvent(line, agent);
+      this.#interleaveEvent(request, agent);
     }
-    this.#faultInjector.maybeReject(line);
+    this.#faultInjector.maybeReject(request);
   }
 
   /** Injects a random event between two requests of a pass. */
-  #interleaveEvent({ key }: RequestLine, agent: SimAgent): void {
+  #interleaveEvent({ key }: SimRequest, agent: SimAgent): void {
     const roll = this.#random.int(9);
     this.#environment.trace(() => "  meanwhile:");
-    if (roll < 4) operateSome(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);
+    if (roll < 4) runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);
     else if (roll < 6) editExternally(this.#environment);
     else if (roll < 7) this.#moveLease();
     else if (this.#server.find(key) !== undefined) {
@@ -275,7 +275,7 @@ export class Scenario {
     if (this.#monitor.violations.length > 0 || !rollBackPair(this.#environment)) return;
     for (let step = 0; step < 6; step += 1) {
       await this.#passIfTriggered();
-      operateSome(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);
+      runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);
     }
     this.#stopFaults();
     await this.#runUntilInSync();
@@ -285,7 +285,7 @@ export class Scenario {
     for (let round = 0; round < ROUNDS_MAX; round += 1) {
       await this.#passIfTriggered();
       if (this.#isInSync()) return;
-      operateAll(this.#environment);
+      runAllOperators(this.#environment);
       this.#clock.advance(10_000);
     }
     const unsyncedObjects = this.#server.objects.filter(
@@ -311,6 +311,9 @@ export class Scenario {
 
   #isInSync(): boolean {
     const { objects } = this.#server;
-    return isAtRest(this.#holder()) && objects.every((each) => matchesGit(this.#environment, each));
+    return (
+      isSyncedAndIdle(this.#holder()) &&
+      objects.every((each) => matchesGit(this.#environment, each))
+    );
   }
 }

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { chunksOf, runSeeds } from "./seeds.ts";
+import { seedRangesOfShard, runSeeds } from "./seeds.ts";
 
 describe("no write raises a dependent's version above its target's, and every satisfiable stack gets in sync", () => {
-  test.each(chunksOf(0))("seeds $from to $to", { timeout: 300_000 }, async (range) => {
+  test.each(seedRangesOfShard(0))("seeds $from to $to", { timeout: 300_000 }, async (range) => {
     expect(await runSeeds(range)).toEqual([]);
   });
 });

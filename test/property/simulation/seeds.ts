@@ -8,28 +8,28 @@ export interface SeedRange {
 }
 
 /** The total number of scenarios, unless `SIM_SEEDS` overrides it. */
-const SEEDS = suiteSize({ sample: 300, soak: 10_000 });
+const SEED_COUNT = suiteSize({ sample: 300, soak: 10_000 });
 
 /** The number of test files, which lets workers share the seeds. */
-const PARTS = 4;
+const SHARD_COUNT = 4;
 
 /**
  * Scenarios per test: enough to make a test's overhead negligible, and few enough to show progress.
  */
-const CHUNK = 250;
+const SEEDS_PER_TEST = 250;
 
 /** The seed ranges of one test file. With `SIM_SEED`, only that seed, in the first file. */
-export function chunksOf(part: number): readonly SeedRange[] {
+export function seedRangesOfShard(shard: number): readonly SeedRange[] {
   const singleSeed = numberFrom("SIM_SEED");
   if (singleSeed !== undefined) {
-    return [{ from: singleSeed, to: part === 0 ? singleSeed + 1 : singleSeed }];
+    return [{ from: singleSeed, to: shard === 0 ? singleSeed + 1 : singleSeed }];
   }
-  const size = Math.ceil((numberFrom("SIM_SEEDS") ?? SEEDS) / PARTS);
-  const [first, endSeed] = [part * size, (part + 1) * size];
-  const count = Math.ceil(size / CHUNK);
+  const size = Math.ceil((numberFrom("SIM_SEEDS") ?? SEED_COUNT) / SHARD_COUNT);
+  const [firstSeed, endSeed] = [shard * size, (shard + 1) * size];
+  const count = Math.ceil(size / SEEDS_PER_TEST);
   return Array.from({ length: count }, (_, index) => ({
-    from: first + index * CHUNK,
-    to: Math.min(first + (index + 1) * CHUNK, endSeed),
+    from: firstSeed + index * SEEDS_PER_TEST,
+    to: Math.min(firstSeed + (index + 1) * SEEDS_PER_TEST, endSeed),
   }));
 }
 
@@ -40,19 +40,23 @@ export function chunksOf(part: number): readonly SeedRange[] {
  * @returns The violations by seed, with the trace of the first failing seed.
  */
 export async function runSeeds({ from, to }: SeedRange): Promise<readonly string[]> {
-  const faults: string[] = [];
+  const violations: string[] = [];
   for (let seed = from; seed < to; seed += 1) {
     const result = await new Scenario(seed, { isTraced: false }).run().catch((cause: unknown) => {
       throw new Error(`seed ${seed} threw`, { cause });
     });
-    for (const fault of result.violations) faults.push(`seed ${seed}: ${fault}`);
-    if (result.violations.length > 0) faults.push(...(await traceOnce(seed, faults.length)));
+    for (const violation of result.violations) violations.push(`seed ${seed}: ${violation}`);
+    if (result.violations.length > 0)
+      violations.push(...(await traceIfFirstFailure(seed, violations.length)));
   }
-  if (numberFrom("SIM_SEED") !== undefined && from < to) await print(from);
-  return faults;
+  if (numberFrom("SIM_SEED") !== undefined && from < to) await printTrace(from);
+  return violations;
 }
 
-async function traceOnce(seed: number, violationCount: number): Promise<readonly string[]> {
+async function traceIfFirstFailure(
+  seed: number,
+  violationCount: number,
+): Promise<readonly string[]> {
   if (violationCount > 1) return [];
   const { trace } = await new Scenario(seed, { isTraced: true }).run();
   return trace.slice(0, TRACE_LINES_MAX);
@@ -60,7 +64,7 @@ async function traceOnce(seed: number, violationCount: number): Promise<readonly
 
 const TRACE_LINES_MAX = 400;
 
-async function print(seed: number): Promise<void> {
+async function printTrace(seed: number): Promise<void> {
   const { trace } = await new Scenario(seed, { isTraced: true }).run();
   process.stdout.write(`${trace.join("\n")}\n`);
 }

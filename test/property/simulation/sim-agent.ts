@@ -15,7 +15,7 @@ import { digest } from "../../support/plan/snapshot-builder.ts";
 import { CheckedPlanner } from "./checked-planner.ts";
 import type { Commit } from "./commit.ts";
 import type { SimObject } from "./sim-object.ts";
-import { Killed, type SimPort } from "./sim-port.ts";
+import { KilledError, type SimPort } from "./sim-port.ts";
 
 /** One agent process: the real reconciler with simulated ports. */
 export interface SimAgent {
@@ -76,12 +76,12 @@ class SimSource extends FakeSource {
 
 /** Starts a process with empty caches. */
 export function startAgent(
-  process: Pick<SimAgent, "name" | "port" | "reads" | "transferred">,
+  agentFields: Pick<SimAgent, "name" | "port" | "reads" | "transferred">,
   clock: ClockPort,
 ): SimAgent {
   const source = new SimSource();
   const setup = createSetup(config, stackConfig, {
-    ports: portsOf({ port: process.port, source }, clock),
+    ports: portsOf({ port: agentFields.port, source }, clock),
     openRenderers: () => PLAIN_RENDERERS,
     version: "0.0.0-test",
     memos: new Memos(),
@@ -102,7 +102,7 @@ export function startAgent(
     agent.isPassRequested = true;
   };
   const agent: SimAgent = {
-    ...process,
+    ...agentFields,
     stack,
     source,
     commit: undefined,
@@ -122,26 +122,26 @@ function portsOf(
     reportBranch: new FakeReportBranch(),
     external: { query: async () => ({ kind: "unpolled" }) },
     clock,
-    log: { debug: nothing, info: nothing, warn: nothing, error: nothing },
+    log: { debug: noop, info: noop, warn: noop, error: noop },
     metrics: {
-      passStarted: nothing,
-      passEnded: nothing,
-      written: nothing,
-      driftFound: nothing,
-      phases: nothing,
-      contested: nothing,
+      passStarted: noop,
+      passEnded: noop,
+      written: noop,
+      driftFound: noop,
+      phases: noop,
+      contested: noop,
     },
     contentKeys,
     digest,
   };
 }
 
-function nothing(): void {
+function noop(): void {
   // Logs and metrics are discarded.
 }
 
 /** Gives the agent the branch's tip and all earlier commits, as a clone would. */
-export function takeCommit(agent: SimAgent, commits: readonly Commit[]): void {
+export function fetchCommits(agent: SimAgent, commits: readonly Commit[]): void {
   const tip = commits.at(-1);
   if (tip === undefined) return;
   agent.source.commits = [...commits];
@@ -160,7 +160,7 @@ export async function passOnce(agent: SimAgent): Promise<PassOutcome | undefined
     agent.requeueAtMs = outcome.requeueAtMs;
     return outcome;
   } catch (error) {
-    if (!(error instanceof Killed)) throw error;
+    if (!(error instanceof KilledError)) throw error;
     return undefined;
   }
 }
@@ -173,7 +173,7 @@ export function isTriggered(agent: SimAgent, nowMs: number): boolean {
 }
 
 /** Whether the agent's status shows everything as rolled out, and no pass is requested. */
-export function isAtRest({ isPassRequested, stack }: SimAgent): boolean {
+export function isSyncedAndIdle({ isPassRequested, stack }: SimAgent): boolean {
   return (
     !isPassRequested &&
     stack.status.orphans.length === 0 &&

@@ -65,11 +65,13 @@ export function podsOf({ live, pods }: SimObject): readonly SimPod[] {
 /** Whether the running pods really match the live spec. */
 export function isSettled(object: SimObject): boolean {
   const { live } = object;
-  return live !== undefined && !isTerminating(live) && isRunning(readSpec(live), podsOf(object));
+  return (
+    live !== undefined && !isTerminating(live) && podsMatchSpec(readSpec(live), podsOf(object))
+  );
 }
 
 /** Whether these pods match the spec and are ready. */
-export function isRunning(spec: LiveSpec, pods: readonly SimPod[]): boolean {
+export function podsMatchSpec(spec: LiveSpec, pods: readonly SimPod[]): boolean {
   const activePods = pods.filter((pod) => !pod.isTerminating);
   return (
     !spec.isPaused &&

@@ -6,7 +6,7 @@ import { podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-objec
 import { writeStatus } from "./sim-status.ts";
 
 /** Runs one step of the object's operator. @returns whether anything changed. */
-export function operate(object: SimObject, random: Random): boolean {
+export function stepOperator(object: SimObject, random: Random): boolean {
   if (object.isStuck) return false;
   const { live, pods } = object;
   const orphanedPod = pods.find(({ ownerUid }) => live === undefined || ownerUid !== uidOf(live));
@@ -62,7 +62,7 @@ function rollPods(object: SimObject, observed: JsonObject, random: Random): void
   else if (unreadyPod !== undefined) markReady(object, unreadyPod, spec);
   else if (oldest !== undefined && activePods.length >= slotCount) {
     updatePod(object, oldest, { isTerminating: true });
-  } else if (countOf(object, { pods, activePods }) < slotCount) addPod(object, observed);
+  } else if (countOccupiedSlots(object, { pods, activePods }) < slotCount) addPod(object, observed);
 }
 
 /** Chooses an unready pod of an older template, or a surplus pod. */
@@ -71,8 +71,9 @@ function choosePodToTerminate(podSets: {
   readonly old: readonly SimPod[];
   readonly slotCount: number;
 }): SimPod | undefined {
-  const broken = podSets.old.find((pod) => !pod.isReady);
-  if (broken !== undefined || podSets.activePods.length <= podSets.slotCount) return broken;
+  const unreadyOldPod = podSets.old.find((pod) => !pod.isReady);
+  if (unreadyOldPod !== undefined || podSets.activePods.length <= podSets.slotCount)
+    return unreadyOldPod;
   return podSets.old[0] ?? podSets.activePods[0];
 }
 
@@ -89,7 +90,7 @@ function surgeOf({ identity }: SimObject): number {
 }
 
 /** Counts the pods that occupy a replica slot. Terminating pods count, except in a Deployment. */
-function countOf(
+function countOccupiedSlots(
   object: SimObject,
   podSets: { readonly pods: readonly SimPod[]; readonly activePods: readonly SimPod[] },
 ): number {

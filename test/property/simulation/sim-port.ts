@@ -20,19 +20,19 @@ import type {
   WatchHandler,
   WatchState,
 } from "../../../src/ports/cluster-port.ts";
-import { patchOwners } from "../../support/agent/server-side-apply.ts";
-import { syncMap } from "../../support/agent/sync-map.ts";
+import { applyJsonPatch } from "../../support/agent/server-side-apply.ts";
+import { mirrorMap } from "../../support/agent/sync-map.ts";
 import type { SimServer } from "./sim-server.ts";
 
 /** Thrown when the agent's process is killed during a request. */
-export class Killed extends Error {}
+export class KilledError extends Error {}
 
 /** Callbacks that run before a request is served. */
 export interface PortHooks {
   /** The agent has decided on a request, but has not sent it yet. */
-  onBegin(line: Pick<RequestLine, "verb" | "key">): void;
+  onBegin(request: Pick<SimRequest, "verb" | "key">): void;
   /** May change the cluster first, or throw an API error or `Killed`. */
-  onRequest(line: RequestLine): void;
+  onRequest(request: SimRequest): void;
   onRead(key: ObjectKey): void;
   /** Wraps each write that is not a dry run. */
   write(key: ObjectKey, request: JsonObject, send: () => JsonObject): JsonObject;
@@ -43,7 +43,7 @@ export interface PortHooks {
   ): void;
 }
 
-export interface RequestLine {
+export interface SimRequest {
   readonly verb: "read" | "list" | "dry-run" | "apply" | "patch" | "delete" | "probe";
   readonly key: string;
   /** Executes the request on the server, for cases in which the agent gets no response. */
@@ -51,7 +51,7 @@ export interface RequestLine {
 }
 
 /** The verbs that change the cluster. */
-export const WRITES: ReadonlySet<RequestLine["verb"]> = new Set(["apply", "patch", "delete"]);
+export const WRITE_VERBS: ReadonlySet<SimRequest["verb"]> = new Set(["apply", "patch", "delete"]);
 
 /**
  * One agent process's connection to the cluster. Each watch may lag, but reads are always current.
@@ -142,7 +142,7 @@ export class SimPort implements ClusterPort {
       if (live === undefined || version !== resourceVersionOf(live)) {
         throw new ClusterError("conflict", `${key}: has changed`);
       }
-      const after = patchOwners(live, request.patch);
+      const after = applyJsonPatch(live, request.patch);
       this.#server.patch(key, after);
       return after;
     };
@@ -186,15 +186,15 @@ export class SimPort implements ClusterPort {
   }
 
   async #request(
-    verb: RequestLine["verb"],
+    verb: SimRequest["verb"],
     key: string,
     send: () => unknown = () => undefined,
   ): Promise<void> {
     this.#hooks.onBegin({ verb, key });
     await Promise.resolve();
-    if (this.isDead) throw new Killed();
+    if (this.isDead) throw new KilledError();
     this.#hooks.onRequest({ verb, key, send: () => void send() });
-    if (this.isDead) throw new Killed();
+    if (this.isDead) throw new KilledError();
     this.deliver();
   }
 }
@@ -207,7 +207,7 @@ export class SimWatch implements ResourceWatch {
   #onChange: WatchHandler | undefined;
   readonly #objects = new Map<ObjectKey, JsonObject>();
   #seenSerial = -1;
-  #state: WatchState = { ...EMPTY, objects: this.#objects };
+  #state: WatchState = { ...EMPTY_WATCH_STATE, objects: this.#objects };
 
   constructor(selection: Selection, server: SimServer, onChange: WatchHandler) {
     this.selection = selection;
@@ -219,7 +219,7 @@ export class SimWatch implements ResourceWatch {
   deliver(): void {
     if (this.isLagging || this.#seenSerial === this.#server.serial) return;
     this.#seenSerial = this.#server.serial;
-    const changed = syncMap(this.#objects, this.#server.select(this.selection));
+    const changed = mirrorMap(this.#objects, this.#server.select(this.selection));
     const version = this.#state.version + changed.length;
     this.#state = { ...this.#state, resourceVersion: this.#server.resourceVersion(), version };
     for (const key of changed) this.#onChange?.(key);
@@ -241,7 +241,7 @@ export class SimWatch implements ResourceWatch {
   }
 }
 
-const EMPTY: WatchState = {
+const EMPTY_WATCH_STATE: WatchState = {
   kind: "synced",
   reason: "",
   objects: new Map(),

@@ -21,7 +21,7 @@ import { newObject, podsOf, replicaSetName, type SimObject, type SimPod } from "
 /** The API server, which holds the true state. */
 export class SimServer {
   readonly objects: readonly SimObject[];
-  readonly #keyed: readonly (readonly [ObjectKey, SimObject])[];
+  readonly #keyedObjects: readonly (readonly [ObjectKey, SimObject])[];
   readonly #byKey: ReadonlyMap<string, SimObject>;
   /** Objects that the agent creates for itself, such as the state ConfigMap. */
   readonly #agentObjects = new Map<ObjectKey, JsonObject>();
@@ -35,8 +35,8 @@ export class SimServer {
     drawTraits: () => Pick<SimObject, "hasFinalizer" | "reportsEarly">,
   ) {
     this.objects = identities.map((identity) => newObject(identity, drawTraits()));
-    this.#keyed = this.objects.map((each) => [objectKey(objectIdOf(each.identity)), each]);
-    this.#byKey = new Map(this.#keyed);
+    this.#keyedObjects = this.objects.map((each) => [objectKey(objectIdOf(each.identity)), each]);
+    this.#byKey = new Map(this.#keyedObjects);
   }
 
   find(key: string): SimObject | undefined {
@@ -107,17 +107,21 @@ export class SimServer {
         ...(object.hasFinalizer ? { finalizers: ["example.com/slow"] } : {}),
       },
     };
-    const isHeld = object.hasFinalizer || podsOf(object).length > 0;
-    this.put(object, isHeld ? terminating : undefined);
+    const staysTerminating = object.hasFinalizer || podsOf(object).length > 0;
+    this.put(object, staysTerminating ? terminating : undefined);
   }
 
-  delete(key: ObjectKey, guard: { readonly uid: string; readonly resourceVersion: string }): void {
+  delete(
+    key: ObjectKey,
+    preconditions: { readonly uid: string; readonly resourceVersion: string },
+  ): void {
     const object = this.#byKey.get(key);
     const live = object?.live;
     if (object === undefined || live === undefined) return;
-    const hasOtherUid = guard.uid !== "" && guard.uid !== uidOf(live);
+    const hasOtherUid = preconditions.uid !== "" && preconditions.uid !== uidOf(live);
     const isNewer =
-      guard.resourceVersion !== "" && guard.resourceVersion !== resourceVersionOf(live);
+      preconditions.resourceVersion !== "" &&
+      preconditions.resourceVersion !== resourceVersionOf(live);
     if (hasOtherUid || isNewer) throw new ClusterError("conflict", `${key}: has changed`);
     this.remove(object, { isForeground: true });
   }
@@ -125,7 +129,7 @@ export class SimServer {
   select({ apiVersion, kind, labelSelector, name }: Selection): ReadonlyMap<ObjectKey, JsonObject> {
     const [label = "", value] = labelSelector.split("=");
     const found = new Map<ObjectKey, JsonObject>();
-    for (const [key, each] of this.#all(kind)) {
+    for (const [key, each] of this.#objectsOfKind(kind)) {
       const isSelected =
         each["apiVersion"] === apiVersion &&
         each["kind"] === kind &&
@@ -145,14 +149,14 @@ export class SimServer {
     return [...new Set(found)].toSorted();
   }
 
-  #all(kind: string): readonly KeyedObject[] {
+  #objectsOfKind(kind: string): readonly KeyedObject[] {
     switch (kind) {
       case "Pod":
         return this.objects.filter(({ identity }) => !hasHiddenPods(identity)).flatMap(podBodies);
       case "ReplicaSet":
-        return this.objects.flatMap((each) => each.replicaSets.map(keyed));
+        return this.objects.flatMap((each) => each.replicaSets.map(withKey));
       default:
-        return this.#keyed.flatMap(([key, { live }]) =>
+        return this.#keyedObjects.flatMap(([key, { live }]) =>
           live === undefined ? [] : [[key, live] as const],
         );
     }
@@ -175,11 +179,11 @@ export class SimServer {
 
 type KeyedObject = readonly [ObjectKey, JsonObject];
 
-function keyed(object: JsonObject): KeyedObject {
+function withKey(object: JsonObject): KeyedObject {
   return [objectKey(idOf(object)), object];
 }
 
-const bodies = new WeakMap<SimPod, KeyedObject>();
+const bodiesByPod = new WeakMap<SimPod, KeyedObject>();
 /**
  * The Pod objects for each list of pods. They are cached because most lists do not change between
  * passes.
@@ -190,8 +194,8 @@ function podBodies({ identity, pods }: SimObject): readonly KeyedObject[] {
   const cached = bodiesByPodList.get(pods);
   if (cached !== undefined) return cached;
   const podObjects = pods.map((pod) => {
-    const body = bodies.get(pod) ?? keyed(podBody(identity, pod));
-    bodies.set(pod, body);
+    const body = bodiesByPod.get(pod) ?? withKey(podBody(identity, pod));
+    bodiesByPod.set(pod, body);
     return body;
   });
   bodiesByPodList.set(pods, podObjects);

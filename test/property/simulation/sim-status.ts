@@ -7,7 +7,7 @@ import {
 import { generationOf } from "../../../src/core/model/object/live-object.ts";
 import { withStatus } from "../../support/agent/server-side-apply.ts";
 import { hasHiddenPods, type LiveSpec, readSpec, versionText } from "./desired-spec.ts";
-import { isRunning, podsOf, type SimObject, type SimPod } from "./sim-object.ts";
+import { podsMatchSpec, podsOf, type SimObject, type SimPod } from "./sim-object.ts";
 
 /**
  * Writes the status from the operator's view, which may be stale. With `reportsEarly`, it has the
@@ -19,26 +19,26 @@ export function writeStatus(
   { live, observed }: { readonly live: JsonObject; readonly observed: JsonObject },
 ): JsonObject {
   const spec = readSpec(observed);
-  const before = objectAt(live, "status") ?? {};
+  const oldStatus = objectAt(live, "status") ?? {};
   const observedGeneration = generationOf(observed) ?? 0;
   const status = {
-    ...(keepsOldStatus(object, before, spec) ? before : statusOf(object, spec)),
+    ...(keepsOldStatus(object, oldStatus, spec) ? oldStatus : statusOf(object, spec)),
     observedGeneration,
   };
-  return isJsonEqual(status, before) ? live : withStatus(live, status);
+  return isJsonEqual(status, oldStatus) ? live : withStatus(live, status);
 }
 
 /**
  * Whether the operator keeps its old status. This applies only to kinds whose pods are not visible,
  * while the reported version is the lowest running one and differs from the new one.
  */
-function keepsOldStatus(object: SimObject, before: JsonObject, { version }: LiveSpec): boolean {
+function keepsOldStatus(object: SimObject, oldStatus: JsonObject, { version }: LiveSpec): boolean {
   if (!object.reportsEarly || !hasHiddenPods(object.identity)) return false;
-  const lowest = lowestOf(podsOf(object));
-  return lowest !== version && textAt(before, "version") === versionText(lowest);
+  const lowest = lowestVersionOf(podsOf(object));
+  return lowest !== version && textAt(oldStatus, "version") === versionText(lowest);
 }
 
-function lowestOf(pods: readonly SimPod[]): number {
+function lowestVersionOf(pods: readonly SimPod[]): number {
   return Math.min(...pods.map((pod) => pod.version));
 }
 
@@ -48,24 +48,24 @@ function statusOf(object: SimObject, spec: LiveSpec): JsonObject {
 }
 
 function elasticStatus(pods: readonly SimPod[], spec: LiveSpec): JsonObject {
-  const isReady = isRunning(spec, pods);
+  const isReady = podsMatchSpec(spec, pods);
   return {
     phase: isReady ? "Ready" : "ApplyingChanges",
     health: isReady ? "green" : "yellow",
     availableNodes: pods.length,
-    ...(pods.length === 0 ? {} : { version: versionText(lowestOf(pods)) }),
+    ...(pods.length === 0 ? {} : { version: versionText(lowestVersionOf(pods)) }),
   };
 }
 
 function workloadStatus(pods: readonly SimPod[], spec: LiveSpec): JsonObject {
   const activePods = pods.filter((pod) => !pod.isTerminating);
-  const ready = activePods.filter((pod) => pod.isReady).length;
+  const readyCount = activePods.filter((pod) => pod.isReady).length;
   return {
     updateRevision: spec.revision,
     replicas: activePods.length,
     updatedReplicas: activePods.filter((pod) => pod.revision === spec.revision).length,
-    readyReplicas: ready,
-    availableReplicas: ready,
-    conditions: [{ type: "Available", status: ready >= spec.replicas ? "True" : "False" }],
+    readyReplicas: readyCount,
+    availableReplicas: readyCount,
+    conditions: [{ type: "Available", status: readyCount >= spec.replicas ? "True" : "False" }],
   };
 }

@@ -35,7 +35,7 @@ export class WriteMonitor {
   readonly #observer = new Observer();
   /** The agent's last apply of each object. */
   readonly #lastApplies = new Map<SimObject, AppliedRecord>();
-  readonly #writtenAt = new Map<SimObject, number>();
+  readonly #lastWriteSerials = new Map<SimObject, number>();
 
   constructor(server: SimServer) {
     this.#server = server;
@@ -55,20 +55,20 @@ export class WriteMonitor {
     agent: Writer,
   ): JsonObject {
     const { live } = object;
-    const now = currentState(object, this.#server.serial);
+    const stateBeforeWrite = currentState(object, this.#server.serial);
     const after = request.send();
     this.writes += 1;
     // A create has no precondition. If a user created the object since the agent's read, the apply
     // changes that object.
-    const isGuarded = resourceVersionOf(request.body) !== "";
-    const before = isGuarded ? now : absentState(now.serial);
-    if (after === live && isGuarded) {
+    const hasPrecondition = resourceVersionOf(request.body) !== "";
+    const before = hasPrecondition ? stateBeforeWrite : absentState(stateBeforeWrite.serial);
+    if (after === live && hasPrecondition) {
       this.violations.push(`o${object.identity.index}: a write changed nothing`);
     }
     this.#checkWrite(object, { before, body: request.body }, agent);
     // The agent has seen its own write, even without a read in this pass. It has not seen an object
     // that a user created since its snapshot.
-    if (isGuarded || live === undefined) agent.reads.set(object, this.#server.serial);
+    if (hasPrecondition || live === undefined) agent.reads.set(object, this.#server.serial);
     return after;
   }
 
@@ -80,7 +80,7 @@ export class WriteMonitor {
   ): void {
     const { objects, serial } = this.#server;
     const { live } = object;
-    const faults = checkDelete({
+    const violations = checkDelete({
       object,
       commit,
       hasPreconditions: request.hasPreconditions,
@@ -89,7 +89,7 @@ export class WriteMonitor {
     });
     request.send();
     this.deletes += 1;
-    if (live !== undefined) this.violations.push(...faults);
+    if (live !== undefined) this.violations.push(...violations);
   }
 
   #checkWrite(
@@ -102,11 +102,11 @@ export class WriteMonitor {
     const text = `${canonicalText(body["spec"] ?? {})} ${annotationOf(body, CONTROL_KEYS.after) ?? ""}`;
     const lastApply = lastVisibleApply(this.#lastApplies.get(object), {
       text,
-      isThere: before.isActive,
+      wasPresent: before.isActive,
       writer: agent,
     });
     const isChange = lastApply?.text !== text;
-    const faults = this.#observer.checkWrite({
+    const violations = this.#observer.checkWrite({
       object,
       before,
       version: readSpec(body).version,
@@ -116,15 +116,15 @@ export class WriteMonitor {
       desiredVersion: (index) => desiredVersionOf(commit, index),
       // The agent has also seen its own writes since the read.
       readAt: (other) =>
-        Math.max(reads.get(other) ?? this.#server.serial, this.#writtenAt.get(other) ?? 0),
+        Math.max(reads.get(other) ?? this.#server.serial, this.#lastWriteSerials.get(other) ?? 0),
       isChange,
     });
-    this.violations.push(...faults);
+    this.violations.push(...violations);
     this.#lastApplies.set(
       object,
       isChange ? { edges, text, writer: agent, before: lastApply } : lastApply,
     );
-    this.#writtenAt.set(object, this.#server.serial);
+    this.#lastWriteSerials.set(object, this.#server.serial);
   }
 
   /**
@@ -134,11 +134,11 @@ export class WriteMonitor {
   #dependentsOf(target: SimObject, commit: Commit | undefined): readonly SimObject[] {
     return this.#server.objects.filter((object) => {
       if (object.live === undefined) return false;
-      const git = edgeTo(commit?.specs[object.identity.index]?.edges, target);
+      const edgeInGit = edgeTo(commit?.specs[object.identity.index]?.edges, target);
       const last = isMember(object)
         ? edgeTo(this.#lastApplies.get(object)?.edges, target)
         : undefined;
-      return (git ?? last)?.gate === "lockstep";
+      return (edgeInGit ?? last)?.gate === "lockstep";
     });
   }
 }
@@ -149,11 +149,11 @@ export class WriteMonitor {
  */
 function lastVisibleApply(
   last: AppliedRecord | undefined,
-  write: { readonly text: string; readonly isThere: boolean; readonly writer: Writer },
+  write: { readonly text: string; readonly wasPresent: boolean; readonly writer: Writer },
 ): AppliedRecord | undefined {
-  const isUnknown =
-    last?.writer !== write.writer && !write.isThere && last?.before?.text === write.text;
-  return isUnknown ? last?.before : last;
+  const isUnrecorded =
+    last?.writer !== write.writer && !write.wasPresent && last?.before?.text === write.text;
+  return isUnrecorded ? last?.before : last;
 }
 
 function edgeTo(

@@ -64,9 +64,9 @@ export interface LiveEdit {
 }
 
 /** Draws a field below `spec` of a random object, and its live value. */
-export function drawLiveEdit(draw: Draw, values: readonly Json[]): LiveEdit {
-  const document = draw(fc.nat, { max: values.length - 1 });
-  const value = values[document] ?? null;
+export function drawLiveEdit(draw: Draw, documents: readonly Json[]): LiveEdit {
+  const document = draw(fc.nat, { max: documents.length - 1 });
+  const value = documents[document] ?? null;
   const isList = valueAt(value, "kind") === "List";
   let position: Position = {
     steps: isList ? ["items", 0, "spec"] : ["spec"],

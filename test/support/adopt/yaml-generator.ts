@@ -105,8 +105,9 @@ function drawKeys({ draw }: GeneratorState): readonly string[] {
 }
 
 function mapLines(state: GeneratorState, depth: number): readonly string[] {
-  const merge = state.anchors.findLast(({ isMap }) => isMap);
-  const first = merge !== undefined && chance(state.draw, 3) ? [`<<: *${merge.name}`] : [];
+  const mergeAnchor = state.anchors.findLast(({ isMap }) => isMap);
+  const first =
+    mergeAnchor !== undefined && chance(state.draw, 3) ? [`<<: *${mergeAnchor.name}`] : [];
   return [
     ...first,
     ...drawKeys(state).flatMap((key) => [
@@ -145,14 +146,14 @@ function listLines(state: GeneratorState, depth: number): readonly string[] {
 
 function drawValue(state: GeneratorState, depth: number): YamlValue {
   const { draw } = state;
-  const kind = draw(fc.nat, { max: depth > 0 ? 11 : 6 });
+  const roll = draw(fc.nat, { max: depth > 0 ? 11 : 6 });
   const alias = state.anchors.at(-1);
-  if (kind === 0 && alias !== undefined) return inline(`*${alias.name}`);
+  if (roll === 0 && alias !== undefined) return inline(`*${alias.name}`);
   const name = chance(draw, 5) ? `x${String(state.anchorCount++)}` : undefined;
-  const value = plainValue(state, kind, depth);
+  const value = drawUnanchoredValue(state, roll, depth);
   if (name === undefined) return value;
   const isMap =
-    value.inlineText.startsWith("{") || (value.inlineText === "" && !value.isList && kind > 6);
+    value.inlineText.startsWith("{") || (value.inlineText === "" && !value.isList && roll > 6);
   state.anchors.push({ name, isMap });
   return { ...value, inlineText: `&${name} ${value.inlineText}`.trimEnd() };
 }
@@ -161,14 +162,14 @@ function drawValue(state: GeneratorState, depth: number): YamlValue {
  * Draws a value without an anchor. `roll` selects its form: 0-3 scalar, 4 block text, 5-6 flow, 7-8
  * list, otherwise map.
  */
-function plainValue(state: GeneratorState, kind: number, depth: number): YamlValue {
-  if (kind <= 3) return inline(drawScalar(state));
-  if (kind === 4) return drawBlockText(state);
-  if (kind === 5) return inline(drawFlow(state, 2));
-  if (kind === 6) {
+function drawUnanchoredValue(state: GeneratorState, roll: number, depth: number): YamlValue {
+  if (roll <= 3) return inline(drawScalar(state));
+  if (roll === 4) return drawBlockText(state);
+  if (roll === 5) return inline(drawFlow(state, 2));
+  if (roll === 6) {
     return { inlineText: "{", nestedLines: ["a: 1, # one", 'b: "x"', "}"], isList: false };
   }
-  if (kind <= 8) return { inlineText: "", nestedLines: listLines(state, depth), isList: true };
+  if (roll <= 8) return { inlineText: "", nestedLines: listLines(state, depth), isList: true };
   return { inlineText: "", nestedLines: mapLines(state, depth - 1), isList: false };
 }
 
@@ -177,7 +178,7 @@ function inline(inlineText: string): YamlValue {
 }
 
 function drawBlockText({ draw }: GeneratorState): YamlValue {
-  const head = draw(() => fc.constantFrom("|", "|-", "|+", ">", ">-"));
+  const blockIndicator = draw(() => fc.constantFrom("|", "|-", "|+", ">", ">-"));
   const nestedLines = draw(() =>
     fc.constantFrom(
       ["one"],
@@ -186,7 +187,7 @@ function drawBlockText({ draw }: GeneratorState): YamlValue {
       ["# no comment", "  deeper", "end"],
     ),
   );
-  return { inlineText: head, nestedLines, isList: false };
+  return { inlineText: blockIndicator, nestedLines, isList: false };
 }
 
 const SCALARS: readonly string[] =

@@ -25,8 +25,8 @@ import type {
 import { withoutElasticGroups } from "../plan/graph-builders.ts";
 import { createObject } from "./fake-create.ts";
 import { findFakeKind, findFakeKinds, isSelected } from "./fake-kinds.ts";
-import { applyObject, isOutdated, patchOwners } from "./server-side-apply.ts";
-import { syncMap } from "./sync-map.ts";
+import { applyObject, isOutdated, applyJsonPatch } from "./server-side-apply.ts";
+import { mirrorMap } from "./sync-map.ts";
 
 /**
  * An in-memory cluster. Each request is recorded as a line (`apply ConfigMap/shop/a`, `dry-run …`,
@@ -186,7 +186,7 @@ export class FakeCluster implements ClusterPort {
     if (live === undefined || version !== resourceVersionOf(live)) {
       throw new ClusterError("conflict", `${key}: is another by now`);
     }
-    const object = patchOwners(live, request.patch);
+    const object = applyJsonPatch(live, request.patch);
     this.put(object);
     return object;
   }
@@ -366,7 +366,7 @@ class FakeWatch implements ResourceWatch {
         if (!objects.has(key)) this.#deletedJobs.set(key, job);
       }
     }
-    const changed = syncMap(this.#objects, objects);
+    const changed = mirrorMap(this.#objects, objects);
     this.#version += changed.length;
     return changed;
   }

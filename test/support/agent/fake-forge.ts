@@ -33,7 +33,7 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
   onRequest: (name: string) => void | Promise<void> = () => undefined;
   readonly #source: FakeSource;
   readonly #newestStatuses = new Map<string, CommitStatus>();
-  #commits = 0;
+  #commitCount = 0;
 
   constructor(source: FakeSource) {
     this.#source = source;
@@ -115,8 +115,8 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
       branchTip?.base === change.base &&
       serializeFiles(branchTip.files) === serializeFiles(change.files);
     if (isSame) return { kind: "same", commit: branchTip.commit };
-    this.#commits += 1;
-    this.branchTip = { ...change, commit: `offer-${this.#commits}`, isOurs: true };
+    this.#commitCount += 1;
+    this.branchTip = { ...change, commit: `offer-${this.#commitCount}`, isOurs: true };
     this.writes.push(`push ${[...change.files.keys()].join(", ")}`);
     return { kind: "pushed", commit: this.branchTip.commit };
   }

@@ -3,7 +3,7 @@ import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { type JsonObject, objectAt, valueAt } from "../../../src/core/model/object/json.ts";
 import { idOf } from "../../../src/core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../src/core/model/object/object-id.ts";
-import { settings } from "../manifests/kube-manifests.ts";
+import { configMapManifest } from "../manifests/kube-manifests.ts";
 import { openFakeStack } from "./fake-stack.ts";
 import { applyObject, editObject } from "./server-side-apply.ts";
 
@@ -43,13 +43,13 @@ export class FakeHookStack {
 
   /** Replaces the agent with a new one, which has no in-memory state. */
   restart(): void {
-    this.#fake = openFakeStack({ like: this.#fake });
+    this.#fake = openFakeStack({ reuseFrom: this.#fake });
   }
 
   async passes(count: number): Promise<void> {
     const { stack, cluster, clock } = this.#fake;
     for (let pass = 0; pass < count; pass += 1) {
-      await clock.pass(1_000);
+      await clock.advance(1_000);
       await stack.source.fetch();
       await stack.pass();
       for (const job of cluster.objects.values()) {
@@ -74,14 +74,14 @@ export class FakeHookStack {
   }
 
   create(object: JsonObject): void {
-    this.#fake.cluster.put(applyObject(undefined, inShop(object), "admin"));
+    this.#fake.cluster.put(applyObject(undefined, inShopNamespace(object), "admin"));
   }
 
-  patch(object: JsonObject, merge: JsonObject): void {
+  patch(object: JsonObject, mergePatch: JsonObject): void {
     const { cluster } = this.#fake;
     const live = cluster.objects.get(keyOf(object));
     assert.isDefined(live);
-    cluster.put(editObject(live, "admin", merge));
+    cluster.put(editObject(live, "admin", mergePatch));
   }
 
   delete(object: JsonObject): void {
@@ -89,15 +89,15 @@ export class FakeHookStack {
   }
 
   /** Patches the state ConfigMap. */
-  patchState(merge: JsonObject): void {
-    this.patch(settings("lockstep-shop", {}, { namespace: "agents" }), merge);
+  patchState(mergePatch: JsonObject): void {
+    this.patch(configMapManifest("lockstep-shop", {}, { namespace: "agents" }), mergePatch);
   }
 }
 
-function inShop(object: JsonObject): JsonObject {
+function inShopNamespace(object: JsonObject): JsonObject {
   return { ...object, metadata: { namespace: "shop", ...objectAt(object, "metadata") } };
 }
 
 function keyOf(object: JsonObject): ObjectKey {
-  return objectKey(idOf(inShop(object)));
+  return objectKey(idOf(inShopNamespace(object)));
 }

@@ -45,20 +45,20 @@ export function isSelected(object: JsonObject, labelSelector: string): boolean {
   return values.split(",").includes(labelOf(object, name) ?? "");
 }
 
-const CLUSTER_KINDS: ReadonlySet<string> = new Set(["Namespace", "ClusterRole"]);
+const CLUSTER_SCOPED_KINDS: ReadonlySet<string> = new Set(["Namespace", "ClusterRole"]);
 
 /** Fakes discovery: every kind is served, except those in `unservedKinds`. */
 export function findFakeKind(
   { group, kind, version = "v1" }: Parameters<ClusterPort["findKind"]>[0],
-  notServed: ReadonlySet<string>,
+  unservedKinds: ReadonlySet<string>,
 ): ServedKind | undefined {
-  if (notServed.has(kindKey({ group, kind }))) return undefined;
+  if (unservedKinds.has(kindKey({ group, kind }))) return undefined;
   return {
     group,
     version,
     kind,
     plural: `${kind.toLowerCase()}s`,
-    isNamespaced: !CLUSTER_KINDS.has(kind),
+    isNamespaced: !CLUSTER_SCOPED_KINDS.has(kind),
     facts: { hasStatusSubresource: false, declaresObservedGeneration: false },
   };
 }

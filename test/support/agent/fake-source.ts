@@ -34,11 +34,11 @@ export class FakeSource implements SourcePort {
       }
       const isLink = typeof entry === "object" && "symlink" in entry;
       const bytes = Buffer.from(isLink ? entry.symlink : entry);
-      const oid = idOf(bytes);
+      const oid = sha1Of(bytes);
       this.#blobs.set(oid, bytes);
       return { path, kind: isLink ? "symlink" : "file", oid };
     });
-    this.tip = idOf(JSON.stringify(files));
+    this.tip = sha1Of(JSON.stringify(files));
     this.#trees.set(this.tip, entries);
     for (const callback of this.#watchers) callback();
     return this.tip;
@@ -106,6 +106,6 @@ export class FakeSource implements SourcePort {
   }
 }
 
-function idOf(text: string | Buffer): string {
+function sha1Of(text: string | Buffer): string {
   return createHash("sha1").update(text).digest("hex");
 }

@@ -40,7 +40,7 @@ export interface FakeStack {
 export function openFakeStack(
   options: {
     readonly config?: readonly string[];
-    readonly like?: FakeStack;
+    readonly reuseFrom?: FakeStack;
     readonly name?: string;
     readonly promotion?: PromotionPort;
     readonly renderers?: readonly Renderer[];
@@ -50,7 +50,7 @@ export function openFakeStack(
     readonly registry?: StackRegistry;
   } = {},
 ): FakeStack {
-  const { cluster, source, reportBranch, clock, forge } = options.like ?? openFakePorts();
+  const { cluster, source, reportBranch, clock, forge } = options.reuseFrom ?? openFakePorts();
   const external = new FakeExternal();
   const warnings: string[] = [];
   const infos: string[] = [];

@@ -4,9 +4,9 @@ import type { PageDocument } from "../../../src/core/report/page-document.ts";
 /** A live view whose document the test sets. */
 export interface FakeView {
   readonly view: LiveView;
-  readonly show: (next: PageDocument) => void;
+  readonly setDocument: (next: PageDocument) => void;
   /** The number of subscribers. */
-  readonly watchers: () => number;
+  readonly subscriberCount: () => number;
 }
 
 export function fakeView(initialDocument: PageDocument): FakeView {
@@ -22,10 +22,10 @@ export function fakeView(initialDocument: PageDocument): FakeView {
         };
       },
     },
-    show(next) {
+    setDocument(next) {
       document = next;
       for (const listener of listeners) listener();
     },
-    watchers: () => listeners.size,
+    subscriberCount: () => listeners.size,
   };
 }

@@ -24,7 +24,7 @@ export const PROPOSAL_CONFIG: readonly string[] = [
  */
 export async function openProposalStack(...configLines: readonly string[]): Promise<FakeStack> {
   const fake = openFakeStack({
-    config: [...PROPOSAL_CONFIG, ...configLines.map((key) => `    ${key}`)],
+    config: [...PROPOSAL_CONFIG, ...configLines.map((line) => `    ${line}`)],
   });
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   await pass(fake);
@@ -64,7 +64,7 @@ export async function restartAgent(fake: FakeStack): Promise<FakeStack> {
     part.stop();
   }
   fake.forge.onRequest = () => undefined;
-  const restartedStack = openFakeStack({ config: PROPOSAL_CONFIG, like: fake });
+  const restartedStack = openFakeStack({ config: PROPOSAL_CONFIG, reuseFrom: fake });
   await pass(restartedStack);
   await restartedStack.stack.pullRequests.settle();
   return restartedStack;

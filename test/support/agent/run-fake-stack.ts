@@ -6,7 +6,7 @@ import type { FakeStack } from "./fake-stack.ts";
 
 export interface RunningStack {
   /** The number of passes so far. */
-  passes(): number;
+  passCount(): number;
   /** The status after each pass. */
   readonly statuses: StackStatus[];
   /**
@@ -14,7 +14,7 @@ export interface RunningStack {
    */
   readonly holders: string[];
   /** Fires the cron schedule. */
-  tick(): void;
+  fireSchedule(): void;
   stop(): Promise<void>;
 }
 
@@ -23,14 +23,14 @@ export function runFakeStack({ stack, clock }: FakeStack, lease?: LeasePort): Ru
   const abortController = new AbortController();
   const statuses: StackStatus[] = [];
   const holders: string[] = [];
-  const tickCallbacks: (() => void)[] = [];
+  const scheduleCallbacks: (() => void)[] = [];
   const loop = runStack(stack, {
     signal: abortController.signal,
     schedule: {
       repeat(_expression, callback) {
-        tickCallbacks.push(callback);
+        scheduleCallbacks.push(callback);
         return () => {
-          tickCallbacks.length = 0;
+          scheduleCallbacks.length = 0;
         };
       },
     },
@@ -43,12 +43,12 @@ export function runFakeStack({ stack, clock }: FakeStack, lease?: LeasePort): Ru
   });
   async function stop(): Promise<void> {
     abortController.abort();
-    await clock.pass(0);
+    await clock.advance(0);
     await loop;
   }
   onTestFinished(stop);
-  function tick(): void {
-    for (const callback of tickCallbacks) callback();
+  function fireSchedule(): void {
+    for (const callback of scheduleCallbacks) callback();
   }
-  return { passes: () => statuses.length, statuses, holders, tick, stop };
+  return { passCount: () => statuses.length, statuses, holders, fireSchedule, stop };
 }

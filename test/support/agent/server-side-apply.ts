@@ -26,8 +26,12 @@ export function applyObject(
   manager = "lockstep",
 ): JsonObject {
   const before = live ?? newObject(config);
-  const after = applyAs(manager, trackedPart(before), withoutManagedFields(trackedPart(config)));
-  return joinParts(before, after, { isNew: live === undefined });
+  const after = applyAs(
+    manager,
+    ownableFields(before),
+    withoutManagedFields(ownableFields(config)),
+  );
+  return buildStoredObject(before, after, { isNew: live === undefined });
 }
 
 /** Models an apply without field ownership, for an object that has only one writer. */
@@ -48,9 +52,9 @@ export function replaceObject(live: JsonObject | undefined, config: JsonObject):
 
 /** Models a merge patch by a manager. `null` removes a field. It cannot write the status. */
 export function editObject(live: JsonObject, manager: string, patch: JsonObject): JsonObject {
-  const tracked = trackedPart(live);
+  const tracked = ownableFields(live);
   const after = updateAs(manager, tracked, mergePatch(withoutManagedFields(tracked), patch));
-  return joinParts(live, after, { isNew: false });
+  return buildStoredObject(live, after, { isNew: false });
 }
 
 /** The last resourceVersion issued. All objects share this counter. */
@@ -77,15 +81,15 @@ function newObject(config: JsonObject): JsonObject {
 }
 
 /** The fields that managers can own, without identity, status and subresource entries. */
-function trackedPart(object: JsonObject): JsonObject {
+function ownableFields(object: JsonObject): JsonObject {
   const { apiVersion: _, kind: __, status: ___, metadata: ____, ...content } = object;
   const metadata = objectAt(object, "metadata") ?? {};
-  const keptMetadata = ["labels", "annotations"].flatMap((key) => {
+  const keptFields = ["labels", "annotations"].flatMap((key) => {
     const value = valueAt(metadata, key);
     return value === undefined ? [] : [[key, value] as const];
   });
   const managedFields = listAt(metadata, "managedFields").filter((each) => !isOfSubresource(each));
-  return { ...content, metadata: { ...Object.fromEntries(keptMetadata), managedFields } };
+  return { ...content, metadata: { ...Object.fromEntries(keptFields), managedFields } };
 }
 
 function withoutManagedFields(tracked: JsonObject): JsonObject {
@@ -97,7 +101,7 @@ function withoutManagedFields(tracked: JsonObject): JsonObject {
   return { ...tracked, metadata };
 }
 
-function joinParts(
+function buildStoredObject(
   before: JsonObject,
   after: JsonObject,
   { isNew }: { readonly isNew: boolean },
@@ -105,8 +109,8 @@ function joinParts(
   const { labels: _, annotations: __, ...identity } = objectAt(before, "metadata") ?? {};
   const { metadata: ___, ...content } = after;
   const { apiVersion = "", kind = "", status } = before;
-  const keptMetadata = objectAt(withoutManagedFields(after), "metadata");
-  const metadata = { ...identity, ...keptMetadata, ...managedFieldsOf(before, after) };
+  const keptFields = objectAt(withoutManagedFields(after), "metadata");
+  const metadata = { ...identity, ...keptFields, ...managedFieldsOf(before, after) };
   const body = { apiVersion, kind, ...content, ...(status === undefined ? {} : { status }) };
   if (!isNew && isJsonEqual({ ...body, metadata }, before)) return before;
   const hasSpecChanged = isNew || !isJsonEqual(valueAt(before, "spec"), valueAt(content, "spec"));
@@ -138,7 +142,7 @@ function isOfSubresource(entry: Json): boolean {
 
 function mergePatch(value: JsonObject, patch: JsonObject): JsonObject {
   const removedKeys = new Set(Object.keys(patch).filter((key) => patch[key] === null));
-  const keptMetadata = Object.entries(value).filter(([key]) => !removedKeys.has(key));
+  const keptFields = Object.entries(value).filter(([key]) => !removedKeys.has(key));
   const patchedEntries = Object.entries(patch).flatMap(
     ([key, part]): (readonly [string, Json])[] => {
       if (part === null) return [];
@@ -147,7 +151,7 @@ function mergePatch(value: JsonObject, patch: JsonObject): JsonObject {
       return [[key, isMerged ? mergePatch(currentValue, part) : part]];
     },
   );
-  return { ...Object.fromEntries(keptMetadata), ...Object.fromEntries(patchedEntries) };
+  return { ...Object.fromEntries(keptFields), ...Object.fromEntries(patchedEntries) };
 }
 
 /** The live object as the server would store it with this status, written by its controller. */
@@ -177,11 +181,11 @@ export function withStatus(live: JsonObject, status: JsonObject): JsonObject {
 }
 
 /** The live object after a JSON patch. Throws if the patch is invalid for it. */
-export function patchOwners(live: JsonObject, patch: readonly Operation[]): JsonObject {
+export function applyJsonPatch(live: JsonObject, patch: readonly Operation[]): JsonObject {
   const patched = jsonPatch.applyPatch(live, [...patch], true, false).newDocument;
-  const keptMetadata = objectAt(patched, "metadata", "annotations") ?? {};
+  const keptFields = objectAt(patched, "metadata", "annotations") ?? {};
   const removedKeys = Object.keys(objectAt(live, "metadata", "annotations") ?? {}).filter(
-    (key) => !(key in keptMetadata),
+    (key) => !(key in keptFields),
   );
   const metadata = { ...objectAt(patched, "metadata"), resourceVersion: nextVersion() };
   if (removedKeys.length === 0) return { ...patched, metadata };

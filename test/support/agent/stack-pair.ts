@@ -33,19 +33,19 @@ export async function makeStackPair(): Promise<StackPair> {
 }
 
 /** Opens the first stack. The option `family` lists the stacks that share an agent. */
-export async function openFirst(family: StackPair): Promise<TestStack> {
-  return openTestStack({ name: family.names[0], family });
+export async function openFirst(stackPair: StackPair): Promise<TestStack> {
+  return openTestStack({ name: stackPair.names[0], agentStacks: stackPair });
 }
 
 /** Opens the second stack, in the namespace of the first. */
-export async function openSecond(family: StackPair, first: TestStack): Promise<TestStack> {
-  const { namespace, agentNamespace, repository: url } = first;
-  const [, name] = family.names;
+export async function openSecond(stackPair: StackPair, first: TestStack): Promise<TestStack> {
+  const { namespace, agentNamespace, repository } = first;
+  const [, name] = stackPair.names;
   return openTestStack({
     name,
     namespace,
     agentNamespace,
-    repository: family.repositories.get(name) ?? "",
-    family: { ...family, repositories: new Map([[family.names[0], url]]) },
+    repository: stackPair.repositories.get(name) ?? "",
+    agentStacks: { ...stackPair, repositories: new Map([[stackPair.names[0], repository]]) },
   });
 }

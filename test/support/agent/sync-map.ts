@@ -1,14 +1,14 @@
 /** Makes `target` equal to `source` in place, and returns the keys that changed. */
-export function syncMap<Key, Value>(
+export function mirrorMap<Key, Value>(
   target: Map<Key, Value>,
   source: ReadonlyMap<Key, Value>,
 ): Key[] {
-  const changed = [...target.keys()].filter((key) => !source.has(key));
-  for (const key of changed) target.delete(key);
+  const changedKeys = [...target.keys()].filter((key) => !source.has(key));
+  for (const key of changedKeys) target.delete(key);
   for (const [key, value] of source) {
     if (target.get(key) === value) continue;
     target.set(key, value);
-    changed.push(key);
+    changedKeys.push(key);
   }
-  return changed;
+  return changedKeys;
 }

@@ -13,11 +13,11 @@ const ROOT = join(import.meta.dirname, "../../..");
 
 const browser = await launchChromium();
 const folder = await mkdtemp(join(tmpdir(), "lockstep-screenshot-"));
-const [port, probes] = await freePorts(2);
+const [pagePort, probesPort] = await freePorts(2);
 const config = await readFile(join(ROOT, "agent.config.yaml"), "utf8");
 await writeFile(
   join(folder, "agent.config.yaml"),
-  config.replace(":8080", `:${port}`).replace(":8081", `:${probes}`),
+  config.replace(":8080", `:${pagePort}`).replace(":8081", `:${probesPort}`),
 );
 await cp(join(ROOT, "manifests-example"), join(folder, "manifests-example"), { recursive: true });
 
@@ -33,7 +33,7 @@ for (const stream of [agent.stdout, agent.stderr]) {
 try {
   await eventually("in sync", () => output.includes("example: in sync"), { timeoutMs: 120_000 });
   const page = await browser.newPage({ viewport: { width: 1400, height: 510 } });
-  await page.goto(`http://127.0.0.1:${port}`);
+  await page.goto(`http://127.0.0.1:${pagePort}`);
   await commitUpgrade(join(folder, ".lockstep/repository"));
   await page.getByText("4 of 10 objects ready").first().waitFor();
   await page.screenshot({

@@ -16,12 +16,12 @@ export function readConfig(text: string): ReturnType<typeof parseConfig> {
  * Each problem as `line:column what -> expected`, or `ok` and the warnings for a valid
  * configuration.
  */
-export function briefConfig(text: string): readonly string[] {
+export function summarizeConfig(text: string): readonly string[] {
   const parsed = readConfig(text);
   if (parsed.ok) {
     return [
       "ok",
-      ...parsed.value.warnings.map((lint) => `${lineAndColumn(lint.where)} ${lint.what}`),
+      ...parsed.value.warnings.map((warning) => `${lineAndColumn(warning.where)} ${warning.what}`),
     ];
   }
   return parsed.problems.map(
@@ -34,7 +34,7 @@ function lineAndColumn(where: string): string {
 }
 
 /** The minimal configuration with more lines in its stack. They begin at line 5, column 5. */
-export function stackWith(lines: string): string {
+export function configWithStackLines(lines: string): string {
   return `${MINIMAL_CONFIG}${lines
     .split("\n")
     .map((line) => `    ${line}`)

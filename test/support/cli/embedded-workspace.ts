@@ -15,8 +15,8 @@ export interface EmbeddedWorkspace {
   readonly kubeconfig: string;
   readonly repository: string;
   /** `http://127.0.0.1:<port>`. */
-  readonly page: string;
-  readonly probes: string;
+  readonly pageUrl: string;
+  readonly probesUrl: string;
 }
 
 const EXAMPLE = join(import.meta.dirname, "../../../manifests-example");
@@ -27,10 +27,10 @@ export async function openEmbeddedWorkspace(
 ): Promise<EmbeddedWorkspace> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-embedded-"));
   onTestFinished(async () => rm(folder, { recursive: true, force: true }));
-  const [page = 0, probes = 0] = await freePorts(2);
+  const [pagePort = 0, probesPort = 0] = await freePorts(2);
   const config = {
     cluster: { name: "demo", connect: "embedded", embedded },
-    agent: { page: `127.0.0.1:${page}`, probes: `127.0.0.1:${probes}` },
+    agent: { page: `127.0.0.1:${pagePort}`, probes: `127.0.0.1:${probesPort}` },
     stacks: [{ name: "example", source: { url: ".lockstep/repository" } }],
   };
   await writeFile(join(folder, "agent.config.yaml"), stringify(config));
@@ -39,7 +39,7 @@ export async function openEmbeddedWorkspace(
     folder,
     kubeconfig: join(folder, ".lockstep/kubeconfig"),
     repository: join(folder, ".lockstep/repository"),
-    page: `http://127.0.0.1:${page}`,
-    probes: `http://127.0.0.1:${probes}`,
+    pageUrl: `http://127.0.0.1:${pagePort}`,
+    probesUrl: `http://127.0.0.1:${probesPort}`,
   };
 }

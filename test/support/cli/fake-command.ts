@@ -1,4 +1,4 @@
-import { sha256 } from "../../../src/adapters/digest/digests.ts";
+import { sha256Base64Url } from "../../../src/adapters/digest/digests.ts";
 import { parseArguments } from "../../../src/cli/arguments/parser.ts";
 import type { CommandContext } from "../../../src/cli/context/command-context.ts";
 import { runCommand } from "../../../src/cli/dispatch.ts";
@@ -9,7 +9,7 @@ import { PLAIN_RENDERERS } from "../agent/plain-renderers.ts";
 import { runFakeStack } from "../agent/run-fake-stack.ts";
 import type { LockstepResult } from "./run-lockstep.ts";
 
-const PLAIN = choosePalette({ isTerminal: false, noColor: "", term: "" });
+const PLAIN_PALETTE = choosePalette({ isTerminal: false, noColor: "", term: "" });
 
 /**
  * The configuration that `openFakeStack` uses. Its stack comes last, so appended lines extend the
@@ -34,7 +34,7 @@ export async function openSyncedStack(files: Readonly<Record<string, string>>): 
   const fake = openFakeStack();
   fake.source.commit(files);
   const agent = runFakeStack(fake);
-  await fake.clock.pass(5_000);
+  await fake.clock.advance(5_000);
   await agent.stop();
   fake.cluster.requests.length = 0;
   return fake;
@@ -69,7 +69,7 @@ export async function runFakeCommand(
     readConfig: async (path) => ({ ok: true, value: files[path] ?? configText }),
     // Reuses the fake's cluster and repository (`like`). This process holds the Lease (`held`).
     openStack: async () => ({
-      stack: openFakeStack({ like: fake, config }).stack,
+      stack: openFakeStack({ reuseFrom: fake, config }).stack,
       lease: fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }),
     }),
     openSource: () => source,
@@ -81,7 +81,7 @@ export async function runFakeCommand(
       listResources: async () => RESOURCES,
       isAllowed: async () => true,
     }),
-    sha256,
+    sha256: sha256Base64Url,
     log: {
       debug: () => undefined,
       info: logAt("info"),
@@ -94,14 +94,14 @@ export async function runFakeCommand(
     },
     stderr: {
       isTerminal: false,
-      palette: PLAIN,
+      palette: PLAIN_PALETTE,
       columns: () => Infinity,
       rows: () => Infinity,
       write(text) {
         output.stderr += text;
       },
     },
-    palette: PLAIN,
+    palette: PLAIN_PALETTE,
     now: () => clock.now(),
     signal: new AbortController().signal,
   };

@@ -85,11 +85,11 @@ async function kill(child: ChildProcess): Promise<void> {
 function configText(
   { agentNamespace, name, namespace, source, user }: TestStack,
   lines: readonly string[],
-  { page, probes }: NonNullable<StartOptions["ports"]>,
+  { page: pagePort, probes: probesPort }: NonNullable<StartOptions["ports"]>,
 ): string {
   return [
     `cluster: { name: test, connect: kubeconfig, kubeconfig: ${user.kubeconfig} }`,
-    `agent: { namespace: ${agentNamespace}, page: "127.0.0.1:${page}", probes: "127.0.0.1:${probes}" }`,
+    `agent: { namespace: ${agentNamespace}, page: "127.0.0.1:${pagePort}", probes: "127.0.0.1:${probesPort}" }`,
     "stacks:",
     `  - name: ${name}`,
     `    source: ${JSON.stringify(source)}`,

@@ -17,7 +17,7 @@ export interface QuickStart {
   readonly kubeconfig: string;
   readonly agent: RunningLockstep;
   /** `http://127.0.0.1:<port>` */
-  readonly page: string;
+  readonly pageUrl: string;
   /** A separate client for the embedded cluster. */
   readonly cluster: KubeClient;
   close(): Promise<void>;
@@ -30,11 +30,11 @@ export interface QuickStart {
 export async function runQuickStart(): Promise<QuickStart> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-quick-start-"));
   await cp(join(ROOT, "manifests-example"), join(folder, "manifests-example"), { recursive: true });
-  const [page = 0, probes = 0] = await freePorts(2);
+  const [pagePort = 0, probesPort = 0] = await freePorts(2);
   const shippedConfig = await readFile(join(ROOT, "agent.config.yaml"), "utf8");
   const config = shippedConfig
-    .replace("127.0.0.1:8080", `127.0.0.1:${page}`)
-    .replace("127.0.0.1:8081", `127.0.0.1:${probes}`)
+    .replace("127.0.0.1:8080", `127.0.0.1:${pagePort}`)
+    .replace("127.0.0.1:8081", `127.0.0.1:${probesPort}`)
     .replace(/^ {2}connect: embedded.*$/m, "$&\n  embedded: { podStart: 100ms }")
     .concat("    reports: { every: 1s }\n");
   await writeFile(join(folder, "agent.config.yaml"), config);
@@ -57,7 +57,7 @@ export async function runQuickStart(): Promise<QuickStart> {
     repository: join(folder, ".lockstep/repository"),
     kubeconfig,
     agent,
-    page: `http://127.0.0.1:${page}`,
+    pageUrl: `http://127.0.0.1:${pagePort}`,
     cluster,
     async close() {
       await cluster.close();

@@ -11,11 +11,11 @@ import { openWorkspace, type Workspace } from "./workspace.ts";
 export interface Replica extends RunningLockstep {
   /** The replica's user name in the audit log. */
   readonly user: string;
-  readonly probes: string;
+  readonly probesUrl: string;
   status(): Promise<readonly StackStatus[]>;
 }
 
-interface ReplicaSet extends Workspace {
+interface ReplicaWorkspace extends Workspace {
   start(stacks: readonly JsonObject[], kubeconfig?: string): Promise<Replica>;
   /** `data.value` of the ConfigMaps in the cluster, by name. */
   readonly values: () => Promise<Record<string, string>>;
@@ -29,7 +29,7 @@ interface ReplicaSet extends Workspace {
  * A workspace for agent replicas that share a namespace and a repository. They are killed when the
  * test ends.
  */
-export async function openReplicaSet(context: TestContext): Promise<ReplicaSet> {
+export async function openReplicaWorkspace(context: TestContext): Promise<ReplicaWorkspace> {
   const workspace = await openWorkspace();
   const { folder, namespace, agentNamespace } = workspace;
   const configMaps = { apiVersion: "v1", kind: "ConfigMap", namespace };
@@ -38,10 +38,15 @@ export async function openReplicaSet(context: TestContext): Promise<ReplicaSet> 
     ...workspace,
     async start(stacks, kubeconfig) {
       const user = await reserveUser();
-      const [page, probes] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+      const [pageAddress, probesAddress] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
       const config = {
         cluster: { name: "test", connect: "kubeconfig", kubeconfig: kubeconfig ?? user.kubeconfig },
-        agent: { namespace: agentNamespace, workDir: user.name, page, probes },
+        agent: {
+          namespace: agentNamespace,
+          workDir: user.name,
+          page: pageAddress,
+          probes: probesAddress,
+        },
         stacks: stacks.map((stack) => ({
           namespace,
           source: { url: workspace.repository },
@@ -66,8 +71,9 @@ export async function openReplicaSet(context: TestContext): Promise<ReplicaSet> 
       return {
         ...running,
         user: user.name,
-        probes: `http://${probes}`,
-        status: async () => (await (await fetch(`http://${page}/status.json`)).json()).stacks,
+        probesUrl: `http://${probesAddress}`,
+        status: async () =>
+          (await (await fetch(`http://${pageAddress}/status.json`)).json()).stacks,
       };
     },
     async values() {

@@ -14,7 +14,7 @@ export interface ConfigChange {
   readonly source?: JsonObject;
   readonly stack?: JsonObject;
   /** Additional stacks. */
-  readonly more?: readonly JsonObject[];
+  readonly extraStacks?: readonly JsonObject[];
 }
 
 /** A folder with a configuration file and a repository, for one stack on the real cluster. */
@@ -25,8 +25,8 @@ export interface Workspace {
   readonly agentNamespace: string;
   readonly user: TestUser;
   /** `http://127.0.0.1:<port>`, where `run` serves the page and the probes. */
-  readonly page: string;
-  readonly probes: string;
+  readonly pageUrl: string;
+  readonly probesUrl: string;
   /** Writes `agent.config.yaml`. */
   configure(change?: ConfigChange): Promise<void>;
   /** Commits on top of the commit `from`, which defaults to the branch's tip. */
@@ -40,18 +40,18 @@ export interface Workspace {
 export async function openWorkspace(): Promise<Workspace> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-cli-"));
   const repository = await makeRepository(join(folder, "repository.git"));
-  const [page = 0, probes = 0] = await freePorts(2);
+  const [pagePort = 0, probesPort = 0] = await freePorts(2);
   const namespace = await freshNamespace();
   const user = await reserveUser();
-  const settings: WorkspaceSettings = { namespace, page, probes, user };
+  const settings: WorkspaceSettings = { namespace, pagePort, probesPort, user };
   const workspace: Workspace = {
     folder,
     namespace,
     user,
     repository,
     agentNamespace: agentNamespaceOf(namespace),
-    page: `http://127.0.0.1:${page}`,
-    probes: `http://127.0.0.1:${probes}`,
+    pageUrl: `http://127.0.0.1:${pagePort}`,
+    probesUrl: `http://127.0.0.1:${probesPort}`,
     async configure(change = {}) {
       await writeFile(join(folder, "agent.config.yaml"), stringify(configOf(settings, change)));
     },
@@ -68,8 +68,8 @@ export async function openWorkspace(): Promise<Workspace> {
 
 interface WorkspaceSettings {
   readonly namespace: string;
-  readonly page: number;
-  readonly probes: number;
+  readonly pagePort: number;
+  readonly probesPort: number;
   readonly user: TestUser;
 }
 
@@ -78,7 +78,7 @@ function agentNamespaceOf(namespace: string): string {
 }
 
 function configOf(
-  { namespace, page, probes, user }: WorkspaceSettings,
+  { namespace, pagePort, probesPort, user }: WorkspaceSettings,
   change: ConfigChange,
 ): JsonObject {
   return {
@@ -90,8 +90,8 @@ function configOf(
     },
     agent: {
       namespace: agentNamespaceOf(namespace),
-      page: `127.0.0.1:${page}`,
-      probes: `127.0.0.1:${probes}`,
+      page: `127.0.0.1:${pagePort}`,
+      probes: `127.0.0.1:${probesPort}`,
       ...change.agent,
     },
     stacks: [
@@ -101,7 +101,7 @@ function configOf(
         namespace,
         ...change.stack,
       },
-      ...(change.more ?? []),
+      ...(change.extraStacks ?? []),
     ],
   };
 }

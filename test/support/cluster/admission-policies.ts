@@ -1,17 +1,17 @@
 import { onTestFinished } from "vitest";
 import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
-import { settings } from "../manifests/kube-manifests.ts";
+import { configMapManifest } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
 import { KubeError, type Target } from "./kube-client.ts";
 import { admin } from "./real-cluster.ts";
 
-const GROUP = "admissionregistration.k8s.io/v1";
+const API_VERSION = "admissionregistration.k8s.io/v1";
 
 /**
  * Installs a ValidatingAdmissionPolicy that rejects ConfigMaps with `data.forbidden` in one
  * namespace. It is in effect on return, and is removed after the test.
  */
-export async function denyForbiddenSettings(namespace: string): Promise<void> {
+export async function denyForbiddenConfigMaps(namespace: string): Promise<void> {
   await denyByPolicy(namespace, {
     rule: {
       apiGroups: [""],
@@ -21,7 +21,7 @@ export async function denyForbiddenSettings(namespace: string): Promise<void> {
     },
     expression: "!has(object.data) || !('forbidden' in object.data)",
     probe: async () => {
-      await admin().create(settings("policy-probe", { forbidden: "1" }, { namespace }), {
+      await admin().create(configMapManifest("policy-probe", { forbidden: "1" }, { namespace }), {
         isDryRun: true,
       });
     },
@@ -98,14 +98,14 @@ export async function denyRollouts(workload: Target): Promise<() => Promise<void
 
 function bindingIn(namespace: string): Target {
   return {
-    apiVersion: GROUP,
+    apiVersion: API_VERSION,
     kind: "ValidatingAdmissionPolicyBinding",
     name: `no-forbidden-${namespace}`,
   };
 }
 
-function withMetadata(object: JsonObject, more: JsonObject): JsonObject {
-  return { ...object, metadata: { ...objectAt(object, "metadata"), ...more } };
+function withMetadata(object: JsonObject, extraMetadata: JsonObject): JsonObject {
+  return { ...object, metadata: { ...objectAt(object, "metadata"), ...extraMetadata } };
 }
 
 interface Policy {
@@ -118,14 +118,14 @@ interface Policy {
 
 async function denyByPolicy(namespace: string, { rule, expression, probe }: Policy): Promise<void> {
   const name = `no-forbidden-${namespace}`;
-  const policy = { apiVersion: GROUP, kind: "ValidatingAdmissionPolicy", name };
+  const policy = { apiVersion: API_VERSION, kind: "ValidatingAdmissionPolicy", name };
   const binding = bindingIn(namespace);
   onTestFinished(async () => {
     await admin().delete(binding);
     await admin().delete(policy);
   });
   await admin().create({
-    apiVersion: GROUP,
+    apiVersion: API_VERSION,
     kind: policy.kind,
     metadata: { name },
     spec: {
@@ -138,7 +138,7 @@ async function denyByPolicy(namespace: string, { rule, expression, probe }: Poli
     },
   });
   await admin().create({
-    apiVersion: GROUP,
+    apiVersion: API_VERSION,
     kind: binding.kind,
     metadata: { name },
     spec: { policyName: name, validationActions: ["Deny"] },

@@ -13,7 +13,7 @@ export interface AuditFilter {
   readonly isWrite?: boolean;
 }
 
-const WRITES: ReadonlySet<string> = new Set([
+const WRITE_VERBS: ReadonlySet<string> = new Set([
   "create",
   "update",
   "patch",
@@ -65,6 +65,6 @@ function matchesFilter(entry: AuditEntry, filter: AuditFilter): boolean {
     (filter.user ?? entry.user) === entry.user &&
     (filter.namespace ?? entry.namespace) === entry.namespace &&
     (filter.resource ?? entry.resource) === entry.resource &&
-    (filter.isWrite !== true || (WRITES.has(entry.verb) && !entry.isDryRun))
+    (filter.isWrite !== true || (WRITE_VERBS.has(entry.verb) && !entry.isDryRun))
   );
 }

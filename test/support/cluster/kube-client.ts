@@ -52,8 +52,8 @@ export class KubeError extends Error {
   readonly status: number;
   readonly body: JsonObject;
 
-  constructor(what: string, response: KubeResponse) {
-    super(`${what}: ${response.status} ${textAt(response.body, "message") ?? ""}`);
+  constructor(requestLabel: string, response: KubeResponse) {
+    super(`${requestLabel}: ${response.status} ${textAt(response.body, "message") ?? ""}`);
     this.status = response.status;
     this.body = response.body;
   }
@@ -157,15 +157,17 @@ export class KubeClient {
     return this.#requestOnce(input);
   }
 
-  async #requestOnce({ method, path, body, ...types }: KubeRequest): Promise<KubeResponse> {
+  async #requestOnce({ method, path, body, ...mediaTypes }: KubeRequest): Promise<KubeResponse> {
     const response = await request(this.address.url + path, {
       method,
       dispatcher: this.#agent,
       headers: {
         authorization: `Bearer ${this.address.token}`,
         "user-agent": this.#userAgent,
-        accept: types.accept ?? "application/json",
-        ...(body === undefined ? {} : { "content-type": types.contentType ?? "application/json" }),
+        accept: mediaTypes.accept ?? "application/json",
+        ...(body === undefined
+          ? {}
+          : { "content-type": mediaTypes.contentType ?? "application/json" }),
       },
       body: body === undefined ? null : JSON.stringify(body),
     });
@@ -254,8 +256,8 @@ function onlyEntry(
   throw new Error("an empty patch");
 }
 
-function bodyOf(what: string, response: KubeResponse): JsonObject {
-  if (response.status >= 400) throw new KubeError(what, response);
+function bodyOf(requestLabel: string, response: KubeResponse): JsonObject {
+  if (response.status >= 400) throw new KubeError(requestLabel, response);
   return response.body;
 }
 

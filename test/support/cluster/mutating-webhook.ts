@@ -12,13 +12,13 @@ import {
   objectAt,
   valueAt,
 } from "../../../src/core/model/object/json.ts";
-import { settings } from "../manifests/kube-manifests.ts";
+import { configMapManifest } from "../manifests/kube-manifests.ts";
 import { makeCertificate } from "../network/make-certificate.ts";
 import { eventually } from "../runner/eventually.ts";
 import { admin } from "./real-cluster.ts";
 
-const GROUP = "admissionregistration.k8s.io/v1";
-const PROBE = "webhook-probe";
+const API_VERSION = "admissionregistration.k8s.io/v1";
+const PROBE_NAME = "webhook-probe";
 
 export interface WebhookRule {
   readonly namespace: string;
@@ -43,7 +43,7 @@ export async function installWebhook(rule: WebhookRule): Promise<void> {
   const address = server.address();
   const port = typeof address === "object" && address !== null ? address.port : 0;
   const name = `webhook-${rule.namespace}`;
-  const target = { apiVersion: GROUP, kind: "MutatingWebhookConfiguration", name };
+  const target = { apiVersion: API_VERSION, kind: "MutatingWebhookConfiguration", name };
   onTestFinished(async () => {
     await admin().delete(target);
     server.closeAllConnections();
@@ -61,7 +61,7 @@ async function respond(
 ): Promise<void> {
   const review: unknown = await json(request);
   response.writeHead(200, { "content-type": "application/json" });
-  response.end(JSON.stringify(answer(review, rule)));
+  response.end(JSON.stringify(buildReviewResponse(review, rule)));
 }
 
 function configuration(
@@ -78,7 +78,7 @@ function configuration(
     resources: [resource],
   }));
   return {
-    apiVersion: GROUP,
+    apiVersion: API_VERSION,
     kind: "MutatingWebhookConfiguration",
     metadata: { name: endpoint.name },
     webhooks: [
@@ -99,7 +99,7 @@ function configuration(
   };
 }
 
-function answer(review: unknown, rule: WebhookRule): JsonObject {
+function buildReviewResponse(review: unknown, rule: WebhookRule): JsonObject {
   const request = isJsonObject(review) ? objectAt(review, "request") : undefined;
   const object = objectAt(request, "object") ?? {};
   const patch = choosePatch(rule, request, object);
@@ -124,12 +124,14 @@ function choosePatch(
   request: JsonObject | undefined,
   object: JsonObject,
 ): readonly Json[] {
-  const isProbe = valueAt(object, "metadata", "name") === PROBE;
+  const isProbe = valueAt(object, "metadata", "name") === PROBE_NAME;
   if (isProbe) return [{ op: "add", path: "/data", value: { seen: "yes" } }];
   return matchesRule(rule, request) ? rule.mutate(object) : [];
 }
 
 async function isInEffect(namespace: string): Promise<boolean> {
-  const probe = await admin().create(settings(PROBE, {}, { namespace }), { isDryRun: true });
+  const probe = await admin().create(configMapManifest(PROBE_NAME, {}, { namespace }), {
+    isDryRun: true,
+  });
   return valueAt(probe, "data", "seen") === "yes";
 }

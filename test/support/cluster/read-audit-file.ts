@@ -41,13 +41,13 @@ export interface AuditEntry {
  */
 export async function readAuditFile(
   path: string,
-  from: number,
+  byteOffset: number,
   requiredText = "",
 ): Promise<readonly AuditEntry[]> {
-  const start = Math.max(from - 1, 0);
+  const start = Math.max(byteOffset - 1, 0);
   const lines = (await textOf(createReadStream(path, { start }))).split("\n");
   return lines
-    .slice(from === 0 ? 0 : 1, -1)
+    .slice(byteOffset === 0 ? 0 : 1, -1)
     .filter((line) => line.includes(requiredText))
     .flatMap((line) => parseEntry(line) ?? []);
 }

@@ -44,20 +44,23 @@ function isPodSettled(pod: JsonObject): boolean {
 /** Whether the workload's status matches its pods, and its controller has nothing left to do. */
 function isRolledOut(workload: JsonObject, pods: readonly JsonObject[]): boolean {
   if (textAt(workload, "metadata", "deletionTimestamp") !== undefined) return true;
-  const wanted = numberAt(workload, "spec", "replicas");
+  const desiredReplicas = numberAt(workload, "spec", "replicas");
   const doesStatusMatchPods =
     numberAt(workload, "status", "observedGeneration") ===
       numberAt(workload, "metadata", "generation") &&
     countAt(workload, "replicas") === pods.length &&
     countAt(workload, "readyReplicas") === pods.filter(isReady).length;
   // A StatefulSet does not replace a pod that never got ready.
-  const isReplaced = isStatefulSet(workload) || countAt(workload, "updatedReplicas") === wanted;
+  const isReplaced =
+    isStatefulSet(workload) || countAt(workload, "updatedReplicas") === desiredReplicas;
   if (pods.some(isStuck)) return doesStatusMatchPods && isReplaced;
-  const counts = ["replicas", "readyReplicas", "updatedReplicas", "availableReplicas"];
+  const countFields = ["replicas", "readyReplicas", "updatedReplicas", "availableReplicas"];
   const isCurrent =
     textAt(workload, "status", "currentRevision") === textAt(workload, "status", "updateRevision");
   return (
-    doesStatusMatchPods && isCurrent && counts.every((field) => countAt(workload, field) === wanted)
+    doesStatusMatchPods &&
+    isCurrent &&
+    countFields.every((field) => countAt(workload, field) === desiredReplicas)
   );
 }
 

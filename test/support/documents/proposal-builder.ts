@@ -40,11 +40,11 @@ export function proposalsAfterPass(
   day: number,
   drifts: readonly ProposalCandidate[],
 ): ProposalList {
-  return proposalsWithRules(RULES, { proposals, day, drifts });
+  return proposalsAfterPassWithRules(RULES, { proposals, day, drifts });
 }
 
 /** The proposals after a pass that checked only the ConfigMap `a`, under these rules. */
-export function proposalsWithRules(
+export function proposalsAfterPassWithRules(
   rules: ProposalRules,
   {
     proposals,

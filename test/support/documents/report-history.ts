@@ -18,7 +18,7 @@ export class ReportHistory {
   #queue: ReportQueue = EMPTY_QUEUE;
   #lastCommitAtMs: number | undefined;
   /** Whether the repository is unreachable, so that commits fail. */
-  isDown = false;
+  isRepositoryDown = false;
   isSuspended = false;
 
   /**
@@ -28,8 +28,8 @@ export class ReportHistory {
   passAt(minute: number, ...driftSpecs: readonly [(readonly string[])?]): string {
     const decision = this.#decide(minute, driftSpecs[0]);
     this.#queue = decision.queue;
-    if (decision.kind === "commit" && !this.isDown) this.#commit(decision, minute);
-    return brief(decision);
+    if (decision.kind === "commit" && !this.isRepositoryDown) this.#commit(decision, minute);
+    return formatDecision(decision);
   }
 
   restart(): void {
@@ -63,7 +63,7 @@ export class ReportHistory {
       JSON.parse(decision.files.get("drift-reports/demo/shop.json") ?? "null"),
     );
     this.#lastCommitAtMs = minute * MINUTE_MS;
-    this.commits.push(brief(decision));
+    this.commits.push(formatDecision(decision));
   }
 }
 
@@ -85,7 +85,7 @@ export function driftAt(text: string, minute: number): DriftStatus {
  * Formats a decision as `keep` (no commit), `wait until <minute>` or `commit <found or none>:
  * <entries>`. An entry is `name=value state`.
  */
-function brief(decision: ReportDecision): string {
+function formatDecision(decision: ReportDecision): string {
   if (decision.kind === "keep") return "keep";
   if (decision.kind === "wait") return `wait until ${decision.untilMs / MINUTE_MS}`;
   const { drift: driftState, entries, dropped } = decision.report;

@@ -22,9 +22,9 @@ export function findDriftWithDefaults(input: PartialDriftInput): DriftFinding {
   });
 }
 
-/** Finds the drifts, and formats each with `briefDrift`. */
+/** Finds the drifts, and formats each with `formatDrift`. */
 export function driftLines(input: PartialDriftInput): readonly string[] {
-  return findDriftWithDefaults(input).found.map(briefDrift);
+  return findDriftWithDefaults(input).found.map(formatDrift);
 }
 
 /**
@@ -32,7 +32,7 @@ export function driftLines(input: PartialDriftInput): readonly string[] {
  * absent value. A trailing `!` means that the revert transfers ownership, and a trailing `claim`
  * that it takes ownership of unowned fields.
  */
-export function briefDrift({ drift, moves, claims }: FoundDrift): string {
+export function formatDrift({ drift, moves, claims }: FoundDrift): string {
   const writer = drift.manager === "" ? "nobody" : `${drift.manager}/${drift.operation}`;
   const coOwners = drift.sharedWith.length === 0 ? "" : ` with ${drift.sharedWith.join(",")}`;
   const transferMark = moves.length > 0 ? " !" : "";

@@ -21,7 +21,7 @@ export interface FightFixture {
   readonly clock: MovableClock;
 }
 
-export async function openFight(
+export async function openFightFixture(
   manifests: readonly JsonObject[],
   options: TestStackOptions = {},
 ): Promise<FightFixture> {
@@ -84,7 +84,7 @@ export function contestedMessage({ objects }: StackStatus, id: string): string |
 }
 
 /** Formats each fight as `path by managers: count[, contested][, stopped]`. */
-export function briefFights(fights: readonly FightStatus[]): readonly string[] {
+export function formatFights(fights: readonly FightStatus[]): readonly string[] {
   return fights.map(({ path, managers, count, contested, stopped }) =>
     [
       `${path} by ${managers.join(", ")}: ${count}`,

@@ -21,12 +21,12 @@ export interface TimedChange extends Partial<ForeignChange> {
 
 export interface FightResult {
   /** The time of each revert, in milliseconds. */
-  readonly reverts: readonly number[];
+  readonly revertTimesMs: readonly number[];
   /** The paths of each revert. */
   readonly revertedPaths: readonly (readonly string[])[];
   readonly fights: ObjectFights;
   /** The start and end of each contested period. */
-  readonly contested: readonly (readonly [number, number])[];
+  readonly contestedSpans: readonly (readonly [number, number])[];
 }
 
 /**
@@ -40,9 +40,9 @@ export function simulateFight(
 ): FightResult {
   const state: FightState = {
     pendingChanges: new Map(),
-    reverts: [],
+    revertTimesMs: [],
     revertedPaths: [],
-    contested: [],
+    contestedSpans: [],
   };
   let fights = NO_FIGHTS;
   const remainingChanges = changes.toSorted((a, b) => a.atMs - b.atMs);
@@ -76,15 +76,15 @@ export function simulateFight(
 
 interface FightState {
   readonly pendingChanges: Map<string, ForeignChange>;
-  readonly reverts: number[];
+  readonly revertTimesMs: number[];
   readonly revertedPaths: (readonly string[])[];
-  readonly contested: [number, number][];
+  readonly contestedSpans: [number, number][];
 }
 
 /** Reconciles once, reverts if that is due, and returns the requeue time. */
 function reconcileOnce(
   history: ObjectFights,
-  { pendingChanges, reverts, revertedPaths, contested }: FightState,
+  { pendingChanges, revertTimesMs, revertedPaths, contestedSpans }: FightState,
   context: { readonly rules: FightRules; readonly nowMs: number },
 ): { readonly fights: ObjectFights; readonly nextMs: number } {
   const foreignChanges = [...pendingChanges.values()];
@@ -92,12 +92,12 @@ function reconcileOnce(
   const isDue = atMs !== undefined && atMs <= context.nowMs;
   const fights = isDue ? recordReverts(history, foreignChanges, context) : history;
   if (isDue) {
-    reverts.push(context.nowMs);
+    revertTimesMs.push(context.nowMs);
     revertedPaths.push([...pendingChanges.keys()]);
     pendingChanges.clear();
   }
   const contestedFights = listFights(fights, context).filter((each) => each.isContested);
-  recordContestedSpan(contested, contestedFights.length > 0, context.nowMs);
+  recordContestedSpan(contestedSpans, contestedFights.length > 0, context.nowMs);
   const times = [...contestedFights.map(({ endsMs }) => endsMs), isDue ? undefined : atMs];
   return { fights, nextMs: Math.min(...times.flatMap((each) => each ?? [])) };
 }

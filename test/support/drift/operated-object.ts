@@ -90,7 +90,7 @@ export class OperatedObject {
    * Restarts the agent on the same objects and repository (`like`), without its in-memory state.
    */
   async restart(config = this.#options.config ?? []): Promise<StackStatus> {
-    this.stack = await openTestStack({ ...this.#options, config, like: this.stack });
+    this.stack = await openTestStack({ ...this.#options, config, reuseFrom: this.stack });
     await this.stack.pass();
     return this.reconcile();
   }

@@ -16,7 +16,7 @@ import { passUntil } from "../stack/stack-helpers.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 
 /** The HorizontalPodAutoscaler controller's field manager, which writes through `scale`. */
-const SCALER = "kube-controller-manager";
+const HPA_MANAGER = "kube-controller-manager";
 
 /** The Deployment `web`. Changing `image` causes a rollout; changing the label `tier` does not. */
 export function web(
@@ -57,7 +57,7 @@ export async function syncWithAutoscaler(stack: TestStack): Promise<void> {
   await admin().patch(
     targetIn(stack.namespace, autoscaler()),
     { merge: { status: { conditions } } },
-    { as: SCALER, subresource: "status" },
+    { as: HPA_MANAGER, subresource: "status" },
   );
   await passUntilInSync(stack);
 }
@@ -65,7 +65,7 @@ export async function syncWithAutoscaler(stack: TestStack): Promise<void> {
 /** Scales as the HorizontalPodAutoscaler controller does. */
 export async function scale(target: Target, replicas: number): Promise<void> {
   const patch = { merge: { spec: { replicas } } };
-  await admin().patch(target, patch, { as: SCALER, subresource: "scale" });
+  await admin().patch(target, patch, { as: HPA_MANAGER, subresource: "scale" });
 }
 
 export async function replicasOf(target: Target): Promise<unknown> {
@@ -80,12 +80,18 @@ export async function passUntilInSync(stack: TestStack): Promise<StackStatus> {
   return passUntil(stack, "it is in sync", ({ inSync }) => inSync);
 }
 
-export function briefDrift({ class: kind, path, live, manager, action }: DriftStatus): string {
+export function formatDriftStatus({
+  class: kind,
+  path,
+  live,
+  manager,
+  action,
+}: DriftStatus): string {
   return `${kind} ${path} = ${JSON.stringify(live)} by ${manager}: ${action}`;
 }
 
 /** The webhook with this CA bundle. */
-export function withBundle(webhook: JsonObject, caBundle: string): JsonObject {
+export function withCaBundle(webhook: JsonObject, caBundle: string): JsonObject {
   const [first] = listAt(webhook, "webhooks");
   const clientConfig = { ...objectAt(first, "clientConfig"), caBundle };
   return { ...webhook, webhooks: [{ ...(isJsonObject(first) ? first : {}), clientConfig }] };

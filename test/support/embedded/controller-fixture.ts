@@ -75,7 +75,7 @@ export function openControllerFixture(options: FixtureOptions = {}): ControllerF
   if (options.scope !== undefined) return bootstrap(newCluster(), options);
   bootstrapChanges ??= recordBootstrap();
   const fixture = startFixture(replayBootstrap(bootstrapChanges), options);
-  fixture.timers.pass(0);
+  fixture.timers.advance(0);
   return fixture;
 }
 
@@ -95,7 +95,7 @@ function recordBootstrap(): readonly Change[] {
 
 function bootstrap(cluster: TimedContext, options: FixtureOptions): ControllerFixture {
   const fixture = startFixture(cluster, options);
-  fixture.timers.pass(AGE_MS);
+  fixture.timers.advance(AGE_MS);
   return fixture;
 }
 
@@ -125,7 +125,7 @@ function startFixture(
     const namespace = isNamespaced ? (target.namespace ?? "shop") : "";
     return context.store.get({ group, plural, namespace, name: target.name });
   }
-  function existing(target: Target): JsonObject {
+  function getExisting(target: Target): JsonObject {
     const found = find(target);
     if (found === undefined) throw new Error(`there is no ${target.kind} ${target.name}`);
     return found;
@@ -138,16 +138,16 @@ function startFixture(
       for (const object of objects) execute({ kind: "create", object });
     },
     patch: (target, patch) =>
-      execute({ kind: "patch", target: existing(target), patch, subresource: "" }),
+      execute({ kind: "patch", target: getExisting(target), patch, subresource: "" }),
     scale: (target, replicas) =>
       execute({
         kind: "patch",
-        target: existing(target),
+        target: getExisting(target),
         patch: { spec: { replicas } },
         subresource: "scale",
       }),
     remove: (target, deleteOptions = {}) =>
-      execute({ kind: "delete", target: existing(target), options: deleteOptions }),
+      execute({ kind: "delete", target: getExisting(target), options: deleteOptions }),
     get: find,
     list: (collection) => context.store.list(collection).items,
     restart: () => {
@@ -166,8 +166,8 @@ interface TimedContext {
 function newCluster(onChange: (change: Change) => void = () => {}): TimedContext {
   const store = emptyStore();
   store.watch(onChange);
-  const timed = createContext(store, { timers: fakeTimers(), firstCount: 1 });
-  const { context } = timed;
+  const timedContext = createContext(store, { timers: fakeTimers(), firstCount: 1 });
+  const { context } = timedContext;
   for (const name of ["default", "shop"]) {
     const object = { apiVersion: "v1", kind: "Namespace", metadata: { name } };
     executeWrite({ kind: "create", object }, "kube-apiserver", {
@@ -175,7 +175,7 @@ function newCluster(onChange: (change: Change) => void = () => {}): TimedContext
       handleCall,
     });
   }
-  return timed;
+  return timedContext;
 }
 
 /** A cluster with these changes replayed. */
@@ -186,7 +186,7 @@ function replayBootstrap(changes: readonly Change[]): TimedContext {
     else store.put(location, object);
   }
   const timers = fakeTimers();
-  timers.pass(AGE_MS);
+  timers.advance(AGE_MS);
   return createContext(store, { timers, firstCount: FIRST_COUNT_AFTER_BOOTSTRAP });
 }
 
@@ -229,7 +229,7 @@ export function summarizePods(context: ControllerFixture, app: string): string {
   if (symbolsByTag.size === 0) return "none";
   return [...symbolsByTag]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([tag, all]) => `${tag} ${all.split("").toSorted().join("")}`)
+    .map(([tag, symbols]) => `${tag} ${symbols.split("").toSorted().join("")}`)
     .join(" ");
 }
 

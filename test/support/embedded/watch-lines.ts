@@ -22,13 +22,13 @@ export function watchLines({ url, ca, token }: ClusterAddress, path: string): Wa
   const headers = { authorization: `Bearer ${token}` };
   const ended = new Promise<string>((resolve, reject) => {
     const request = get({ host: hostname, port, path, headers, ca, agent: false }, (response) => {
-      let text = "";
+      let partialLine = "";
       hasStarted = true;
       notifyWaiters();
       response.on("data", (chunk: Buffer) => {
-        const complete = (text + chunk.toString("utf8")).split("\n");
-        text = complete.pop() ?? "";
-        lines.push(...complete.map(summarizeEvent));
+        const completeLines = (partialLine + chunk.toString("utf8")).split("\n");
+        partialLine = completeLines.pop() ?? "";
+        lines.push(...completeLines.map(summarizeEvent));
         notifyWaiters();
       });
       response.on("end", () => resolve(lines.join(", ")));

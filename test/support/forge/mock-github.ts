@@ -46,12 +46,14 @@ function respondForRepository(
   }
   const [, statusCommit] = /^\/commits\/([0-9a-f]{40})\/status$/.exec(path) ?? [];
   if (statusCommit !== undefined) {
-    const all = repository.statuses.filter(({ commit }) => commit === statusCommit).toReversed();
-    const newest = new Map(all.map((each) => [each.context, { ...each }]));
-    return { status: 200, json: { statuses: [...newest.values()] } };
+    const commitStatuses = repository.statuses
+      .filter(({ commit }) => commit === statusCommit)
+      .toReversed();
+    const newestByContext = new Map(commitStatuses.map((each) => [each.context, { ...each }]));
+    return { status: 200, json: { statuses: [...newestByContext.values()] } };
   }
-  const status = /^\/statuses\/([0-9a-f]{40})$/.exec(path);
-  if (status !== null) return addStatus(status[1] ?? "", body, repository);
+  const statusPathMatch = /^\/statuses\/([0-9a-f]{40})$/.exec(path);
+  if (statusPathMatch !== null) return addStatus(statusPathMatch[1] ?? "", body, repository);
   const [, number, pullSubpath = ""] = /^\/(?:pulls|issues)\/(\d+)(\/\w+)?$/.exec(path) ?? [];
   const pull = repository.pulls.find((each) => String(each.number) === number);
   return pull && respondForPull({ ...request, path: pullSubpath }, pull, repository);
@@ -130,13 +132,13 @@ function listPulls(request: MockRequest, repository: MockRepository): MockRespon
   const [, headBranch] = /^[^:]+:(.+)$/.exec(query.get("head") ?? "") ?? [];
   const isSameOwner = query.get("head")?.startsWith(`${owner}:`) === true;
   const state = query.get("state") ?? "open";
-  const found = repository.pulls
+  const matchingPulls = repository.pulls
     .filter((each) => headBranch === undefined || (isSameOwner && each.head === headBranch))
     .filter((each) => each.base === (query.get("base") ?? each.base))
     .filter((each) => state === "all" || (each.state === "open") === (state === "open"))
     .toReversed();
   // GitHub's list endpoint does not return `merged`.
-  const items = found.map((each) => ({ ...toPullJson(each, repository), merged: null }));
+  const items = matchingPulls.map((each) => ({ ...toPullJson(each, repository), merged: null }));
   return { status: 200, ...pageOf(items, request) };
 }
 

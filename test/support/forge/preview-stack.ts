@@ -11,7 +11,7 @@ import { type GiteaFixture } from "./forge-fixture.ts";
  */
 export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObject = {}) {
   const { gitea, token } = fixture;
-  const person = gitea.admin;
+  const admin = gitea.admin;
   const repository = await fixture.makeRepository();
   const workspace = await openWorkspace();
   const [port] = await freePorts(1);
@@ -22,11 +22,11 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
       url: `${gitea.url}/${repository}.git`,
       path: "shop",
       tokenEnv: "TOKEN",
-      username: person.user,
+      username: admin.user,
     },
     stack: { previews: { enabled: true, forge: "gitea" }, ...stack },
   });
-  await person.request("POST", `/repos/${repository}/hooks`, {
+  await admin.request("POST", `/repos/${repository}/hooks`, {
     type: "gitea",
     active: true,
     events: ["push", "pull_request_only", "pull_request_sync"],
@@ -53,10 +53,10 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
     });
   }
   async function commit(branch: string, files: Readonly<Record<string, string>>): Promise<string> {
-    return person.commitFiles(repository, { branch, files });
+    return admin.commitFiles(repository, { branch, files });
   }
   return {
-    location: workspace,
+    workspace,
     repository,
     commit,
     stop,
@@ -68,15 +68,15 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
     countRenders: () =>
       (agent?.output() ?? "").split("rendering a pull request preview").length - 1,
     /** Waits until the stack is in sync at this commit. */
-    synced: async (revision: string) =>
+    waitUntilInSync: async (revision: string) =>
       until("the commit is rolled out", async () => {
-        const [status] = (await (await fetch(`${workspace.page}/status.json`)).json()).stacks;
+        const [status] = (await (await fetch(`${workspace.pageUrl}/status.json`)).json()).stacks;
         return status.inSync && status.revision === revision;
       }),
     /** Commits the files to a branch and opens a pull request. */
-    async propose(branch: string, files: Readonly<Record<string, string>>) {
+    async openPullRequest(branch: string, files: Readonly<Record<string, string>>) {
       const head = await commit(branch, files);
-      const pull = await person.request("POST", `/repos/${repository}/pulls`, {
+      const pull = await admin.request("POST", `/repos/${repository}/pulls`, {
         head: branch,
         base: "main",
         title: branch,

@@ -74,14 +74,14 @@ export async function commitFiles(repository: string, commit: CommitOptions): Pr
   const ref = `refs/heads/${branch}`;
   const tip = (await git(repository, ["for-each-ref", "--format=%(objectname)", ref])).trim();
   const parent = from ?? tip;
-  const start = parent === "none" && tip !== "" ? `reset ${ref}\n` : "";
-  const base = parent === "" || parent === "none" ? "deleteall\n" : `from ${parent}\n`;
+  const resetCommand = parent === "none" && tip !== "" ? `reset ${ref}\n` : "";
+  const parentCommand = parent === "" || parent === "none" ? "deleteall\n" : `from ${parent}\n`;
   const stream = Buffer.concat([
     Buffer.from(
-      `${start}commit ${ref}\nmark :1\ncommitter Ada <ada@example.com> 1700000000 +0000\n`,
+      `${resetCommand}commit ${ref}\nmark :1\ncommitter Ada <ada@example.com> 1700000000 +0000\n`,
     ),
     dataCommand(message),
-    Buffer.from(base),
+    Buffer.from(parentCommand),
     ...Object.entries(files).flatMap(([path, content]) => {
       if (content === null) return [Buffer.from(`D ${JSON.stringify(path)}\n`)];
       const isLink = typeof content === "object" && "symlink" in content;

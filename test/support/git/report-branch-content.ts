@@ -38,7 +38,7 @@ export async function readBranch(
   const commits = linesOf(await git(repository, ["rev-list", "--reverse", tip]));
   const messages = await git(repository, ["log", "--reverse", "--format=%B%x00", tip]);
   const files = linesOf(await git(repository, ["ls-tree", "-r", "--name-only", tip]));
-  const base = `${tip}:drift-reports/test/${stackName}`;
+  const reportPathPrefix = `${tip}:drift-reports/test/${stackName}`;
   return {
     commits,
     messages: messages
@@ -46,8 +46,11 @@ export async function readBranch(
       .map((each) => each.trim())
       .filter((each) => each !== ""),
     files,
-    report: checkSchema("drift-report", await git(repository, ["show", `${base}.json`])),
-    markdown: await git(repository, ["show", `${base}.md`]),
+    report: checkSchema(
+      "drift-report",
+      await git(repository, ["show", `${reportPathPrefix}.json`]),
+    ),
+    markdown: await git(repository, ["show", `${reportPathPrefix}.md`]),
   };
 }
 

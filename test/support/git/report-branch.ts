@@ -5,7 +5,7 @@ import { git } from "./git-repository.ts";
 
 /** The report branch in tests, and the path of its report. */
 export const BRANCH = "lockstep/demo/shop";
-export const PATH = "drift-reports/demo/shop.md";
+export const REPORT_PATH = "drift-reports/demo/shop.md";
 
 /** A clock that fires timers at once, so that retries do not wait. */
 export const instantClock: ClockPort = {
@@ -16,7 +16,7 @@ export const instantClock: ClockPort = {
 
 /** A report with this text. */
 export function reportChange(text: string): ReportBranchChange {
-  return { files: new Map([[PATH, text]]), message: "Report drift" };
+  return { files: new Map([[REPORT_PATH, text]]), message: "Report drift" };
 }
 
 /** `git log` of the branch. */

@@ -10,7 +10,7 @@ export async function signTip(
   settings = ["gpg.format=ssh"],
 ): Promise<string> {
   const parents = (await git(repository, ["rev-parse", "main^@"])).match(/\w+/g) ?? [];
-  const signed = await git(repository, [
+  const signedCommit = await git(repository, [
     ...settings.flatMap((setting) => ["-c", setting]),
     "commit-tree",
     `--gpg-sign=${key}`,
@@ -18,6 +18,6 @@ export async function signTip(
     ...parents.flatMap((parent) => ["-p", parent]),
     "main^{tree}",
   ]);
-  await git(repository, ["update-ref", "refs/heads/main", signed.trim()]);
-  return signed.trim();
+  await git(repository, ["update-ref", "refs/heads/main", signedCommit.trim()]);
+  return signedCommit.trim();
 }

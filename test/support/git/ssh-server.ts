@@ -43,8 +43,8 @@ export async function startSshServer(): Promise<SshServer> {
   const sshKeyFile = join(folder, "client");
   const knownHostsFile = join(folder, "known_hosts");
   const script = join(folder, "login.sh");
-  async function intercept(before: string): Promise<void> {
-    await writeFile(script, `${before}\nexec git shell -c "$SSH_ORIGINAL_COMMAND"\n`);
+  async function intercept(commands: string): Promise<void> {
+    await writeFile(script, `${commands}\nexec git shell -c "$SSH_ORIGINAL_COMMAND"\n`);
   }
   await intercept("");
   await generateSshKey(sshKeyFile);

@@ -14,10 +14,10 @@ import { type TranscriptFile, transcriptsAbout } from "./transcript-file.ts";
  * Delays for the embedded cluster's controllers. They are short, but still keep the events in
  * order.
  */
-const FAST = { podStartMs: 50, podStopMs: 20, jobRunMs: 50, backOffMs: 200, provisionMs: 20 };
+const FAST_PACE = { podStartMs: 50, podStopMs: 20, jobRunMs: 50, backOffMs: 200, provisionMs: 20 };
 
 /** Masks the name of the embedded cluster's node. */
-const NAMES = new Map([["embedded", "NODE"]]);
+const MASKED_NAMES = new Map([["embedded", "NODE"]]);
 
 /** Only the newest kubectl by default, and also the oldest under `test:soak`. */
 const programs = findKubectls().slice(suiteSize({ sample: -1, soak: 0 }));
@@ -46,7 +46,7 @@ function defineTests(transcripts: readonly TranscriptFile[], program: KubectlPro
     cluster = await startEmbeddedCluster({
       folder: undefined,
       listen: { host: "127.0.0.1", port: 0 },
-      pace: FAST,
+      pace: FAST_PACE,
       onInternalError: (error) => internalErrors.push(error),
     });
   });
@@ -59,7 +59,7 @@ function defineTests(transcripts: readonly TranscriptFile[], program: KubectlPro
   test.each(transcripts)("$name", async ({ name, path }) => {
     const steps = parseTranscript(readFileSync(path, "utf8"));
     // The recorded output contains the namespace, so its prefix `talk-` is fixed.
-    const targets = { program, cluster, namespace: `talk-${name}`, names: NAMES };
+    const targets = { program, cluster, namespace: `talk-${name}`, names: MASKED_NAMES };
     const outputs = await runSession(steps, targets);
     const { version } = program;
     const actual = steps.map((step, index) => withOutput(step, outputs[index] ?? []));

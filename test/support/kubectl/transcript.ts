@@ -108,11 +108,15 @@ export function renderTranscript(steps: readonly Step[]): string {
 }
 
 function renderStep({ comment, prompt, command, output }: Step): string {
-  const [first = "", ...more] = command.split("\n");
+  const [first = "", ...continuationLines] = command.split("\n");
   const parts = [...output].flatMap(([version, lines]) =>
     version === ALL_VERSIONS ? lines : [`@${version}`, ...lines],
   );
-  const stepLines = [`${prompt} ${first}`, ...more.map((line) => `> ${line}`), ...parts];
+  const stepLines = [
+    `${prompt} ${first}`,
+    ...continuationLines.map((line) => `> ${line}`),
+    ...parts,
+  ];
   return [...comment, ...stepLines].map((line) => `${line}\n`).join("");
 }
 

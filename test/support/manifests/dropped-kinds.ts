@@ -42,7 +42,7 @@ export function restoreBoatApi({ cluster }: FakeStack): void {
 /** Runs `count` passes, ten seconds apart. */
 export async function runPasses(fake: FakeStack, count: number): Promise<void> {
   for (let pass = 0; pass < count; pass += 1) {
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     await fake.stack.source.fetch();
     await fake.stack.pass();
   }

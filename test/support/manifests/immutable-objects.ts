@@ -26,15 +26,15 @@ export async function listAgentWrites(
 export function twoPodDeployment(
   name: string,
   version: string,
-  options: { readonly labels?: JsonObject; readonly pods?: JsonObject } = {},
+  options: { readonly labels?: JsonObject; readonly podAnnotations?: JsonObject } = {},
 ): JsonObject {
-  const { labels = { app: name }, pods = {} } = options;
+  const { labels = { app: name }, podAnnotations = {} } = options;
   return deployment(name, {
     spec: {
       replicas: 2,
       selector: { matchLabels: labels },
       template: {
-        metadata: { labels, annotations: pods },
+        metadata: { labels, annotations: podAnnotations },
         spec: { containers: [{ name, image: `${name}:${version}` }] },
       },
     },

@@ -62,20 +62,26 @@ export function service(
   };
 }
 
-export function settings(name: string, data: JsonObject, metadata: JsonObject = {}): JsonObject {
+export function configMapManifest(
+  name: string,
+  data: JsonObject,
+  metadata: JsonObject = {},
+): JsonObject {
   return { apiVersion: "v1", kind: "ConfigMap", metadata: { name, ...metadata }, data };
 }
 
 /** The manifest with more labels or annotations. */
 export function withMetadata(
   object: JsonObject,
-  marks: { readonly labels?: JsonObject; readonly annotations?: JsonObject },
+  extraMetadata: { readonly labels?: JsonObject; readonly annotations?: JsonObject },
 ): JsonObject {
   const metadata = objectAt(object, "metadata");
-  const mergedEntries = Object.entries(marks).map(([field, additions]): [string, JsonObject] => [
-    field,
-    { ...objectAt(metadata, field), ...additions },
-  ]);
+  const mergedEntries = Object.entries(extraMetadata).map(
+    ([field, additions]): [string, JsonObject] => [
+      field,
+      { ...objectAt(metadata, field), ...additions },
+    ],
+  );
   return { ...object, metadata: { ...metadata, ...Object.fromEntries(mergedEntries) } };
 }
 

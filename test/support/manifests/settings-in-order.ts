@@ -1,9 +1,9 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Files } from "../git/git-repository.ts";
-import { manifestFiles, settings } from "./kube-manifests.ts";
+import { manifestFiles, configMapManifest } from "./kube-manifests.ts";
 
 /** ConfigMaps that one pass writes in order: each has an `exists` gate on the previous one. */
-export function settingsInOrder(names: readonly string[], text: string): Files {
+export function configMapsInOrder(names: readonly string[], text: string): Files {
   return manifestFiles(
     ...names.map((name, index) => {
       const previousName = names[index - 1];
@@ -11,7 +11,7 @@ export function settingsInOrder(names: readonly string[], text: string): Files {
         previousName === undefined
           ? {}
           : { "lockstep.dev/after": `ConfigMap/${previousName}@exists` };
-      return settings(name, { text }, { annotations });
+      return configMapManifest(name, { text }, { annotations });
     }),
   );
 }

@@ -28,7 +28,7 @@ export function workload(
 }
 
 /** A merge patch that sets the image tag of a workload's only container. */
-export function withTag(app: string, tag: string): JsonObject {
+export function imageTagPatch(app: string, tag: string): JsonObject {
   return { spec: { template: { spec: { containers: [{ name: app, image: `${app}:${tag}` }] } } } };
 }
 

@@ -16,7 +16,7 @@ export const SERVER_PASSWORD = "s3cr3t";
 export interface RequestOptions extends Partial<ExternalOptions> {
   readonly kind?: string;
   /** Replaces the keys of the Secret. */
-  readonly keys?: Readonly<Record<string, string>>;
+  readonly secretValues?: Readonly<Record<string, string>>;
   readonly host?: string;
   /** The allowlist of external hosts. */
   readonly allow?: readonly string[];
@@ -28,7 +28,7 @@ export async function queryServer(
   server: VersionServer,
   overrides: RequestOptions = {},
 ): Promise<ExternalResult> {
-  const { kind = ELASTICSEARCH, keys, host = "127.0.0.1", signal, ...options } = overrides;
+  const { kind = ELASTICSEARCH, secretValues, host = "127.0.0.1", signal, ...options } = overrides;
   const external = createExternalClient({
     findServer: async () => "https://192.0.2.80:6443",
     ...options,
@@ -40,7 +40,7 @@ export async function queryServer(
       username: "elastic",
       password: SERVER_PASSWORD,
       "ca.crt": server.ca,
-      ...keys,
+      ...secretValues,
     }),
     allow: (overrides.allow ?? ["127.0.0.1"]).map((each) => {
       const checked = checkExternalHost(each);

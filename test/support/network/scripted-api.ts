@@ -15,7 +15,7 @@ export interface ScriptedApi {
   /** A client for this server. Both are closed when the test ends. */
   readonly client: ApiClient;
   /** How often credentials were loaded. */
-  loads(): number;
+  credentialLoadCount(): number;
 }
 
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
@@ -28,10 +28,10 @@ export async function startScriptedApi(handler: RequestHandler): Promise<Scripte
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const url = `http://127.0.0.1:${portOf(server)}`;
-  let loads = 0;
+  let credentialLoadCount = 0;
   const credentials = new CredentialCache(async () => {
-    loads += 1;
-    const headers = { authorization: `Bearer token-${loads}` };
+    credentialLoadCount += 1;
+    const headers = { authorization: `Bearer token-${credentialLoadCount}` };
     return { server: url, tls: {}, headers, proxyUrl: undefined };
   });
   const client = new ApiClient({ credentials, userAgent: "lockstep/test", concurrency: 4 });
@@ -40,7 +40,7 @@ export async function startScriptedApi(handler: RequestHandler): Promise<Scripte
     server.closeAllConnections();
     server.close();
   });
-  return { url, requests, client, loads: () => loads };
+  return { url, requests, client, credentialLoadCount: () => credentialLoadCount };
 }
 
 export function sendJson(

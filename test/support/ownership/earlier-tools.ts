@@ -10,9 +10,9 @@ export interface EarlierTool {
   /** The tool's field manager. */
   readonly manager: string;
   /** Lockstep's display name for the tool. Empty if the tool is not a GitOps agent. */
-  readonly agent: string;
+  readonly displayName: string;
   /** The label and annotation keys by which the tool tracks its objects. */
-  readonly marks: readonly string[];
+  readonly trackingKeys: readonly string[];
   /** Writes one object as the tool does at each of its reconciliations. */
   install(namespace: string, manifest: JsonObject): Promise<void>;
 }
@@ -31,7 +31,7 @@ const HELM_ANNOTATIONS = {
   "meta.helm.sh/release-name": "apps",
   "meta.helm.sh/release-namespace": "shop",
 };
-const TRACKING = "argocd.argoproj.io/tracking-id";
+const TRACKING_ANNOTATION = "argocd.argoproj.io/tracking-id";
 
 /**
  * The tools to take over from. kubectl really runs. Flux and Argo CD are imitated by their field
@@ -44,23 +44,23 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
   {
     name: "kubectl apply",
     manager: "kubectl-client-side-apply",
-    agent: "",
-    marks: [LAST_APPLIED],
+    displayName: "",
+    trackingKeys: [LAST_APPLIED],
     install: async (namespace, manifest) => runKubectl(["apply"], namespace, manifest),
   },
   {
     name: "kubectl apply --server-side",
     manager: "kubectl",
-    agent: "",
-    marks: [],
+    displayName: "",
+    trackingKeys: [],
     install: async (namespace, manifest) =>
       runKubectl(["apply", "--server-side"], namespace, manifest),
   },
   {
     name: "Flux (Kustomization)",
     manager: "kustomize-controller",
-    agent: "Flux (Kustomization flux-system/apps)",
-    marks: Object.keys(FLUX_LABELS),
+    displayName: "Flux (Kustomization flux-system/apps)",
+    trackingKeys: Object.keys(FLUX_LABELS),
     async install(namespace, manifest) {
       const body = inNamespace(namespace, withMetadata(manifest, { labels: FLUX_LABELS }));
       await admin().apply(body, { as: "kustomize-controller", force: true });
@@ -69,8 +69,8 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
   {
     name: "Flux (HelmRelease)",
     manager: "helm-controller",
-    agent: "Flux (HelmRelease flux-system/apps)",
-    marks: [...Object.keys(HELM_LABELS), ...Object.keys(HELM_ANNOTATIONS)],
+    displayName: "Flux (HelmRelease flux-system/apps)",
+    trackingKeys: [...Object.keys(HELM_LABELS), ...Object.keys(HELM_ANNOTATIONS)],
     async install(namespace, manifest) {
       const marks = { labels: HELM_LABELS, annotations: HELM_ANNOTATIONS };
       await admin().create(inNamespace(namespace, withMetadata(manifest, marks)), {
@@ -81,12 +81,12 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
   {
     name: "Argo CD (client-side apply)",
     manager: "argocd-controller",
-    agent: "Argo CD (Application apps)",
-    marks: [TRACKING, LAST_APPLIED],
+    displayName: "Argo CD (Application apps)",
+    trackingKeys: [TRACKING_ANNOTATION, LAST_APPLIED],
     async install(namespace, manifest) {
       const tracked = inNamespace(
         namespace,
-        withMetadata(manifest, { annotations: trackingOf(namespace, manifest) }),
+        withMetadata(manifest, { annotations: trackingAnnotationOf(namespace, manifest) }),
       );
       const annotations = { [LAST_APPLIED]: JSON.stringify(tracked) };
       await admin().create(withMetadata(tracked, { annotations }), { as: "argocd-controller" });
@@ -95,8 +95,8 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
   {
     name: "Argo CD (server-side apply, label tracking)",
     manager: "argocd-controller",
-    agent: "Argo CD (Application apps)",
-    marks: ["app.kubernetes.io/instance"],
+    displayName: "Argo CD (Application apps)",
+    trackingKeys: ["app.kubernetes.io/instance"],
     async install(namespace, manifest) {
       const labels = { "app.kubernetes.io/instance": "apps" };
       const body = inNamespace(namespace, withMetadata(manifest, { labels }));
@@ -105,9 +105,9 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
   },
 ];
 
-function trackingOf(namespace: string, manifest: JsonObject): JsonObject {
+function trackingAnnotationOf(namespace: string, manifest: JsonObject): JsonObject {
   const { group, kind, name } = idOf(manifest);
-  return { [TRACKING]: `apps:${group}/${kind}:${namespace}/${name}` };
+  return { [TRACKING_ANNOTATION]: `apps:${group}/${kind}:${namespace}/${name}` };
 }
 
 function inNamespace(namespace: string, manifest: JsonObject): JsonObject {

@@ -95,9 +95,9 @@ function entriesUnder<Value>(
 
 function describeError(
   { class: kind, path, manager, operation, attribution }: DriftStatus,
-  truth: string,
+  actualWrite: string,
 ): string {
-  return `${kind} ${path} by ${manager} ${operation} (${attribution}); ${truth}`;
+  return `${kind} ${path} by ${manager} ${operation} (${attribution}); ${actualWrite}`;
 }
 
 /** The merge keys of each list, by the list's field name. */
@@ -109,7 +109,7 @@ const MERGE_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /** Maps that the server owns as a whole. */
-const ATOMIC = ["selector", "nodeSelector"];
+const ATOMIC_MAPS = ["selector", "nodeSelector"];
 
 /** Metadata that only the server writes. */
 const SERVER_METADATA = [
@@ -121,12 +121,12 @@ const SERVER_METADATA = [
 ];
 
 function leavesOf(object: JsonObject): ReadonlyMap<string, string> {
-  const { status: _, apiVersion: __, kind: ___, metadata, ...rest } = object;
-  const kept = Object.entries(isJsonObject(metadata) ? metadata : {}).filter(
+  const { status: _, apiVersion: __, kind: ___, metadata, ...content } = object;
+  const metadataEntries = Object.entries(isJsonObject(metadata) ? metadata : {}).filter(
     ([name]) => !SERVER_METADATA.includes(name),
   );
   const leaves = new Map<string, string>();
-  addLeaves({ ...rest, metadata: Object.fromEntries(kept) }, "", leaves);
+  addLeaves({ ...content, metadata: Object.fromEntries(metadataEntries) }, "", leaves);
   leaves.delete("/metadata/annotations/deployment.kubernetes.io~1revision");
   return leaves;
 }
@@ -140,7 +140,7 @@ function addLeaves(value: Json, path: string, leaves: Map<string, string>): void
       leaves.set(fieldPath, "item");
       addLeaves(item, fieldPath, leaves);
     }
-  } else if (isJsonObject(value) && !ATOMIC.includes(name)) {
+  } else if (isJsonObject(value) && !ATOMIC_MAPS.includes(name)) {
     for (const [key, child] of Object.entries(value)) {
       addLeaves(child, `${path}/${key.replaceAll("~", "~0").replaceAll("/", "~1")}`, leaves);
     }

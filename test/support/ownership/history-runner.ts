@@ -92,26 +92,26 @@ function partBelow(
   value: unknown,
   steps: readonly string[],
 ): JsonObject | readonly JsonObject[] | string | number | boolean | undefined {
-  const [step, ...rest] = steps;
+  const [step, ...remainingSteps] = steps;
   if (step === undefined) return isPlain(value) ? value : undefined;
   if (Array.isArray(value)) {
-    const wanted = step
+    const keyValuePairs = step
       .slice(1, -1)
       .split(",")
       .map((each) => each.split("="));
     const item = value
       .filter(isJsonObject)
       .find((each) =>
-        wanted.every(([key = "", text = ""]) => equalsKeyValue(valueAt(each, key), text)),
+        keyValuePairs.every(([key = "", text = ""]) => equalsKeyValue(valueAt(each, key), text)),
       );
     if (item === undefined) return undefined;
-    const keys = Object.fromEntries(wanted.map(([key = ""]) => [key, item[key] ?? ""]));
-    const child = rest.length === 0 ? item : partBelow(item, rest);
+    const keys = Object.fromEntries(keyValuePairs.map(([key = ""]) => [key, item[key] ?? ""]));
+    const child = remainingSteps.length === 0 ? item : partBelow(item, remainingSteps);
     return isJsonObject(child) ? [{ ...keys, ...child }] : undefined;
   }
   if (!isJsonObject(value) || value[step] === undefined) return undefined;
-  const below = partBelow(value[step], rest);
-  return below === undefined ? undefined : { [step]: below };
+  const childPart = partBelow(value[step], remainingSteps);
+  return childPart === undefined ? undefined : { [step]: childPart };
 }
 
 /**

@@ -41,21 +41,25 @@ export function ownersOf(object: JsonObject, path: string): readonly string[] {
  * Deployment controller's revision.
  */
 export function comparableText(object: JsonObject): string {
-  const { status: _, metadata, ...rest } = object;
+  const { status: _, metadata, ...otherFields } = object;
   const volatile = new Set(["managedFields", "resourceVersion", "generation"]);
-  const kept = Object.entries(isJsonObject(metadata) ? metadata : {})
+  const stableMetadata = Object.entries(isJsonObject(metadata) ? metadata : {})
     .filter(([key]) => !volatile.has(key))
     .map(([key, value]): [string, Json] => [
       key,
       key === "annotations" ? withoutRevision(value) : value,
     ]);
-  return JSON.stringify({ ...rest, metadata: Object.fromEntries(kept) }, undefined, 1);
+  return JSON.stringify(
+    { ...otherFields, metadata: Object.fromEntries(stableMetadata) },
+    undefined,
+    1,
+  );
 }
 
 function withoutRevision(annotations: Json): Json {
   if (!isJsonObject(annotations)) return annotations;
-  const { "deployment.kubernetes.io/revision": _, ...rest } = annotations;
-  return rest;
+  const { "deployment.kubernetes.io/revision": _, ...otherFields } = annotations;
+  return otherFields;
 }
 
 function nameOf(entry: Json): string {

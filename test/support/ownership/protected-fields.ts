@@ -10,7 +10,7 @@ import {
 import { uidOf } from "../../../src/core/model/object/live-object.ts";
 import { type Target, targetOf } from "../cluster/kube-client.ts";
 import { admin, realCluster } from "../cluster/real-cluster.ts";
-import { deployment, service, settings } from "../manifests/kube-manifests.ts";
+import { deployment, service, configMapManifest } from "../manifests/kube-manifests.ts";
 import { mutatingWebhook } from "../manifests/webhook-manifests.ts";
 import { elasticObject } from "../rollout/elastic-objects.ts";
 import { rollOut } from "../rollout/elastic-operator.ts";
@@ -30,7 +30,7 @@ export interface ProtectedField {
   /** Sets the protected field on the live object. */
   readonly setField?: (target: Target) => Promise<void>;
   /** The object as `FOREIGN_MANAGER` created it, before the stack took it over. */
-  readonly existing?: (name: string, namespace: string) => Promise<JsonObject>;
+  readonly existingObject?: (name: string, namespace: string) => Promise<JsonObject>;
   /** The protected value. */
   readonly valueOf: (live: JsonObject) => Json | undefined;
   /** Paths that only `FOREIGN_MANAGER` owns. They would be reverted if they were not protected. */
@@ -58,7 +58,7 @@ export async function scaleAsForeignManager(target: Target, replicas: number): P
 export const PROTECTED_FIELDS: readonly ProtectedField[] = [
   {
     what: "a finalizer",
-    manifest: (name) => settings(name, { a: "1" }),
+    manifest: (name) => configMapManifest(name, { a: "1" }),
     setField: async (target) => {
       await patchAsForeignManager(target, { metadata: { finalizers: ["example.com/hold"] } });
       onTestFinished(async () => patchAsForeignManager(target, { metadata: { finalizers: null } }));
@@ -67,7 +67,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
   },
   {
     what: "an owner reference",
-    manifest: (name) => settings(name, { a: "1" }),
+    manifest: (name) => configMapManifest(name, { a: "1" }),
     setField: async (target) => {
       const metadata = { name: "owner", namespace: target.namespace ?? "" };
       const owner = await admin().create({ apiVersion: "v1", kind: "ConfigMap", metadata });
@@ -79,7 +79,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
   {
     what: "the cluster IP that a Service was created with",
     manifest: (name) => service(name),
-    existing: async (name, namespace) =>
+    existingObject: async (name, namespace) =>
       service(name, { clusterIP: await freeClusterIp(namespace) }),
     valueOf: (live) => valueAt(live, "spec", "clusterIP"),
     foreignOwnedPaths: ["spec.clusterIP"],
@@ -131,7 +131,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
   {
     what: "the manual selector of a Job",
     manifest: (name) => job(name, {}),
-    existing: async (name) => job(name, { selector: { matchLabels: { job: name } } }),
+    existingObject: async (name) => job(name, { selector: { matchLabels: { job: name } } }),
     valueOf: (live) => valueAt(live, "spec", "selector"),
     foreignOwnedPaths: ["spec.selector"],
   },
@@ -191,7 +191,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     setField: async (target) =>
       patchAsForeignManager(
         target,
-        inTemplate({ "kubectl.kubernetes.io/restartedAt": "2026-01-01T00:00:00Z" }),
+        podAnnotationsPatch({ "kubectl.kubernetes.io/restartedAt": "2026-01-01T00:00:00Z" }),
       ),
     valueOf: (live) => valueAt(live, "spec", "template", "metadata", "annotations"),
     foreignOwnedPaths: ["spec.template.metadata.annotations.kubectl.kubernetes.io/restartedAt"],
@@ -203,7 +203,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     setField: async (target) =>
       patchAsForeignManager(
         target,
-        inTemplate({ "reloader.stakater.com/last-reloaded-from": "{}" }),
+        podAnnotationsPatch({ "reloader.stakater.com/last-reloaded-from": "{}" }),
       ),
     valueOf: (live) => valueAt(live, "spec", "template", "metadata", "annotations"),
     foreignOwnedPaths: [
@@ -214,7 +214,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     what: "Wave's pod template annotation",
     manifest: (name) => deployment(name),
     setField: async (target) =>
-      patchAsForeignManager(target, inTemplate({ "wave.pusher.com/config-hash": "1f2e" })),
+      patchAsForeignManager(target, podAnnotationsPatch({ "wave.pusher.com/config-hash": "1f2e" })),
     valueOf: (live) => valueAt(live, "spec", "template", "metadata", "annotations"),
     foreignOwnedPaths: ["spec.template.metadata.annotations.wave.pusher.com/config-hash"],
   },
@@ -247,7 +247,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
   },
 ];
 
-function inTemplate(annotations: JsonObject): JsonObject {
+function podAnnotationsPatch(annotations: JsonObject): JsonObject {
   return { spec: { template: { metadata: { annotations } } } };
 }
 

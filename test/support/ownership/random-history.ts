@@ -1,5 +1,5 @@
 import type { Json, JsonObject } from "../../../src/core/model/object/json.ts";
-import { deployment, service, settings } from "../manifests/kube-manifests.ts";
+import { deployment, service, configMapManifest } from "../manifests/kube-manifests.ts";
 
 /** One random write by a foreign manager. */
 export type RandomWrite =
@@ -72,8 +72,8 @@ function generateWrite(
   }
   const field = rng.pick(fields);
   if (roll < 58 && field.removal !== undefined) {
-    const more = rng.below(2) === 0 ? {} : generateFields();
-    return { kind: "merge", by: updater, patch: mergeAll([more, field.removal]) };
+    const extraFields = rng.below(2) === 0 ? {} : generateFields();
+    return { kind: "merge", by: updater, patch: mergeAll([extraFields, field.removal]) };
   }
   return { kind: roll < 80 ? "merge" : "put", by: updater, patch: generateFields() };
 
@@ -85,12 +85,12 @@ function generateWrite(
 
 /** Merges objects deeply. For lists and scalars, the last value wins. */
 export function mergeAll(parts: readonly JsonObject[]): JsonObject {
-  return parts.reduce<JsonObject>((all, part) => {
-    const joined = Object.entries(part).map(([key, value]): [string, Json] => {
-      const before = all[key];
+  return parts.reduce<JsonObject>((merged, part) => {
+    const mergedEntries = Object.entries(part).map(([key, value]): [string, Json] => {
+      const before = merged[key];
       return [key, isMap(before) && isMap(value) ? mergeAll([before, value]) : value];
     });
-    return { ...all, ...Object.fromEntries(joined) };
+    return { ...merged, ...Object.fromEntries(mergedEntries) };
   }, {});
 }
 
@@ -126,18 +126,18 @@ function inPod(pod: (value: string) => JsonObject): (value: string) => JsonObjec
 }
 
 /** Builds a complete container, because a merge patch replaces the whole list. */
-function container(more: JsonObject): JsonObject {
-  return { name: "web", image: "web:1.0.0", ...more };
+function container(extraFields: JsonObject): JsonObject {
+  return { name: "web", image: "web:1.0.0", ...extraFields };
 }
 
-const POD = "/spec/template/spec";
+const POD_SPEC_POINTER = "/spec/template/spec";
 
 const KINDS: readonly ((name: string) => {
   readonly manifest: JsonObject;
   readonly fields: readonly WritableField[];
 })[] = [
   (name) => ({
-    manifest: settings(
+    manifest: configMapManifest(
       name,
       { a: "1", b: "1" },
       { labels: { team: "1" }, annotations: { note: "1" } },
@@ -155,24 +155,24 @@ const KINDS: readonly ((name: string) => {
       mapField(["spec"], "paused", []),
       {
         set: inPod((value) => ({ containers: [container({ image: `web:${value}` })] })),
-        pointer: `${POD}/containers/[name=web]/image`,
+        pointer: `${POD_SPEC_POINTER}/containers/[name=web]/image`,
         values: ["1.0.0", "2.0.0", "3.0.0"],
       },
       ...["A", "B"].map((env) => ({
         set: inPod((value) => ({ containers: [container({ env: [{ name: env, value }] })] })),
-        pointer: `${POD}/containers/[name=web]/env/[name=${env}]`,
+        pointer: `${POD_SPEC_POINTER}/containers/[name=web]/env/[name=${env}]`,
         values: ["1", "2"],
         removal: inPod(() => ({ containers: [container({})] }))(""),
       })),
       {
         set: inPod((value) => ({ volumes: [{ name: `v${value}`, emptyDir: {} }] })),
-        pointer: `${POD}/volumes/[name=v1]`,
+        pointer: `${POD_SPEC_POINTER}/volumes/[name=v1]`,
         values: ["1", "2"],
         removal: inPod(() => ({ volumes: null }))(""),
       },
       {
         set: inPod((value) => ({ nodeSelector: { zone: value } })),
-        pointer: `${POD}/nodeSelector`,
+        pointer: `${POD_SPEC_POINTER}/nodeSelector`,
         values: ["a", "b"],
         removal: inPod(() => ({ nodeSelector: null }))(""),
       },

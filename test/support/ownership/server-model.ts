@@ -38,20 +38,23 @@ import {
 export function applyAs(manager: string, live: JsonObject, config: JsonObject): JsonObject {
   const before = setsOf(live);
   const entryName = `${manager}/Apply`;
-  const last = before.get(entryName) ?? EMPTY_SET;
-  const now = appliedSet(config);
+  const previouslyApplied = before.get(entryName) ?? EMPTY_SET;
+  const newlyApplied = appliedSet(config);
   const others = [...before].filter(([name]) => name !== entryName);
   // The fields that some manager still owns after the apply.
-  const kept = others.map(([, set]) => set).reduce(unionSets, now);
+  const kept = others.map(([, set]) => set).reduce(unionSets, newlyApplied);
   const body = bodyOf(live);
   const merged = mergeJson(body, config);
-  const removedFields = filterSet(differenceSets(last, now), (path) => !isStillOwned(kept, path));
+  const removedFields = filterSet(
+    differenceSets(previouslyApplied, newlyApplied),
+    (path) => !isStillOwned(kept, path),
+  );
   const after = withoutEmpty(removePaths(merged, removedFields));
   const { added, modified, removed } = compare(body, after);
   const changed = unionSets(unionSets(added, modified), removed);
   // The other managers lose the fields that this apply changed.
   const rest = others.map(([name, set]) => [name, differenceSets(set, changed)] as const);
-  return withSets(after, new Map([...rest, [entryName, now]]));
+  return withSets(after, new Map([...rest, [entryName, newlyApplied]]));
 }
 
 export function updateAs(manager: string, live: JsonObject, body: JsonObject): JsonObject {
@@ -61,7 +64,7 @@ export function updateAs(manager: string, live: JsonObject, body: JsonObject): J
   const set = unionSets(changes.added, changes.modified);
   const changed = unionSets(set, changes.removed);
   const sets = new Map(
-    [...setsOf(live)].map(([name, all]) => [name, differenceSets(all, changed)]),
+    [...setsOf(live)].map(([name, ownedFields]) => [name, differenceSets(ownedFields, changed)]),
   );
   // The writer keeps its unchanged fields, and gains those that it added or modified.
   const own = unionSets(sets.get(entryName) ?? EMPTY_SET, set);
@@ -187,10 +190,10 @@ function collectChanges(
   // The children of `before`. Those that remain after the loop were removed.
   const removedFields = new Map(childrenOf(before).map((each) => [elementKey(each[0]), each]));
   for (const [element, child] of childrenOf(after)) {
-    const text = elementKey(element);
+    const key = elementKey(element);
     const childPath = [...path, element];
-    const previous = removedFields.get(text);
-    removedFields.delete(text);
+    const previous = removedFields.get(key);
+    removedFields.delete(key);
     if (previous === undefined) paths.added.push(childPath, ...pathsBelow(child, childPath));
     else {
       if (!isContainerValue(child) && !isJsonEqual(previous[1], child)) {

@@ -10,8 +10,8 @@ import {
   patchAsForeignManager,
 } from "./protected-fields.ts";
 
-const KEDA = "scaledobject.keda.sh/name";
-const REFRESH = "argocd.argoproj.io/refresh";
+const KEDA_LABEL = "scaledobject.keda.sh/name";
+const REFRESH_ANNOTATION = "argocd.argoproj.io/refresh";
 
 /**
  * Fields that cert-manager's injector, KEDA and Argo CD add to objects in Git. `FOREIGN_MANAGER`
@@ -47,17 +47,17 @@ export const TOOL_FIELDS: readonly ProtectedField[] = [
     manifest: (name) =>
       thirdPartyObject("ScaledObject", name, { scaleTargetRef: { name: "none" } }),
     isNeverReady: true,
-    setField: async (target) => label(target, KEDA),
-    valueOf: (live) => valueAt(live, "metadata", "labels", KEDA),
-    foreignOwnedPaths: [`metadata.labels.${KEDA}`],
+    setField: async (target) => label(target, KEDA_LABEL),
+    valueOf: (live) => valueAt(live, "metadata", "labels", KEDA_LABEL),
+    foreignOwnedPaths: [`metadata.labels.${KEDA_LABEL}`],
   },
   {
     what: "the label of KEDA on an autoscaler that was handed over to it",
     manifest: (name) => autoscaler(name),
     isNeverReady: true,
-    setField: async (target) => label(target, KEDA),
-    valueOf: (live) => valueAt(live, "metadata", "labels", KEDA),
-    foreignOwnedPaths: [`metadata.labels.${KEDA}`],
+    setField: async (target) => label(target, KEDA_LABEL),
+    valueOf: (live) => valueAt(live, "metadata", "labels", KEDA_LABEL),
+    foreignOwnedPaths: [`metadata.labels.${KEDA_LABEL}`],
   },
   {
     what: "a pending Argo CD operation",
@@ -75,9 +75,11 @@ export const TOOL_FIELDS: readonly ProtectedField[] = [
     manifest: (name) => thirdPartyObject("Application", name, { project: "default" }),
     isNeverReady: true,
     setField: async (target) =>
-      patchAsForeignManager(target, { metadata: { annotations: { [REFRESH]: "hard" } } }),
-    valueOf: (live) => valueAt(live, "metadata", "annotations", REFRESH),
-    foreignOwnedPaths: [`metadata.annotations.${REFRESH}`],
+      patchAsForeignManager(target, {
+        metadata: { annotations: { [REFRESH_ANNOTATION]: "hard" } },
+      }),
+    valueOf: (live) => valueAt(live, "metadata", "annotations", REFRESH_ANNOTATION),
+    foreignOwnedPaths: [`metadata.annotations.${REFRESH_ANNOTATION}`],
   },
 ];
 

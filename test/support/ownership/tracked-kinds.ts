@@ -36,12 +36,16 @@ const STRING_MAP = { type: "object", additionalProperties: STRING };
 const SET = { type: "array", "x-kubernetes-list-type": "set", items: STRING };
 
 /** The schema of a list that is merged by these keys. */
-function keyedList(keys: readonly string[], properties: JsonObject, more: JsonObject = {}): Json {
+function keyedList(
+  keys: readonly string[],
+  properties: JsonObject,
+  extraItemSchema: JsonObject = {},
+): Json {
   return {
     type: "array",
     "x-kubernetes-list-type": "map",
     "x-kubernetes-list-map-keys": keys,
-    items: { type: "object", properties, ...more },
+    items: { type: "object", properties, ...extraItemSchema },
   };
 }
 

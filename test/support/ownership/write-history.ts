@@ -24,17 +24,17 @@ export function runWrites(
   writes: readonly Write[],
 ): { readonly object: JsonObject; readonly error: StatusError | undefined } {
   let live: JsonObject | undefined;
-  let refusal: StatusError | undefined;
+  let statusError: StatusError | undefined;
   for (const [index, write] of writes.entries()) {
-    refusal = undefined;
+    statusError = undefined;
     try {
       live = applyWrite(write, { live, resource, now: (index + 1) * 1000 });
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
-      refusal = error;
+      statusError = error;
     }
   }
-  return { object: live ?? {}, error: refusal };
+  return { object: live ?? {}, error: statusError };
 }
 
 interface WriteContext {
@@ -62,6 +62,6 @@ function applyWrite(write: Write, { live, resource, now }: WriteContext): JsonOb
 }
 
 /** The causes of an API error, each as JSON. */
-export function causesOf(refusal: StatusError | undefined): readonly string[] {
-  return listAt(refusal?.details, "causes").map((cause) => JSON.stringify(cause));
+export function causesOf(statusError: StatusError | undefined): readonly string[] {
+  return listAt(statusError?.details, "causes").map((cause) => JSON.stringify(cause));
 }

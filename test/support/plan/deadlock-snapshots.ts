@@ -19,8 +19,8 @@ export const NEW_CONFIG_MAP = "ConfigMap/shop/new";
  */
 export const AFTER_ES_IN_RANGE = `${withElasticGroup(ES)}@9.1 - 9.3`;
 
-export function settings(name: string, written: ManifestOptions = {}): Manifest {
-  return manifest(`ConfigMap/shop/${name}`, { extraFields: "data: {x: '1'}", ...written });
+export function configMapManifest(name: string, options: ManifestOptions = {}): Manifest {
+  return manifest(`ConfigMap/shop/${name}`, { extraFields: "data: {x: '1'}", ...options });
 }
 
 interface CycleOverrides {
@@ -41,10 +41,10 @@ export function deadlockSnapshot(
     git: [
       es("9.1.0"),
       kb("9.1.0", { after: NEW_CONFIG_MAP, ...overrides.kb }),
-      settings("new", { after: AFTER_ES_IN_RANGE, ...overrides.newConfigMap }),
+      configMapManifest("new", { after: AFTER_ES_IN_RANGE, ...overrides.newConfigMap }),
       ...(overrides.extraManifests ?? []),
     ],
-    before: [es("9.4.0"), kb("9.4.0"), settings("old")],
+    before: [es("9.4.0"), kb("9.4.0"), configMapManifest("old")],
     live: RUNNING,
     absent: [NEW_CONFIG_MAP],
     ...snapshot,
@@ -59,11 +59,11 @@ export const RUNNING = [RUNNING_ES, RUNNING_KB];
 function secondPair(
   esVersion: string,
   kbVersion: string,
-  written: ManifestOptions = {},
+  options: ManifestOptions = {},
 ): readonly Manifest[] {
   const kibanaSpec = `{version: ${kbVersion}, elasticsearchRef: {name: es2}}`;
   return [
-    manifest("Elasticsearch/shop/es2", { spec: `{version: ${esVersion}}`, ...written }),
+    manifest("Elasticsearch/shop/es2", { spec: `{version: ${esVersion}}`, ...options }),
     manifest("Kibana/shop/kb2", { spec: kibanaSpec }),
   ];
 }

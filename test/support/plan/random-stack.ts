@@ -13,7 +13,7 @@ import { manifestAtKey } from "../../../src/core/plan/model/snapshot.ts";
 import type { StepResult } from "../../../src/core/report/status/summary.ts";
 import type { RolloutStatus } from "../../../src/core/rollout/rollout-status.ts";
 import type { Random } from "../../property/simulation/random.ts";
-import { applyObject, editObject, patchOwners, withStatus } from "../agent/server-side-apply.ts";
+import { applyObject, editObject, applyJsonPatch, withStatus } from "../agent/server-side-apply.ts";
 import { historyAfterPass } from "./full-pass.ts";
 import { manifest } from "./graph-builders.ts";
 import { billingStack } from "./other-stack-builder.ts";
@@ -234,7 +234,7 @@ export class RandomStack {
       this.#live.delete(key);
       return { kind: "deleted" };
     }
-    const live = step.live && patchOwners(step.live, step.transfer);
+    const live = step.live && applyJsonPatch(step.live, step.transfer);
     const object = applyObject(live, step.desired);
     this.#live.set(key, object);
     return { kind: "written", object };

@@ -3,15 +3,15 @@ import type { ObjectStatus } from "../../../src/core/report/documents/status-doc
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { label } from "../kubectl/metadata-commands.ts";
-import { idIn, manifestFiles, settings, targetIn } from "../manifests/kube-manifests.ts";
+import { idIn, manifestFiles, configMapManifest, targetIn } from "../manifests/kube-manifests.ts";
 import { patchAsForeignManager } from "../ownership/protected-fields.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 import { untilSeen } from "../stack/until-seen.ts";
 
 /** The ConfigMap that the tests skip. */
-export const SKY = settings("sky", { colour: "blue" });
-const SEA = settings("sea", { colour: "green" });
-export const GREY_SKY = settings("sky", { colour: "grey" });
+export const SKY = configMapManifest("sky", { colour: "blue" });
+const SEA = configMapManifest("sea", { colour: "green" });
+export const GREY_SKY = configMapManifest("sky", { colour: "grey" });
 export const SKIP_LABEL = "lockstep.dev/skip-reconciliation";
 export const SKIP_UNTIL_ANNOTATION = "lockstep.dev/skip-until";
 
@@ -37,9 +37,12 @@ export async function colourOf(stack: TestStack): Promise<string | undefined> {
  */
 export async function skipAndEditColour(
   stack: TestStack,
-  ...marks: readonly string[]
+  ...labelAssignments: readonly string[]
 ): Promise<void> {
-  await label(skyTarget(stack), ...(marks.length === 0 ? [`${SKIP_LABEL}=true`] : marks));
+  await label(
+    skyTarget(stack),
+    ...(labelAssignments.length === 0 ? [`${SKIP_LABEL}=true`] : labelAssignments),
+  );
   await patchAsForeignManager(skyTarget(stack), { data: { colour: "red" } });
   await untilSeen(stack, skyTarget(stack));
 }

@@ -245,14 +245,14 @@ export function keyOf(object: JsonObject): ObjectKey {
   return objectKey(idOf(object));
 }
 
-export function rolloutStatusOf(object: JsonObject, source: "cache" | "fresh"): RolloutStatus {
+export function rolloutStatusOf(object: JsonObject, freshness: "cache" | "fresh"): RolloutStatus {
   const { group } = idOf(object);
   const hasObservedGeneration = group === "apps" || group.endsWith(".k8s.elastic.co");
   const facts = {
     hasStatusSubresource: hasObservedGeneration,
     declaresObservedGeneration: hasObservedGeneration,
   };
-  return { object, pods: [], replicaSets: [], facts, readAtMs: NOW_MS, freshness: source };
+  return { object, pods: [], replicaSets: [], facts, readAtMs: NOW_MS, freshness };
 }
 
 function earlierManifestsOf({ git, before = [] }: SnapshotOptions): Snapshot["earlierManifests"] {

@@ -6,14 +6,14 @@ import { withMetadata } from "../manifests/kube-manifests.ts";
 import type { ForeignChange, StateObject } from "./random-object.ts";
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
-const CLIENT_SIDE = "kubectl-client-side-apply";
+const CLIENT_SIDE_MANAGER = "kubectl-client-side-apply";
 
 /** Creates an object before the stack exists, as `kubectl apply` or another GitOps agent would. */
 export async function createUnmanaged(body: JsonObject, isClientSide: boolean): Promise<void> {
   const labelled = mergePatch(body, { metadata: { labels: { theirs: "1" } } });
   if (!isJsonObject(labelled)) return;
   await (isClientSide
-    ? admin().create(withLastApplied(labelled), { as: CLIENT_SIDE })
+    ? admin().create(withLastApplied(labelled), { as: CLIENT_SIDE_MANAGER })
     : admin().apply(labelled, { as: "kustomize-controller" }));
 }
 
@@ -34,7 +34,7 @@ interface ChangeContext {
 }
 
 const FOREIGN_CHANGES: Readonly<
-  Record<Exclude<ForeignChange, "nothing">, (scenario: ChangeContext) => Promise<void>>
+  Record<Exclude<ForeignChange, "nothing">, (context: ChangeContext) => Promise<void>>
 > = {
   change: async ({ target, edits }) => patchAs("kubectl-edit", target, edits.change),
   add: async ({ target, edits }) => patchAs("kubectl-edit", target, edits.add),
@@ -49,7 +49,7 @@ const FOREIGN_CHANGES: Readonly<
   },
   async "apply it client-side"({ target, body, edits }) {
     const next = mergePatch(withoutStringData(body), edits.add);
-    if (isJsonObject(next)) await patchAs(CLIENT_SIDE, target, withLastApplied(next));
+    if (isJsonObject(next)) await patchAs(CLIENT_SIDE_MANAGER, target, withLastApplied(next));
   },
   async delete({ target }) {
     await admin().delete(target);
@@ -65,9 +65,9 @@ const FOREIGN_CHANGES: Readonly<
   async "add a finalizer"({ target }) {
     await patchAs("x-tool", target, { metadata: { finalizers: ["example.com/hold"] } });
   },
-  async "delete it with a finalizer"(scenario) {
-    await FOREIGN_CHANGES["add a finalizer"](scenario);
-    await admin().delete(scenario.target);
+  async "delete it with a finalizer"(context) {
+    await FOREIGN_CHANGES["add a finalizer"](context);
+    await admin().delete(context.target);
   },
 };
 

@@ -1,5 +1,5 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import { deployment, service, settings } from "../manifests/kube-manifests.ts";
+import { deployment, service, configMapManifest } from "../manifests/kube-manifests.ts";
 import { template } from "../manifests/workload-manifests.ts";
 import { elasticObject } from "../rollout/elastic-objects.ts";
 
@@ -27,7 +27,7 @@ export interface ObjectNames {
   /** A Deployment or StatefulSet. */
   readonly workload: string;
   /** A ConfigMap. */
-  readonly settings: string;
+  readonly configMap: string;
   readonly role: string;
   readonly elasticsearch: string;
 }
@@ -39,7 +39,7 @@ const UNKNOWN_FIELD: JsonObject = { nobodyKnowsThis: "1" };
 /** A generator for each namespaced kind. */
 export const OBJECT_TEMPLATES = {
   ConfigMap: ({ name }) => ({
-    body: settings(name, { mode: "1", kept: "x" }),
+    body: configMapManifest(name, { mode: "1", kept: "x" }),
     next: { data: { mode: "2", kept: null } },
     refused: UNKNOWN_FIELD,
     edits: { ...editsOf("data", "mode"), add: { data: { theirs: "9" } } },
@@ -77,8 +77,11 @@ export const OBJECT_TEMPLATES = {
       remove: { spec: { selector: null } },
     },
   }),
-  Deployment: ({ name, settings: from }) => ({
-    body: deployment(name, { spec: { revisionHistoryLimit: 5 }, ...podUsing("web", from) }),
+  Deployment: ({ name, configMap: configMapName }) => ({
+    body: deployment(name, {
+      spec: { revisionHistoryLimit: 5 },
+      ...podUsing("web", configMapName),
+    }),
     next: { spec: { template: template(name, "1.1.0") } },
     refused: { spec: { selector: { matchLabels: { app: "other" } } } },
     edits: workloadEdits(),

@@ -5,13 +5,13 @@ import { ADD_LABEL, emptyObject, type ObjectTemplate } from "./object-templates.
 export function namespaceObject(name: string): ObjectTemplate {
   return {
     body: { apiVersion: "v1", kind: "Namespace", metadata: { name, labels: { team: "one" } } },
-    next: team("two"),
-    refused: team("not a label value"),
-    edits: { change: team("9"), add: ADD_LABEL, remove: team(null) },
+    next: teamLabelPatch("two"),
+    refused: teamLabelPatch("not a label value"),
+    edits: { change: teamLabelPatch("9"), add: ADD_LABEL, remove: teamLabelPatch(null) },
   };
 }
 
-function team(value: string | null): JsonObject {
+function teamLabelPatch(value: string | null): JsonObject {
   return { metadata: { labels: { team: value } } };
 }
 

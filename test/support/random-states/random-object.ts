@@ -67,15 +67,17 @@ export function generateObject(
   annotations: JsonObject,
 ): StateObject {
   const { random, isFaultFree } = scenario;
-  const isKept = random.chance(0.25);
-  const kept = isKept ? { "lockstep.dev/prune": "disabled" } : {};
-  const body = withMetadata(template.body, { annotations: { ...annotations, ...kept } });
+  const isPruneDisabled = random.chance(0.25);
+  const pruneAnnotations = isPruneDisabled ? { "lockstep.dev/prune": "disabled" } : {};
+  const body = withMetadata(template.body, {
+    annotations: { ...annotations, ...pruneAnnotations },
+  });
   const isInFirstCommit = scenario.hasHistory && random.chance(0.8);
   const foreignChange = pickWeighted(random, FOREIGN_CHANGE_WEIGHTS);
-  const written = { ...template, body };
+  const annotatedTemplate = { ...template, body };
   return {
     before: isInFirstCommit ? maybeStuck(scenario, body, 0.1) : undefined,
-    after: generateNextManifest(scenario, written, foreignChange),
+    after: generateNextManifest(scenario, annotatedTemplate, foreignChange),
     template,
     isPreexisting: scenario.hasNamespace && random.chance(0.12),
     foreignChange: isFaultFree ? "nothing" : foreignChange,
@@ -92,9 +94,9 @@ function generateNextManifest(
   foreignChange: ForeignChange,
 ): JsonObject | undefined {
   const { random, hasHistory, isFaultFree } = scenario;
-  const dropped = isFaultFree ? 40 : 20;
+  const droppedWeight = isFaultFree ? 40 : 20;
   const outcome = pickWeighted(random, {
-    dropped: hasHistory ? dropped : 0,
+    dropped: hasHistory ? droppedWeight : 0,
     same: 35,
     next: 35,
     refused: isFaultFree ? 0 : 9,
@@ -108,9 +110,9 @@ function generateNextManifest(
     case "same":
       return maybeStuck(scenario, body, 0.05);
     case "next":
-      return maybeStuck(scenario, merged(body, template.next), 0.35);
+      return maybeStuck(scenario, applyMergePatch(body, template.next), 0.35);
     case "refused":
-      return merged(body, template.refused);
+      return applyMergePatch(body, template.refused);
   }
 }
 
@@ -131,13 +133,13 @@ function maybeStuck(
   body: JsonObject,
   chance: number,
 ): JsonObject {
-  const pods = objectAt(body, "spec", "template");
-  if (pods === undefined || isFaultFree || !random.chance(chance)) return body;
+  const podTemplate = objectAt(body, "spec", "template");
+  if (podTemplate === undefined || isFaultFree || !random.chance(chance)) return body;
   const annotations = { "test.lockstep.dev/ready": "never" };
-  return merged(body, { spec: { template: { metadata: { annotations } } } });
+  return applyMergePatch(body, { spec: { template: { metadata: { annotations } } } });
 }
 
-function merged(body: JsonObject, patch: JsonObject): JsonObject {
+function applyMergePatch(body: JsonObject, patch: JsonObject): JsonObject {
   const result = mergePatch(body, patch);
   return isJsonObject(result) ? result : body;
 }

@@ -1,5 +1,5 @@
 import { type Random, seededRandom } from "../../property/simulation/random.ts";
-import { idIn, settings } from "../manifests/kube-manifests.ts";
+import { idIn, configMapManifest } from "../manifests/kube-manifests.ts";
 import { type ExpectedEdge, edgesOf, randomAfter } from "../plan/random-edges.ts";
 import {
   OBJECT_TEMPLATES,
@@ -109,16 +109,18 @@ function generateScenario(namespace: string, random: Random): Scenario {
 
 function pickKind(scenario: Scenario): TemplateKind {
   const kind = pickWeighted(scenario.random, KIND_WEIGHTS);
-  const needed = REFERENCED_KINDS[kind];
-  if (needed === undefined) return kind;
-  return namesOf(scenario, needed).length > 0 || scenario.random.chance(0.3) ? kind : needed;
+  const referencedKind = REFERENCED_KINDS[kind];
+  if (referencedKind === undefined) return kind;
+  return namesOf(scenario, referencedKind).length > 0 || scenario.random.chance(0.3)
+    ? kind
+    : referencedKind;
 }
 
 function namesFor(scenario: Scenario, name: string): ObjectNames {
   return {
     name,
     workload: pickName(scenario, "Deployment"),
-    settings: pickName(scenario, "ConfigMap"),
+    configMap: pickName(scenario, "ConfigMap"),
     role: pickName(scenario, "Role"),
     elasticsearch: pickName(scenario, "Elasticsearch"),
   };
@@ -145,23 +147,27 @@ function addObject(
   namespace: string,
 ): readonly ExpectedEdge[] {
   const id = idIn(namespace, template.body);
-  const after = namespace === "" ? undefined : randomAfter(scenario);
-  const member = generateObject(scenario, template, after?.annotations ?? {});
+  const afterDependency = namespace === "" ? undefined : randomAfter(scenario);
+  const member = generateObject(scenario, template, afterDependency?.annotations ?? {});
   // Deleting a cluster-scoped object also deletes its content, which is not modelled here.
   const skipsDelete = namespace === "" && member.foreignChange.startsWith("delete");
   scenario.members.set(id, skipsDelete ? { ...member, foreignChange: "nothing" } : member);
   if (namespace === "" || member.after === undefined) return [];
-  return edgesOf(id, member.after, { after, namespace });
+  return edgesOf(id, member.after, { after: afterDependency, namespace });
 }
 
 /** Adds a second Namespace, with a ConfigMap in it. */
 function addSecondNamespace(scenario: Scenario): readonly ExpectedEdge[] {
-  const inner = `${scenario.namespace}-inner`;
+  const secondNamespace = `${scenario.namespace}-inner`;
   const template = OBJECT_TEMPLATES.ConfigMap(namesFor(scenario, "inside"));
-  const body = settings("inside", { mode: "1", kept: "x" }, { namespace: inner });
+  const body = configMapManifest(
+    "inside",
+    { mode: "1", kept: "x" },
+    { namespace: secondNamespace },
+  );
   const freshScenario = { ...scenario, hasNamespace: false };
-  addObject(freshScenario, namespaceObject(inner), "");
-  return addObject(freshScenario, { ...template, body }, inner);
+  addObject(freshScenario, namespaceObject(secondNamespace), "");
+  return addObject(freshScenario, { ...template, body }, secondNamespace);
 }
 
 /** A CRD with an object of its kind. */

@@ -27,9 +27,9 @@ export interface StateResults {
  */
 const TRIES_MAX = 4;
 const SOAK_STATES = 200;
-const CHUNK = 10;
+const STATES_PER_TEST = 10;
 /** The seeds of the default run. Together they plan every kind of write. */
-const SAMPLE = "9-14";
+const SAMPLE_SEEDS = "9-14";
 
 /** `PREVIEW_SEED=17` or `PREVIEW_SEED=200-399` overrides the default seeds. */
 // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
@@ -39,10 +39,10 @@ export const CHOSEN_SEEDS = process.env["PREVIEW_SEED"];
 export function stateRanges(): readonly StateRange[] {
   if (CHOSEN_SEEDS !== undefined) return [parseRange(CHOSEN_SEEDS)];
   const soak = Array.from(
-    { length: SOAK_STATES / CHUNK },
-    (_, index) => `${index * CHUNK}-${(index + 1) * CHUNK - 1}`,
+    { length: SOAK_STATES / STATES_PER_TEST },
+    (_, index) => `${index * STATES_PER_TEST}-${(index + 1) * STATES_PER_TEST - 1}`,
   );
-  return suiteSize({ sample: [SAMPLE], soak }).map((seeds) => parseRange(seeds));
+  return suiteSize({ sample: [SAMPLE_SEEDS], soak }).map((seeds) => parseRange(seeds));
 }
 
 function parseRange(seeds: string): StateRange {
@@ -71,14 +71,14 @@ export async function runStates(
   );
   const plannedCounts = new Map<string, number>();
   const failures = outcomes.flatMap((outcome, index) => {
-    const found =
+    const differences =
       outcome.status === "fulfilled" ? checkState(outcome.value) : [String(outcome.reason)];
     const lines = outcome.status === "fulfilled" ? plannedLines(outcome.value.plan) : [];
     for (const line of lines) {
       const requests = line.slice(line.indexOf(" ") + 1);
       plannedCounts.set(requests, (plannedCounts.get(requests) ?? 0) + 1);
     }
-    return found.map((fault) => `seed ${first + index}: ${fault}`);
+    return differences.map((fault) => `seed ${first + index}: ${fault}`);
   });
   return { failures, plannedCounts };
 }

@@ -35,12 +35,12 @@ function findBlockedDependents(
   sent: readonly SentWrite[],
 ): ReadonlySet<string> {
   const blockedIds = new Set(sent.filter(({ entry }) => entry.code >= 400).map(({ id }) => id));
-  const refused = new Set(blockedIds);
+  const rejectedIds = new Set(blockedIds);
   for (let size = -1; size < blockedIds.size; ) {
     size = blockedIds.size;
     for (const [dependent, target] of edges) if (blockedIds.has(target)) blockedIds.add(dependent);
   }
-  return new Set([...blockedIds].filter((id) => !refused.has(id)));
+  return new Set([...blockedIds].filter((id) => !rejectedIds.has(id)));
 }
 
 /** Checks that a dependent is written only after all writes of its target have completed. */

@@ -85,7 +85,7 @@ export async function runState(seed: number, user: TestUser): Promise<StateResul
 /** Creates the objects that exist before the stack does. */
 async function createPreexisting({ members, namespace }: RandomState): Promise<void> {
   for (const [index, { isPreexisting, template }] of members.entries()) {
-    if (!isPreexisting || !isServed(template.body)) continue;
+    if (!isPreexisting || !isPreinstalledKind(template.body)) continue;
     await createUnmanaged(inNamespace(template.body, namespace), index % 2 === 0);
   }
 }
@@ -100,7 +100,7 @@ async function prepare(state: RandomState, setup: StackSetup): Promise<void> {
     await commitFiles(setup.repository, { files: { ...before, "note.md": "1" } });
     await withAgent(setup, async (agent) => applyFirstCommit(agent, state));
   }
-  for (const member of members.filter(({ template }) => isServed(template.body))) {
+  for (const member of members.filter(({ template }) => isPreinstalledKind(template.body))) {
     const body = inNamespace(member.before ?? member.template.body, namespace);
     await applyForeignChange(member, body);
   }
@@ -116,14 +116,14 @@ async function prepare(state: RandomState, setup: StackSetup): Promise<void> {
   await commitFiles(setup.repository, {
     files: { ...Object.fromEntries(deletedFiles), ...after, "note.md": "2" },
   });
-  await untilAtRest(state);
+  await untilNamespaceSettled(state);
 }
 
 function definedBodies(bodies: readonly (JsonObject | undefined)[]): readonly JsonObject[] {
   return bodies.filter((each) => each !== undefined);
 }
 
-function isServed({ kind }: JsonObject): boolean {
+function isPreinstalledKind({ kind }: JsonObject): boolean {
   return kind !== "Gadget" && kind !== "Parcel";
 }
 
@@ -136,30 +136,30 @@ function inNamespace(body: JsonObject, namespace: string): JsonObject {
 /** Applies the first commit as far as possible, with a simulated Elastic operator. */
 async function applyFirstCommit({ stack }: Agent, state: RandomState): Promise<void> {
   await runPasses(stack, state);
-  if (await runElastic(state)) await runPasses(stack, state);
+  if (await markElasticRolledOut(state)) await runPasses(stack, state);
 }
 
 async function runPasses(stack: Reconciler, state: RandomState): Promise<void> {
   for (let passCount = 0; passCount < state.passesMax; passCount += 1) {
     await stack.source.fetch();
     const { needsRequeue } = await stack.pass();
-    await untilAtRest(state);
+    await untilNamespaceSettled(state);
     if (!needsRequeue) return;
   }
 }
 
 /** Marks every second Elastic object as rolled out. */
-async function runElastic({ namespace, members }: RandomState): Promise<boolean> {
-  const wanted = members.filter(
+async function markElasticRolledOut({ namespace, members }: RandomState): Promise<boolean> {
+  const elasticMembers = members.filter(
     ({ template, before }, index) =>
       isElastic(template.body) && before !== undefined && index % 2 === 0,
   );
-  for (const { template } of wanted) {
+  for (const { template } of elasticMembers) {
     const target = targetOf(inNamespace(template.body, namespace));
-    const found = await admin().find(target);
-    if (found === undefined) continue;
-    const version = textAt(found, "spec", "version") ?? "";
-    const observedGeneration = numberAt(found, "metadata", "generation") ?? 0;
+    const live = await admin().find(target);
+    if (live === undefined) continue;
+    const version = textAt(live, "spec", "version") ?? "";
+    const observedGeneration = numberAt(live, "metadata", "generation") ?? 0;
     await setElasticStatus(admin(), target, {
       version,
       health: "green",
@@ -167,14 +167,14 @@ async function runElastic({ namespace, members }: RandomState): Promise<boolean>
       observedGeneration,
     });
   }
-  return wanted.length > 0;
+  return elasticMembers.length > 0;
 }
 
 function isElastic({ kind }: JsonObject): boolean {
   return kind === "Elasticsearch" || kind === "Kibana";
 }
 
-async function untilAtRest({ namespace, hasNamespace }: RandomState): Promise<void> {
+async function untilNamespaceSettled({ namespace, hasNamespace }: RandomState): Promise<void> {
   if (!hasNamespace) return;
   await eventually(`${namespace} comes to rest`, async () => isSettled(namespace));
 }
@@ -243,7 +243,7 @@ interface Agent {
 /** Runs a new agent with empty caches, as a CLI command does. */
 async function withAgent<Result>(
   setup: StackSetup,
-  act: (agent: Agent) => Promise<Result>,
+  action: (agent: Agent) => Promise<Result>,
 ): Promise<Result> {
   const folder = await mkdtemp(join(setup.folder, "agent-"));
   const { stack, lease } = connectStack({
@@ -258,7 +258,7 @@ async function withAgent<Result>(
     log: SILENT_LOG,
   });
   try {
-    return await act({ stack, lease });
+    return await action({ stack, lease });
   } finally {
     await stack.close();
     await stack.setup.ports.cluster.close();

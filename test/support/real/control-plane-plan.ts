@@ -8,7 +8,7 @@ import { freePorts } from "./free-ports.ts";
 import { writeKubeconfig } from "./write-kubeconfig.ts";
 
 /** The users in the token file, other than the spare users. */
-export type Program = "admin" | "controller-manager" | "scheduler" | "kwok";
+export type ControlPlaneUser = "admin" | "controller-manager" | "scheduler" | "kwok";
 
 /** Ports, tokens and files of one control plane, chosen before anything runs. */
 export interface ControlPlanePlan {
@@ -19,7 +19,7 @@ export interface ControlPlanePlan {
   readonly apiPort: number;
   readonly schedulerPort: number;
   readonly auditLog: string;
-  readonly tokens: Readonly<Record<Program, string>>;
+  readonly tokens: Readonly<Record<ControlPlaneUser, string>>;
   readonly spareUsers: readonly SpareUser[];
 }
 

@@ -29,10 +29,10 @@ const GO_SCALARS: Readonly<Record<string, string>> = { string: "string", boolean
  * Builds a type's row of the table. `goFields` are the fields as `go-tools/go-fields` prints them.
  */
 export function describeType(schema: JsonObject, goFields: readonly JsonObject[]): TypeRow {
-  const goField = new Map(goFields.map((field) => [textAt(field, "name"), field]));
+  const goFieldsByName = new Map(goFields.map((field) => [textAt(field, "name"), field]));
   const fields = Object.entries(objectAt(schema, "properties") ?? {})
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, field]) => [name, describeField(field, goField.get(name))] as const);
+    .map(([name, field]) => [name, describeField(field, goFieldsByName.get(name))] as const);
   const kinds = listAt(schema, GROUP_VERSION_KIND).map((each) =>
     ["group", "version", "kind"].map((key) => textAt(each, key) ?? ""),
   );
@@ -46,14 +46,14 @@ export function describeType(schema: JsonObject, goFields: readonly JsonObject[]
 }
 
 /** Names of the types that a row mentions. */
-export function namesIn(row: Json): readonly string[] {
+export function referencedTypeNames(row: Json): readonly string[] {
   if (!isJsonObject(row)) return [];
   const reference = textAt(row, "ref");
   const inner = [
     ...Object.values(objectAt(row, "fields") ?? {}),
     row["items"] ?? null,
     row["values"] ?? null,
-  ].flatMap(namesIn);
+  ].flatMap(referencedTypeNames);
   return reference === undefined ? inner : [reference, ...inner];
 }
 
@@ -61,7 +61,7 @@ function describeField(field: Json, go: JsonObject | undefined): JsonObject {
   if (go === undefined) throw new Error("Go does not know a field of the document");
   const shape = describeShape(field);
   const goType = textAt(go, "goType") ?? "";
-  const zero = zeroOf(go);
+  const zero = zeroValueHandling(go);
   const defaultValue = objectAt(field)?.["default"];
   return {
     ...shape,
@@ -97,12 +97,12 @@ function keywordsOf(schema: Json): JsonObject {
  * It is `dropped`, `kept` as it was sent, `shown` even if it was absent, or `null` if it was
  * absent.
  */
-function zeroOf(go: JsonObject): "dropped" | "kept" | "shown" | "null" {
-  const omits = go["omitEmpty"] === true;
-  if (go["pointer"] === true) return omits ? "kept" : "null";
+function zeroValueHandling(go: JsonObject): "dropped" | "kept" | "shown" | "null" {
+  const hasOmitEmpty = go["omitEmpty"] === true;
+  if (go["pointer"] === true) return hasOmitEmpty ? "kept" : "null";
   const kind = textAt(go, "kind");
   if (kind === "struct") return go["omitZero"] === true ? "dropped" : "shown";
-  if (omits) return "dropped";
+  if (hasOmitEmpty) return "dropped";
   return kind === "slice" || kind === "map" ? "null" : "shown";
 }
 

@@ -29,14 +29,14 @@ const KINDS = [
  */
 export async function runFakeElasticOperator(
   client: KubeClient,
-  options: { readonly takesMs: number; readonly signal: AbortSignal },
+  options: { readonly rolloutMs: number; readonly signal: AbortSignal },
 ): Promise<void> {
   const readyAt = new Map<string, number>();
   while (!options.signal.aborted) {
     const objects = (await Promise.all(KINDS.map(async (kind) => client.list(kind)))).flat();
     await Promise.all(
       objects.map(async (object) => {
-        const status = nextStatus(object, { readyAt, takesMs: options.takesMs });
+        const status = nextStatus(object, { readyAt, rolloutMs: options.rolloutMs });
         if (status !== undefined) await writeStatus(client, { object, status });
       }),
     );
@@ -59,7 +59,7 @@ async function writeStatus(
 /** The status to write now, or `undefined` if it is up to date. */
 function nextStatus(
   object: JsonObject,
-  state: { readonly readyAt: Map<string, number>; readonly takesMs: number },
+  state: { readonly readyAt: Map<string, number>; readonly rolloutMs: number },
 ): ElasticStatus | undefined {
   const finalStatus = elasticProgress(object, true);
   if (
@@ -72,7 +72,7 @@ function nextStatus(
   const key = `${uidOf(object)} ${generationOf(object)}`;
   const readyAt = state.readyAt.get(key);
   if (readyAt === undefined) {
-    state.readyAt.set(key, Date.now() + state.takesMs);
+    state.readyAt.set(key, Date.now() + state.rolloutMs);
     return elasticProgress(object, false);
   }
   if (Date.now() < readyAt) return undefined;

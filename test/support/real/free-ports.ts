@@ -8,16 +8,16 @@ import { createServer } from "node:net";
  * could take a port before its server starts.
  */
 const RANGE = { from: 20_000, to: 32_768 };
-const CANDIDATES = 1_000;
+const CANDIDATE_COUNT = 1_000;
 
 /** Loopback TCP ports that are unused, and reserved for this process until it exits. */
 export async function freePorts(
   count: number,
-  first = randomInt(RANGE.from, RANGE.to - CANDIDATES),
+  first = randomInt(RANGE.from, RANGE.to - CANDIDATE_COUNT),
 ): Promise<readonly number[]> {
   const ports: number[] = [];
   for (let port = first; ports.length < count; port += 1) {
-    if (port === first + CANDIDATES) throw new Error(`no free port from ${first} to ${port}`);
+    if (port === first + CANDIDATE_COUNT) throw new Error(`no free port from ${first} to ${port}`);
     if ((await reserve(port)) && (await canListen(port))) ports.push(port);
   }
   return ports;

@@ -8,7 +8,7 @@ import {
   listAt,
   objectAt,
 } from "../../../src/core/model/object/json.ts";
-import { describeType, namesIn, type TypeRow } from "./describe-type.ts";
+import { describeType, referencedTypeNames, type TypeRow } from "./describe-type.ts";
 
 // Writes `simulator/src/schema/kubernetes-types.json` from a running API server's OpenAPI documents,
 // plus what Go's reflection adds: pointers, omitted zero values and type names. It copies no descriptions.
@@ -75,7 +75,7 @@ function visit(name: string): void {
   if (schema === undefined) throw new Error(`no schema is named ${name}`);
   const row = describeType(schema, listAt(goTypes, name).filter(isJsonObject));
   rows.set(name, row);
-  for (const next of namesIn(row)) visit(next);
+  for (const next of referencedTypeNames(row)) visit(next);
 }
 
 function parse(text: string): JsonObject {

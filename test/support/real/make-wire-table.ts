@@ -21,8 +21,8 @@ if (!isJsonObject(rows)) throw new Error("the answer is no JSON object");
 /** The served types and the types embedded in them, which a row lists as `NUMBER:>TYPE`. */
 const names = new Set(loadKubernetesTypes().names);
 for (const name of names) {
-  for (const [, inner] of (textAt(rows, name) ?? "").matchAll(/:>(\S+)/g)) {
-    if (inner !== undefined) names.add(inner);
+  for (const [, embeddedType] of (textAt(rows, name) ?? "").matchAll(/:>(\S+)/g)) {
+    if (embeddedType !== undefined) names.add(embeddedType);
   }
 }
 const lines = [...names]

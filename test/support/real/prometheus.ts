@@ -8,7 +8,7 @@ import { stringify } from "yaml";
 import { freePorts } from "./free-ports.ts";
 import { programPath } from "./programs.ts";
 
-export const MONITORING = join(import.meta.dirname, "../../../monitoring");
+export const MONITORING_FOLDER = join(import.meta.dirname, "../../../monitoring");
 
 interface Sample {
   readonly metric: Readonly<Record<string, string>>;
@@ -24,7 +24,7 @@ export async function startPrometheus(
 ): Promise<(query: string) => Promise<Sample[]>> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-prometheus-"));
   const [port] = await freePorts(1);
-  const rules = await readFile(join(MONITORING, "alerts.yaml"), "utf8");
+  const rules = await readFile(join(MONITORING_FOLDER, "alerts.yaml"), "utf8");
   const config = {
     global: { scrape_interval: "1s", evaluation_interval: "1s" },
     rule_files: ["alerts.yaml"],

@@ -13,7 +13,7 @@ import type { ClusterAddress } from "./cluster-address.ts";
 import {
   addressOf,
   type ControlPlanePlan,
-  type Program,
+  type ControlPlaneUser,
   planControlPlane,
 } from "./control-plane-plan.ts";
 import { goProgramPath } from "./go-programs.ts";
@@ -119,7 +119,7 @@ async function startControllers(plan: ControlPlanePlan, programs: ChildPrograms)
   await untilPodsCanRun(plan, manager);
 }
 
-async function kubeconfigOf(program: Program, plan: ControlPlanePlan): Promise<string> {
+async function kubeconfigOf(program: ControlPlaneUser, plan: ControlPlanePlan): Promise<string> {
   const address = { ...(await addressOf(plan)), token: plan.tokens[program] };
   return writeKubeconfig(join(plan.folder, `${program}.kubeconfig`), address);
 }

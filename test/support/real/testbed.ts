@@ -26,7 +26,7 @@ const interrupted = new Promise<void>((resolve) => {
 const keepAliveTimer = setInterval(() => {}, 60_000);
 const operator = options["no-operator"]
   ? Promise.resolve()
-  : runFakeElasticOperator(admin, { takesMs: ROLLOUT_MS, signal: stop.signal });
+  : runFakeElasticOperator(admin, { rolloutMs: ROLLOUT_MS, signal: stop.signal });
 await Promise.race([interrupted, operator.then(async () => interrupted)]);
 clearInterval(keepAliveTimer);
 process.stdout.write("stopping\n");

@@ -77,7 +77,7 @@ export class FakeRestartStack {
 
   /** Advances the clock, and then runs enough passes for a restart and its rollout. */
   async settle(afterMs = 0): Promise<void> {
-    await this.#fake.clock.pass(afterMs);
+    await this.#fake.clock.advance(afterMs);
     for (let count = 0; count < 5; count += 1) await this.pass();
   }
 
@@ -94,7 +94,7 @@ export class FakeRestartStack {
   /** Replaces the agent with a new process. */
   async restartAgent(): Promise<void> {
     await this.#fake.stack.close();
-    this.#fake = openFakeStack({ like: this.#fake, config: this.#config });
+    this.#fake = openFakeStack({ reuseFrom: this.#fake, config: this.#config });
   }
 
   /** How often a workload's pod template has changed since it was created. */

@@ -43,7 +43,7 @@ export function contentOf(kind: ScenarioSource["kind"], content: number): JsonOb
 }
 
 function workloadObject(
-  { kind, name, restartAnnotation, uses, tag, annotationCounter }: ScenarioWorkload,
+  { kind, name, restartAnnotation, uses, imageTag, annotationCounter }: ScenarioWorkload,
   sources: ScenarioState["sources"],
 ): JsonObject {
   const envFrom = uses.map(({ source, isOptional }) => {
@@ -65,7 +65,7 @@ function workloadObject(
       ...(kind === "StatefulSet" ? { serviceName: name } : {}),
       template: {
         metadata: { labels: { app: name } },
-        spec: { containers: [{ name: "web", image: `web:1.0.${tag}`, envFrom }] },
+        spec: { containers: [{ name: "web", image: `web:1.0.${imageTag}`, envFrom }] },
       },
     },
   };

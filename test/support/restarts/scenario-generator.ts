@@ -11,7 +11,7 @@ import {
   type SourceReference,
 } from "./scenario.ts";
 
-const BURSTS = 6;
+const BURST_COUNT = 6;
 const EVENTS_MAX = 4;
 
 /**
@@ -21,15 +21,15 @@ const EVENTS_MAX = 4;
 export function generateScenario(group: number, seeds: readonly number[]): Scenario {
   const random = seededRandom(1_000_000 + group);
   const rollAtOnce = random.pick([1, 3, 50]);
-  const acts = Array.from({ length: BURSTS }, () => generateAgentAction(random));
-  const hasSingleEvents = isRunning(group);
-  const sequences = seeds.map((seed) => generateSequence(seed, { acts, hasSingleEvents }));
+  const agentActions = Array.from({ length: BURST_COUNT }, () => generateAgentAction(random));
+  const hasSingleEvents = isLoopRunningIn(group);
+  const sequences = seeds.map((seed) => generateSequence(seed, { agentActions, hasSingleEvents }));
   return {
     start: {
       sources: new Map(sequences.flatMap(({ start }) => [...start.sources])),
       workloads: new Map(sequences.flatMap(({ start }) => [...start.workloads])),
     },
-    bursts: acts.map((agentAction, index): Burst => {
+    bursts: agentActions.map((agentAction, index): Burst => {
       return { agentAction, events: sequences.flatMap(({ bursts }) => bursts[index] ?? []) };
     }),
     // Every fifth group runs with `secrets.watch: all`.
@@ -43,19 +43,19 @@ export function generateScenario(group: number, seeds: readonly number[]): Scena
  * Whether the agent's loop runs throughout in this group. If so, each sequence has one event per
  * burst.
  */
-function isRunning(group: number): boolean {
+function isLoopRunningIn(group: number): boolean {
   return group % 4 === 3;
 }
 
 function generateAgentAction(random: Random): AgentAction {
   // The last three add a digest key, remove the older keys, and delete all keys.
-  const acts: readonly [AgentAction, ...AgentAction[]] = [
+  const agentActions: readonly [AgentAction, ...AgentAction[]] = [
     "restart",
     "rotate",
     "forget",
     "lose-keys",
   ];
-  return random.chance(0.5) ? "nothing" : random.pick(acts);
+  return random.chance(0.5) ? "nothing" : random.pick(agentActions);
 }
 
 interface Sequence {
@@ -66,19 +66,19 @@ interface Sequence {
 function generateSequence(
   seed: number,
   {
-    acts,
+    agentActions,
     hasSingleEvents,
-  }: { readonly acts: readonly AgentAction[]; readonly hasSingleEvents: boolean },
+  }: { readonly agentActions: readonly AgentAction[]; readonly hasSingleEvents: boolean },
 ): Sequence {
   const random = seededRandom(seed);
   const start = generateInitialState(seed, random);
   let state = start;
-  const bursts = acts.map((act) => {
+  const bursts = agentActions.map((agentAction) => {
     const events: ScenarioEvent[] = [];
     const maxEvents = hasSingleEvents ? 1 : 1 + random.int(EVENTS_MAX);
     // `lose-keys` deletes all digest keys. The agent then cannot compare contents, so nothing may
     // change in this burst.
-    const count = act === "lose-keys" ? 0 : maxEvents;
+    const count = agentAction === "lose-keys" ? 0 : maxEvents;
     for (let attempt = 0; attempt < count; attempt += 1) {
       const event = generateEvent(random, state, events);
       if (event === undefined) continue;
@@ -110,7 +110,7 @@ function generateInitialState(seed: number, random: Random): ScenarioState {
       name: `w${seed}-${"abc"[index] ?? ""}`,
       restartAnnotation: random.pick([undefined, undefined, undefined, undefined, "on", "off"]),
       uses: used.map(({ name }) => generateReference(random, name)),
-      tag: 0,
+      imageTag: 0,
       annotationCounter: 0,
     } satisfies ScenarioWorkload;
   });
@@ -131,12 +131,12 @@ function generateReference(random: Random, source: string): SourceReference {
 function generateEvent(
   random: Random,
   state: ScenarioState,
-  before: readonly ScenarioEvent[],
+  burstEvents: readonly ScenarioEvent[],
 ): ScenarioEvent | undefined {
   const isWorkload = random.chance(0.3);
-  const all = isWorkload ? [...state.workloads.keys()] : [...state.sources.keys()];
-  const name = all[random.int(all.length)] ?? "";
-  const earlierEvents = before.filter((event) => event.name === name);
+  const names = isWorkload ? [...state.workloads.keys()] : [...state.sources.keys()];
+  const name = names[random.int(names.length)] ?? "";
+  const earlierEvents = burstEvents.filter((event) => event.name === name);
   const source = state.sources.get(name);
   const workload = state.workloads.get(name);
   if (source !== undefined) return generateSourceEvent(random, source, earlierEvents);
@@ -215,8 +215,8 @@ function generateExistingSourceEvent(
 
 /** Generates a content number: usually a new one, and sometimes the initial one again. */
 function generateContent(random: Random, currentContent: number | undefined): number {
-  const fresh = 1 + random.int(1_000_000);
-  return currentContent !== 0 && random.chance(0.3) ? 0 : fresh;
+  const newContent = 1 + random.int(1_000_000);
+  return currentContent !== 0 && random.chance(0.3) ? 0 : newContent;
 }
 
 function generateWorkloadEvent(

@@ -36,7 +36,7 @@ interface Run {
   stack: TestStack;
   state: ScenarioState;
   /** The numbers of the digest keys, newest last. */
-  keys: readonly number[];
+  digestKeyNumbers: readonly number[];
   readonly trace: string[];
 }
 
@@ -59,7 +59,15 @@ export async function runScenario(
   const stack = await openTestStack({ registerCleanup, config });
   const templates = await watchTemplates(stack.namespace, registerCleanup);
   const { start: state } = scenario;
-  const run: Run = { scenario, registerCleanup, templates, stack, state, keys: [1], trace: [] };
+  const run: Run = {
+    scenario,
+    registerCleanup,
+    templates,
+    stack,
+    state,
+    digestKeyNumbers: [1],
+    trace: [],
+  };
   for (const source of state.sources.values()) {
     if (source.isInGit || source.content === undefined) continue;
     await create(stack, sourceObject(source));
@@ -74,9 +82,9 @@ export async function runScenario(
     await runBurst(run, burst);
     expected = expectedStateAfter(expected, burst, { scenario, state: run.state });
     await settle(run);
-    const where = `after ${burst.agentAction}; ${burst.events.map(formatEvent).join("; ")}`;
-    run.trace.push(where);
-    faults.push(...(await compareTemplateCounts(run, expected, where)));
+    const stepDescription = `after ${burst.agentAction}; ${burst.events.map(formatEvent).join("; ")}`;
+    run.trace.push(stepDescription);
+    faults.push(...(await compareTemplateCounts(run, expected, stepDescription)));
   }
   return { faults: [...faults, ...(await findUnexpectedWrites(run, mark))], trace: run.trace };
 }
@@ -111,8 +119,12 @@ async function runBurst(run: Run, { agentAction, events }: Burst): Promise<void>
     await run.stack.commit(manifestFiles(...gitManifests(run.state)));
   }
   if (agentAction !== "restart") return;
-  const { stack: like, scenario, registerCleanup } = run;
-  run.stack = await openTestStack({ like, registerCleanup, config: configOf(scenario) });
+  const { stack: previousStack, scenario, registerCleanup } = run;
+  run.stack = await openTestStack({
+    reuseFrom: previousStack,
+    registerCleanup,
+    config: configOf(scenario),
+  });
   if (isLoopRunning) run.stack.start();
 }
 
@@ -156,51 +168,56 @@ async function hasStoppedWriting(stack: TestStack): Promise<boolean> {
 }
 
 function isSettled({ inSync, objects }: StackStatus): boolean {
-  const isDue = objects.some(({ conditions }) =>
+  const isRestartDue = objects.some(({ conditions }) =>
     conditions.some(({ type }) => type === "RestartDue"),
   );
-  return inSync && !isDue;
+  return inSync && !isRestartDue;
 }
 
 async function compareTemplateCounts(
   { stack, state, templates }: Run,
   expected: ExpectedState,
-  where: string,
+  stepDescription: string,
 ): Promise<readonly string[]> {
   const all = await Promise.all(
     [...state.workloads.values()].map(async ({ kind, name }) => {
       const { namespace } = stack;
-      await templates.until(await admin().get({ apiVersion: "apps/v1", kind, namespace, name }));
-      const [expectedCount, actualCount] = [expected.templates.get(name), templates.count(name)];
+      await templates.untilDelivered(
+        await admin().get({ apiVersion: "apps/v1", kind, namespace, name }),
+      );
+      const [expectedCount, actualCount] = [
+        expected.templateCounts.get(name),
+        templates.count(name),
+      ];
       return expectedCount === actualCount
         ? []
-        : [`${name}: ${actualCount} pod templates, not ${expectedCount}, ${where}`];
+        : [`${name}: ${actualCount} pod templates, not ${expectedCount}, ${stepDescription}`];
     }),
   );
   return all.flat();
 }
 
 /** `rotate` adds a digest key, `forget` removes the older keys, and `lose-keys` deletes all. */
-async function changeKeys(run: Run, act: AgentAction): Promise<void> {
+async function changeKeys(run: Run, agentAction: AgentAction): Promise<void> {
   const { agentNamespace: namespace } = run.stack;
   const target = { apiVersion: "v1", kind: "Secret", namespace, name: "lockstep-digest-keys" };
-  const newest = run.keys.at(-1) ?? 1;
+  const newest = run.digestKeyNumbers.at(-1) ?? 1;
   // The keys do not exist until a workload uses a source.
-  if (act === "nothing" || (await admin().find(target)) === undefined) return;
-  if (act === "rotate") {
+  if (agentAction === "nothing" || (await admin().find(target)) === undefined) return;
+  if (agentAction === "rotate") {
     const data = { [`k${newest + 1}`]: randomBytes(32).toString("base64") };
     await admin().patch(target, { merge: { data } }, { as: "person" });
-    run.keys = [...run.keys, newest + 1];
+    run.digestKeyNumbers = [...run.digestKeyNumbers, newest + 1];
   }
-  if (act === "forget") {
-    const older = run.keys.filter((key) => key !== newest);
+  if (agentAction === "forget") {
+    const older = run.digestKeyNumbers.filter((key) => key !== newest);
     const data = Object.fromEntries(older.map((key) => [`k${key}`, null]));
     await admin().patch(target, { merge: { data } }, { as: "person" });
-    run.keys = [newest];
+    run.digestKeyNumbers = [newest];
   }
-  if (act !== "lose-keys") return;
+  if (agentAction !== "lose-keys") return;
   await admin().delete(target);
-  run.keys = [1];
+  run.digestKeyNumbers = [1];
 }
 
 /** Performs an event directly on the cluster. */
@@ -239,9 +256,9 @@ function targetOf({ namespace }: TestStack, { kind, name }: ScenarioSource): Tar
 }
 
 async function writeContent(stack: TestStack, source: ScenarioSource): Promise<void> {
-  const { data: _, binaryData: __, ...rest } = await admin().get(targetOf(stack, source));
+  const { data: _, binaryData: __, ...withoutData } = await admin().get(targetOf(stack, source));
   const content = contentOf(source.kind, source.content ?? 0);
-  await admin().update({ ...rest, ...content }, { as: "person" });
+  await admin().update({ ...withoutData, ...content }, { as: "person" });
 }
 
 async function editMetadata(stack: TestStack, source: ScenarioSource): Promise<void> {

@@ -24,7 +24,7 @@ export interface ScenarioWorkload {
   readonly restartAnnotation: "on" | "off" | undefined;
   readonly uses: readonly SourceReference[];
   /** The image tag, which is part of the pod template. */
-  readonly tag: number;
+  readonly imageTag: number;
   /** A counter in an annotation outside the pod template. */
   readonly annotationCounter: number;
 }
@@ -104,7 +104,7 @@ function changeSource(source: ScenarioSource, event: ScenarioEvent): ScenarioSou
 }
 
 function changeWorkload(workload: ScenarioWorkload, event: ScenarioEvent): ScenarioWorkload {
-  if (event.what === "image") return { ...workload, tag: workload.tag + 1 };
+  if (event.what === "image") return { ...workload, imageTag: workload.imageTag + 1 };
   if (event.what === "annotate") {
     return { ...workload, annotationCounter: workload.annotationCounter + 1 };
   }

@@ -17,9 +17,9 @@ type Baseline =
 /** The expected state once the stack has settled. */
 export interface ExpectedState {
   /** By workload: how many pod templates it has had. */
-  readonly templates: ReadonlyMap<string, number>;
+  readonly templateCounts: ReadonlyMap<string, number>;
   /** The baseline against which changes are detected, by workload and source. */
-  readonly known: ReadonlyMap<string, Baseline>;
+  readonly baselines: ReadonlyMap<string, Baseline>;
   /** The numbers of the digest keys, newest last. */
   readonly keys: readonly number[];
 }
@@ -27,15 +27,16 @@ export interface ExpectedState {
 /** The expected state just after all workloads were created. */
 export function initialExpectedState(scenario: Scenario): ExpectedState {
   const workloads = [...scenario.start.workloads.values()];
-  const first = {
-    templates: new Map(workloads.map(({ name }) => [name, 1])),
-    known: new Map<string, Baseline>(),
+  const initialState = {
+    templateCounts: new Map(workloads.map(({ name }) => [name, 1])),
+    baselines: new Map<string, Baseline>(),
     keys: [1],
   };
-  const known = workloads.flatMap((workload) => [
-    ...updateBaselines(workload, { scenario, state: scenario.start, before: first }).known,
+  const baselines = workloads.flatMap((workload) => [
+    ...updateBaselines(workload, { scenario, state: scenario.start, before: initialState })
+      .baselines,
   ]);
-  return { ...first, known: new Map(known) };
+  return { ...initialState, baselines: new Map(baselines) };
 }
 
 /**
@@ -56,19 +57,19 @@ export function expectedStateAfter(
     const isRecreated = events.some(({ what }) => what === "lose");
     const hasTemplateCommit = events.some(({ what }) => what === "image" || what === "use");
     const isRolled = events.some(({ what }) => what === "roll");
-    const known = isRecreated ? new Map<string, Baseline>() : before.known;
+    const baselines = isRecreated ? new Map<string, Baseline>() : before.baselines;
     const update = updateBaselines(workload, {
       scenario,
       state,
-      before: { ...before, known, keys },
+      before: { ...before, baselines, keys },
     });
     const hasAgentChange = isRecreated || hasTemplateCommit || update.isChanged;
-    const count = (before.templates.get(workload.name) ?? 0) + (hasAgentChange ? 1 : 0);
-    return { name: workload.name, count: count + (isRolled ? 1 : 0), known: update.known };
+    const count = (before.templateCounts.get(workload.name) ?? 0) + (hasAgentChange ? 1 : 0);
+    return { name: workload.name, count: count + (isRolled ? 1 : 0), baselines: update.baselines };
   });
   return {
-    templates: new Map(results.map(({ name, count }) => [name, count])),
-    known: new Map(results.flatMap(({ known }) => [...known])),
+    templateCounts: new Map(results.map(({ name, count }) => [name, count])),
+    baselines: new Map(results.flatMap(({ baselines }) => [...baselines])),
     keys,
   };
 }
@@ -82,14 +83,16 @@ interface ModelInput {
 function updateBaselines(
   workload: ScenarioWorkload,
   input: ModelInput,
-): { readonly known: ReadonlyMap<string, Baseline>; readonly isChanged: boolean } {
+): { readonly baselines: ReadonlyMap<string, Baseline>; readonly isChanged: boolean } {
   const all = workload.uses.map((use) => {
-    const location = `${workload.name} ${use.source}`;
-    return { location, ...updateBaseline(workload, use, input) };
+    const baselineKey = `${workload.name} ${use.source}`;
+    return { baselineKey, ...updateBaseline(workload, use, input) };
   });
   return {
-    known: new Map(
-      all.flatMap(({ location, now }) => (now === undefined ? [] : [[location, now]])),
+    baselines: new Map(
+      all.flatMap(({ baselineKey, baseline }) =>
+        baseline === undefined ? [] : [[baselineKey, baseline]],
+      ),
     ),
     isChanged: all.some(({ isChanged }) => isChanged),
   };
@@ -99,21 +102,24 @@ function updateBaseline(
   { name, restartAnnotation }: ScenarioWorkload,
   { source: sourceName, isOptional }: SourceReference,
   { scenario, state, before }: ModelInput,
-): { readonly now: Baseline | undefined; readonly isChanged: boolean } {
+): { readonly baseline: Baseline | undefined; readonly isChanged: boolean } {
   const source = state.sources.get(sourceName);
-  const previous = before.known.get(`${name} ${sourceName}`);
+  const previous = before.baselines.get(`${name} ${sourceName}`);
   if (source === undefined || restartAnnotation === "off") {
-    return { now: undefined, isChanged: false };
+    return { baseline: undefined, isChanged: false };
   }
   const { content, isLabelled } = source;
   if (content === undefined) {
-    return { now: previous ?? (isOptional ? { kind: "absent" } : undefined), isChanged: false };
+    return {
+      baseline: previous ?? (isOptional ? { kind: "absent" } : undefined),
+      isChanged: false,
+    };
   }
   const isWatched = scenario.isWatchingAll || restartAnnotation === "on" || isLabelled;
-  if (!isWatched) return { now: undefined, isChanged: false };
+  if (!isWatched) return { baseline: undefined, isChanged: false };
   const key = before.keys.at(-1) ?? 0;
   return {
-    now: { kind: "content", content, key },
+    baseline: { kind: "content", content, key },
     isChanged: hasContentChanged(previous, content, before.keys),
   };
 }
@@ -132,9 +138,9 @@ function hasContentChanged(
  * The digest keys after an action: `rotate` adds one, `forget` keeps only the newest, and
  * `lose-keys` replaces all. Key numbers are never reused.
  */
-function changeKeys(keys: readonly number[], act: AgentAction): readonly number[] {
+function changeKeys(keys: readonly number[], agentAction: AgentAction): readonly number[] {
   const newest = keys.at(-1) ?? 0;
-  if (act === "rotate") return [...keys, newest + 1];
-  if (act === "forget") return [newest];
-  return act === "lose-keys" ? [newest + 1] : keys;
+  if (agentAction === "rotate") return [...keys, newest + 1];
+  if (agentAction === "forget") return [newest];
+  return agentAction === "lose-keys" ? [newest + 1] : keys;
 }

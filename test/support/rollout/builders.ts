@@ -135,14 +135,14 @@ function podOf(pod: PodOptions, of: { readonly kind: string; readonly index: num
 export function elasticRollout(
   id: string,
   version: string,
-  status: { readonly version?: string | undefined; readonly more?: string } = {},
+  status: { readonly version?: string | undefined; readonly otherFields?: string } = {},
 ): RolloutStatus {
   const reported = status.version === undefined ? {} : { version: status.version };
-  const more = yaml(status.more ?? "{observedGeneration: 2, health: green}");
+  const otherFields = yaml(status.otherFields ?? "{observedGeneration: 2, health: green}");
   const object = {
     ...liveObject(id),
     spec: { version, count: 1 },
-    status: { ...reported, ...more },
+    status: { ...reported, ...otherFields },
   };
   return rolloutStatusOf(object, {
     facts: { hasStatusSubresource: true, declaresObservedGeneration: true },

@@ -13,16 +13,20 @@ export const NEW = "9.1.0";
 
 const NAMES = { Elasticsearch: "logs", Kibana: "ui", ApmServer: "traces" } as const;
 
-type Tier = keyof typeof NAMES;
+type ElasticKind = keyof typeof NAMES;
 
 /** Elasticsearch/logs, Kibana/ui that refers to it, and ApmServer/traces that refers to both: a file each. */
 export function elasticFiles(
   version: string,
   { kibanaVersion = version, kibanaCount = 1 } = {},
 ): Files {
-  const es = { elasticsearchRef: { name: NAMES.Elasticsearch } };
-  const kibana = { version: kibanaVersion, count: kibanaCount, ...es };
-  const apm = { version: kibanaVersion, ...es, kibanaRef: { name: NAMES.Kibana } };
+  const elasticsearchReference = { elasticsearchRef: { name: NAMES.Elasticsearch } };
+  const kibana = { version: kibanaVersion, count: kibanaCount, ...elasticsearchReference };
+  const apm = {
+    version: kibanaVersion,
+    ...elasticsearchReference,
+    kibanaRef: { name: NAMES.Kibana },
+  };
   return manifestFiles(
     elasticObject("Elasticsearch", { name: NAMES.Elasticsearch }, { version }),
     elasticObject("Kibana", { name: NAMES.Kibana }, kibana),
@@ -37,14 +41,14 @@ export interface ElasticStack {
   readonly kibana: Target;
   readonly apm: Target;
   /** Whether the object of this kind is applied at the latest commit. */
-  isApplied(tier: Tier): boolean;
+  isApplied(kind: ElasticKind): boolean;
   /** Runs passes until the object of this kind is applied at the latest commit. */
-  untilApplied(tier: Tier): Promise<void>;
+  untilApplied(kind: ElasticKind): Promise<void>;
   /**
    * Runs passes until Kibana's blockers, joined into one line, pass the check. Returns that line.
    */
   untilKibanaHeld(what: string, check: (line: string) => boolean): Promise<string>;
-  runningVersions(tier: Tier): readonly string[];
+  runningVersions(kind: ElasticKind): readonly string[];
 }
 
 /** Opens a stack with all three objects in sync at the old version. */
@@ -58,14 +62,14 @@ export async function openElasticStack(): Promise<ElasticStack> {
 
 /** Wraps an open stack with the helpers for its three objects. */
 export function wrapElasticStack(stack: TestStack): ElasticStack {
-  function idOf(tier: Tier): string {
-    return elasticId(tier, stack.namespace, NAMES[tier]);
+  function idOf(kind: ElasticKind): string {
+    return elasticId(kind, stack.namespace, NAMES[kind]);
   }
-  function targetOf(tier: Tier): Target {
-    return elasticTarget(tier, stack.namespace, NAMES[tier]);
+  function targetOf(kind: ElasticKind): Target {
+    return elasticTarget(kind, stack.namespace, NAMES[kind]);
   }
-  function isApplied(tier: Tier): boolean {
-    return stack.object(idOf(tier))?.appliedRevision === stack.stack.source.tip;
+  function isApplied(kind: ElasticKind): boolean {
+    return stack.object(idOf(kind))?.appliedRevision === stack.stack.source.tip;
   }
   function kibanaBlockers(): string {
     return blockersOf(stack, idOf("Kibana")).join("; ");
@@ -76,19 +80,19 @@ export function wrapElasticStack(stack: TestStack): ElasticStack {
     kibana: targetOf("Kibana"),
     apm: targetOf("ApmServer"),
     isApplied,
-    async untilApplied(tier) {
-      await passUntil(stack, `${tier} is applied`, () => isApplied(tier));
+    async untilApplied(kind) {
+      await passUntil(stack, `${kind} is applied`, () => isApplied(kind));
     },
     async untilKibanaHeld(what, check) {
       await passUntil(stack, what, () => check(kibanaBlockers()));
       return kibanaBlockers();
     },
-    runningVersions: (tier) => stack.object(idOf(tier))?.version.running ?? [],
+    runningVersions: (kind) => stack.object(idOf(kind))?.version.running ?? [],
   };
 }
 
 /** The agent's writes of one resource, or of all, since the mark. */
-export async function patchesSince(
+export async function summarizeWritesSince(
   { stack }: ElasticStack,
   mark: number,
   resource?: string,

@@ -44,7 +44,7 @@ export async function openHealthFixture(): Promise<HealthFixture> {
   function object(apiVersion: string, kind: string, spec: JsonObject): JsonObject {
     return { apiVersion, kind, metadata: { name: "x", namespace }, spec };
   }
-  function named(name: string, unnamed: JsonObject): JsonObject {
+  function withName(name: string, unnamed: JsonObject): JsonObject {
     return { ...unnamed, metadata: { name, namespace } };
   }
   return {
@@ -55,16 +55,16 @@ export async function openHealthFixture(): Promise<HealthFixture> {
     claim(name, spec) {
       const resources = { requests: { storage: "1Gi" } };
       const defaults = { accessModes: ["ReadWriteOnce"], storageClassName: "by-hand", resources };
-      return named(name, object("v1", "PersistentVolumeClaim", { ...defaults, ...spec }));
+      return withName(name, object("v1", "PersistentVolumeClaim", { ...defaults, ...spec }));
     },
     autoscaler(target) {
       const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: target };
       const spec = { scaleTargetRef, maxReplicas: 3 };
-      return named(target, object("autoscaling/v2", "HorizontalPodAutoscaler", spec));
+      return withName(target, object("autoscaling/v2", "HorizontalPodAutoscaler", spec));
     },
     job(name, spec, pod = {}) {
       const template = { spec: { ...JOB_POD_SPEC, ...pod } };
-      return named(name, object("batch/v1", "Job", { template, ...spec }));
+      return withName(name, object("batch/v1", "Job", { template, ...spec }));
     },
     webhook: () => ({
       apiVersion: "admissionregistration.k8s.io/v1",

@@ -7,7 +7,7 @@ const FIXTURES = new URL("../../fixtures/health/", import.meta.url);
 
 export interface HealthState {
   readonly kind: string;
-  readonly label: string;
+  readonly expectedVerdict: string;
   readonly title: string;
   /** The live object, at generation 2. */
   readonly object: JsonObject;
@@ -36,7 +36,7 @@ export function readStateFolder(folder: string): readonly HealthState[] {
 
 /** Parses `verdict | conditions as Type=Status:Reason | status fields | object fields`. */
 export function parseState(kind: string, line: string): HealthState {
-  const [label = "", conditionList = "", fields = "", objectFields = ""] = line
+  const [expectedVerdict = "", conditionList = "", fields = "", objectFields = ""] = line
     .split("|")
     .map((cell) => cell.trim());
   const conditions = conditionList.split(" ").map((each) => {
@@ -48,7 +48,7 @@ export function parseState(kind: string, line: string): HealthState {
     `${kind}/n/x`,
     `{${joinFields(status && `status: {${status}}`, objectFields)}}`,
   );
-  return { kind, label, title: `${kind} ${line.trim()}`, object };
+  return { kind, expectedVerdict, title: `${kind} ${line.trim()}`, object };
 }
 
 function joinFields(...fields: readonly string[]): string {

@@ -17,7 +17,7 @@ import { rolloutStatusOf } from "./builders.ts";
 export interface ModelSpec {
   readonly version: number;
   readonly config: number;
-  readonly bad: boolean;
+  readonly isBroken: boolean;
 }
 
 /** An object's true state in the model, of which its rollout status shows only a part. */
@@ -61,10 +61,10 @@ export function stepController(object: ModelObject): void {
     return;
   }
   const { spec } = object.live;
-  const updated = object.pods.filter((pod) => isSameSpec(pod, spec)).length;
-  if (spec.bad && updated > 0) return;
-  const old = object.pods.findIndex((pod) => !isSameSpec(pod, spec));
-  if (old >= 0) object.pods[old] = spec;
+  const updatedCount = object.pods.filter((pod) => isSameSpec(pod, spec)).length;
+  if (spec.isBroken && updatedCount > 0) return;
+  const outdatedIndex = object.pods.findIndex((pod) => !isSameSpec(pod, spec));
+  if (outdatedIndex >= 0) object.pods[outdatedIndex] = spec;
   else if (object.pods.length < REPLICAS) object.pods.push(spec);
 }
 
@@ -91,7 +91,7 @@ export function isConverged(object: ModelObject): boolean {
 /** A write that the rules allowed, with the versions before it. */
 export interface ModelWrite {
   readonly object: ModelObject;
-  readonly before: { readonly ceil: number; readonly floor: number };
+  readonly before: { readonly highest: number; readonly lowest: number };
 }
 
 /**
@@ -103,10 +103,10 @@ export function runPass(
   order: readonly number[],
   onWrite: (write: ModelWrite) => void,
 ): void {
-  const start = model.map((object) => endpointOfObject(object));
-  const endpoints = start.map((endpoint, index) => {
+  const initialEndpoints = model.map((object) => endpointOfObject(object));
+  const endpoints = initialEndpoints.map((endpoint, index) => {
     const object = model[index];
-    const isDowngradeHeld = object !== undefined && isHeld(object, start);
+    const isDowngradeHeld = object !== undefined && isHeld(object, initialEndpoints);
     return { ...endpoint, isDowngradeHeld };
   });
   for (const index of order) {
@@ -114,7 +114,7 @@ export function runPass(
     if (object === undefined) continue;
     const specToWrite = chooseWrite(object, endpoints);
     if (specToWrite === undefined) continue;
-    const before = { ceil: highestVersion(object), floor: lowestVersion(object) };
+    const before = { highest: highestVersion(object), lowest: lowestVersion(object) };
     object.live = { spec: specToWrite, isObserved: false };
     object.applied = specToWrite;
     const endpoint = endpoints[index];
@@ -213,12 +213,14 @@ function endpointOfObject(object: ModelObject): EdgeEndpoint {
 function idOfObject(object: ModelObject): ObjectId {
   const name = [`o${object.index}`, ...object.targets].join("-");
   const kind =
-    object.kind === "StatefulSet" ? "StatefulSet.apps" : "Elasticsearch.elasticsearch.k8s.elastic.co";
+    object.kind === "StatefulSet"
+      ? "StatefulSet.apps"
+      : "Elasticsearch.elasticsearch.k8s.elastic.co";
   return idFrom(`${kind}/n/${name}`);
 }
 
 function revisionOf(modelSpec: ModelSpec): string {
-  return `r${modelSpec.version}-${modelSpec.config}-${modelSpec.bad}`;
+  return `r${modelSpec.version}-${modelSpec.config}-${modelSpec.isBroken}`;
 }
 
 function bodyOf(object: ModelObject, modelSpec: ModelSpec): JsonObject {
@@ -280,7 +282,7 @@ function statefulSetStatus(object: ModelObject, spec: ModelSpec): JsonObject {
 }
 
 function isReady(object: ModelObject, spec: ModelSpec): boolean {
-  return object.pods.length === REPLICAS && !spec.bad;
+  return object.pods.length === REPLICAS && !spec.isBroken;
 }
 
 function podOf(name: string, modelSpec: ModelSpec): JsonObject {

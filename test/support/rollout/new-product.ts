@@ -4,7 +4,7 @@ import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import type { Files } from "../git/git-repository.ts";
-import { manifestFiles, settings } from "../manifests/kube-manifests.ts";
+import { manifestFiles, configMapManifest } from "../manifests/kube-manifests.ts";
 import { elasticObject, elasticTarget } from "./elastic-objects.ts";
 
 /**
@@ -42,7 +42,7 @@ export function createNewProduct(version: string): NewProduct {
     crd(group, { kind: "Database", plural: "databases" }),
     crd(group, { kind: "App", plural: "apps" }),
     { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } },
-    settings("settings", { a: "1" }, { namespace }),
+    configMapManifest("settings", { a: "1" }, { namespace }),
     { apiVersion, kind: "Database", metadata: { name: "db", namespace }, spec: { version } },
     {
       apiVersion,

@@ -1,7 +1,7 @@
 import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import { parseKind } from "../../../src/core/model/object/object-id.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { settings, targetIn, withMetadata } from "../manifests/kube-manifests.ts";
+import { configMapManifest, targetIn, withMetadata } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 import { parseState } from "./health-states.ts";
@@ -15,7 +15,7 @@ export function customResource(groupKind: string, name: string, spec: JsonObject
 }
 
 export function dependentConfigMap(name: string, target: string): JsonObject {
-  return withMetadata(settings(name, { a: "1" }), {
+  return withMetadata(configMapManifest(name, { a: "1" }), {
     annotations: { "lockstep.dev/after": target },
   });
 }

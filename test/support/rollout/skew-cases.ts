@@ -26,14 +26,14 @@ export function endpoint(
     readonly git?: string;
     readonly spec: string;
     readonly status?: string;
-    readonly flags?: string;
+    readonly otherStatusFields?: string;
   },
   overrides: Partial<EdgeEndpoint> = {},
 ): EdgeEndpoint {
-  const { git = state.spec, spec, status = spec, flags = GREEN } = state;
+  const { git = state.spec, spec, status = spec, otherStatusFields = GREEN } = state;
   const rollout = elasticRollout(id, spec, {
     version: status === "none" ? undefined : status,
-    more: flags,
+    otherFields: otherStatusFields,
   });
   const change = git === spec ? "none" : "pending";
   return endpointOf(rollout, { desired: elasticRollout(id, git).object, change, ...overrides });
@@ -47,7 +47,7 @@ interface WriteOptions {
 }
 
 /** Checks version skew for a write of the dependent, by default to Git's version. */
-export function dependentWrite(
+export function checkDependentWrite(
   self: EdgeEndpoint,
   target: EdgeEndpoint,
   options: WriteOptions = {},
@@ -60,7 +60,7 @@ export function dependentWrite(
 }
 
 /** Checks version skew for a write of the target, by default to Git's version. */
-export function targetWrite(
+export function checkTargetWrite(
   self: EdgeEndpoint,
   dependent: EdgeEndpoint,
   options: WriteOptions = {},
@@ -87,7 +87,7 @@ export function checkWriteSkew(
   return briefGateResult(checkSkew({ kind, self, body, isRecreate, ...edges }, new Map()));
 }
 
-export const NEW_KB = absentEndpoint(KB, {
+export const UNCREATED_KIBANA = absentEndpoint(KB, {
   desired: elasticRollout(KB, "9.1.0").object,
   change: "pending",
 });

@@ -18,7 +18,7 @@ export interface WatchedTemplates {
    */
   count(name: string): number;
   /** Waits until the watch has delivered this resourceVersion of the object. */
-  until(live: JsonObject): Promise<void>;
+  untilDelivered(live: JsonObject): Promise<void>;
 }
 
 interface TemplateHistory {
@@ -35,7 +35,7 @@ const PLURALS = ["daemonsets", "deployments", "statefulsets"] as const;
  */
 export async function watchTemplates(
   namespace: string,
-  registerCleanup: (end: () => Promise<void>) => void,
+  registerCleanup: (cleanup: () => Promise<void>) => void,
 ): Promise<WatchedTemplates> {
   const { url, ca, token } = realCluster();
   const agent = new Agent({ connect: { ca } });
@@ -58,12 +58,12 @@ export async function watchTemplates(
   );
   return {
     count: (name) => histories.get(name)?.count ?? 0,
-    async until(live) {
-      const wanted = BigInt(resourceVersionOf(live));
+    async untilDelivered(live) {
+      const minResourceVersion = BigInt(resourceVersionOf(live));
       const name = textAt(live, "metadata", "name") ?? "";
       await eventually(
         `the watch shows ${name}`,
-        () => (histories.get(name)?.version ?? 0n) >= wanted,
+        () => (histories.get(name)?.version ?? 0n) >= minResourceVersion,
       );
     },
   };

@@ -27,18 +27,18 @@ export async function runFakeOperator(
   context: {
     readonly namespace: string;
     readonly history: History;
-    readonly parts: readonly ScenarioObject[];
+    readonly scenarioObjects: readonly ScenarioObject[];
   },
   signal: AbortSignal,
 ): Promise<void> {
   const rollouts = new Map<string, Rollout>();
   while (!signal.aborted) {
-    for (const part of context.parts) {
-      const object = context.history.latest(part.name);
+    for (const scenarioObject of context.scenarioObjects) {
+      const object = context.history.latest(scenarioObject.name);
       if (object === undefined || !hasHiddenPods(object)) continue;
-      const status = nextStatus(part, object, rollouts);
+      const status = nextStatus(scenarioObject, object, rollouts);
       if (status !== undefined) {
-        await writeStatus(client, { part, namespace: context.namespace, status });
+        await writeStatus(client, { scenarioObject, namespace: context.namespace, status });
       }
     }
     await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
@@ -46,32 +46,32 @@ export async function runFakeOperator(
 }
 
 function nextStatus(
-  part: ScenarioObject,
+  scenarioObject: ScenarioObject,
   object: Observation,
   rollouts: Map<string, Rollout>,
 ): ElasticStatus | undefined {
   const { generation } = object;
-  const rollout = rollouts.get(part.name);
+  const rollout = rollouts.get(scenarioObject.name);
   if (rollout?.generation !== generation) {
     if (isSettled(object)) return undefined;
-    const steps = stepsOf(part, object);
-    rollouts.set(part.name, {
+    const steps = stepsOf(scenarioObject, object);
+    rollouts.set(scenarioObject.name, {
       generation,
       steps,
       writtenCount: 0,
-      dueAt: Date.now() + part.statusIntervalMs,
+      dueAt: Date.now() + scenarioObject.statusIntervalMs,
     });
     return undefined;
   }
   const step = rollout.steps[rollout.writtenCount];
   if (step === undefined || Date.now() < rollout.dueAt) return undefined;
   rollout.writtenCount += 1;
-  rollout.dueAt = Date.now() + part.statusIntervalMs;
+  rollout.dueAt = Date.now() + scenarioObject.statusIntervalMs;
   return step;
 }
 
 function stepsOf(
-  part: ScenarioObject,
+  scenarioObject: ScenarioObject,
   { generation, version, reportedVersion }: Observation,
 ): readonly ElasticStatus[] {
   const inProgress = {
@@ -82,22 +82,35 @@ function stepsOf(
   const isDowngrade = reportedVersion !== undefined && reportedVersion > version;
   // The lowest running version changes with the first pod of a downgrade, and with the last pod of
   // an upgrade.
-  const first = isDowngrade ? { version: versionText(version) } : {};
-  const last = { version: versionText(version) };
-  const end = { ...last, observedGeneration: generation, phase: "Ready", health: "green" } as const;
-  return part.reportsVersionFirst
-    ? [first, last, end]
-    : [inProgress, { ...inProgress, ...first }, end];
+  const versionAtStart = isDowngrade ? { version: versionText(version) } : {};
+  const versionAtEnd = { version: versionText(version) };
+  const finalStatus = {
+    ...versionAtEnd,
+    observedGeneration: generation,
+    phase: "Ready",
+    health: "green",
+  } as const;
+  return scenarioObject.reportsVersionFirst
+    ? [versionAtStart, versionAtEnd, finalStatus]
+    : [inProgress, { ...inProgress, ...versionAtStart }, finalStatus];
 }
 
 async function writeStatus(
   client: KubeClient,
   {
-    part,
+    scenarioObject,
     namespace,
     status,
-  }: { readonly part: ScenarioObject; readonly namespace: string; readonly status: ElasticStatus },
+  }: {
+    readonly scenarioObject: ScenarioObject;
+    readonly namespace: string;
+    readonly status: ElasticStatus;
+  },
 ): Promise<void> {
-  if (part.kind === "Deployment" || part.kind === "StatefulSet") return;
-  await setElasticStatus(client, elasticTarget(part.kind, namespace, part.name), status);
+  if (scenarioObject.kind === "Deployment" || scenarioObject.kind === "StatefulSet") return;
+  await setElasticStatus(
+    client,
+    elasticTarget(scenarioObject.kind, namespace, scenarioObject.name),
+    status,
+  );
 }

@@ -20,36 +20,43 @@ export function versionText(version: number): string {
  * otherwise an annotation.
  */
 export function buildManifest(
-  parts: readonly ScenarioObject[],
+  scenarioObjects: readonly ScenarioObject[],
   index: number,
   desired: DesiredState,
 ): JsonObject {
-  const part = parts[index];
-  if (part === undefined) throw new Error(`no part ${index}`);
+  const scenarioObject = scenarioObjects[index];
+  if (scenarioObject === undefined) throw new Error(`no part ${index}`);
   const { after, references } = chooseEdges(
-    part,
-    desired.targets.flatMap((each) => parts[each] ?? []),
+    scenarioObject,
+    desired.targets.flatMap((each) => scenarioObjects[each] ?? []),
   );
   const annotations = after === "" ? {} : { "lockstep.dev/after": after };
-  const metadata = { name: part.name, annotations };
-  if (part.kind === "Deployment" || part.kind === "StatefulSet") {
-    return { ...workload(part.kind, part.name, workloadSpec(part, desired)), metadata };
+  const metadata = { name: scenarioObject.name, annotations };
+  if (scenarioObject.kind === "Deployment" || scenarioObject.kind === "StatefulSet") {
+    return {
+      ...workload(scenarioObject.kind, scenarioObject.name, workloadSpec(scenarioObject, desired)),
+      metadata,
+    };
   }
   const version = versionText(desired.version);
-  return elasticObject(part.kind, metadata, { version, count: desired.replicas, ...references });
+  return elasticObject(scenarioObject.kind, metadata, {
+    version,
+    count: desired.replicas,
+    ...references,
+  });
 }
 
 function chooseEdges(
-  part: ScenarioObject,
+  scenarioObject: ScenarioObject,
   targets: readonly ScenarioObject[],
 ): { readonly after: string; readonly references: JsonObject } {
   const references = new Map<string, ScenarioObject>();
   for (const target of targets) {
-    const field = referenceField(part, target);
+    const field = referenceField(scenarioObject, target);
     if (field !== undefined && !references.has(field)) references.set(field, target);
   }
-  const referred = new Set(references.values());
-  const others = targets.filter((target) => !referred.has(target));
+  const referencedTargets = new Set(references.values());
+  const others = targets.filter((target) => !referencedTargets.has(target));
   const fields = [...references].map(([field, { name }]) => [field, { name }] as const);
   return { after: others.map(edgeText).join(", "), references: Object.fromEntries(fields) };
 }

@@ -1,12 +1,12 @@
 import { type Random, seededRandom } from "../../property/simulation/random.ts";
 
 /** kwok runs the pods of the first two kinds, and the test acts as the operator of the others. */
-type PartKind = "Deployment" | "StatefulSet" | "Elasticsearch" | "Kibana" | "ApmServer";
+type ScenarioKind = "Deployment" | "StatefulSet" | "Elasticsearch" | "Kibana" | "ApmServer";
 
 /** One object of the stack. It depends only on objects earlier in the list. */
 export interface ScenarioObject {
   readonly name: string;
-  readonly kind: PartKind;
+  readonly kind: ScenarioKind;
   /** The fake operator's delay between status updates. */
   readonly statusIntervalMs: number;
   /** The operator reports the version before it updates `observedGeneration`. */
@@ -29,11 +29,11 @@ export interface DesiredState {
  * One step of a scenario. It runs `afterMs` after the previous step or, with `isAfterConvergence`,
  * after the stack has converged.
  */
-export type ScenarioStep = { readonly afterMs: number; readonly isAfterRest: boolean } & (
-  | { readonly what: "commit"; readonly edits: readonly DesiredState[] }
-  | { readonly what: "edit"; readonly part: number; readonly edit: Edit }
+export type ScenarioStep = { readonly afterMs: number; readonly isAfterConvergence: boolean } & (
+  | { readonly what: "commit"; readonly desiredStates: readonly DesiredState[] }
+  | { readonly what: "edit"; readonly objectIndex: number; readonly edit: Edit }
   /** Kills the agent once this many objects have the latest commit. */
-  | { readonly what: "kill"; readonly written: number }
+  | { readonly what: "kill"; readonly writtenCount: number }
 );
 
 /** A foreign change to a live object. */
@@ -44,7 +44,7 @@ export type Edit =
 
 /** Everything that a seed determines. The interleaving with the cluster varies between runs. */
 export interface Scenario {
-  readonly parts: readonly ScenarioObject[];
+  readonly scenarioObjects: readonly ScenarioObject[];
   readonly steps: readonly ScenarioStep[];
 }
 
@@ -58,34 +58,35 @@ const FIELDS = ["label", "revisionHistoryLimit", "replicas", "version", "version
 
 export function generateScenario(seed: number): Scenario {
   const random = seededRandom(seed);
-  const parts = Array.from({ length: 3 + random.int(4) }, (_, index) => ({
+  const scenarioObjects = Array.from({ length: 3 + random.int(4) }, (_, index) => ({
     name: `o${index}`,
     kind: random.pick(KINDS),
     statusIntervalMs: 100 + random.int(900),
     reportsVersionFirst: random.chance(0.4),
   }));
   let desiredStates = capAtTargetVersions(
-    parts.map((_, index) => firstDesiredState(random, index)),
+    scenarioObjects.map((_, index) => firstDesiredState(random, index)),
     () => random.chance(0.5),
   );
-  const steps: ScenarioStep[] = [{ what: "commit", ...AT_ONCE, edits: desiredStates }];
-  const commits = 1 + random.int(3);
-  const killAt = random.chance(0.3) ? random.int(commits) : -1;
-  for (let index = 0; index < commits; index += 1) {
-    if (index === 0 || random.chance(0.4)) steps.push(generateEdit(random, parts));
+  const steps: ScenarioStep[] = [{ what: "commit", ...AT_ONCE, desiredStates }];
+  const commitCount = 1 + random.int(3);
+  const killCommitIndex = random.chance(0.3) ? random.int(commitCount) : -1;
+  for (let index = 0; index < commitCount; index += 1) {
+    if (index === 0 || random.chance(0.4)) steps.push(generateEdit(random, scenarioObjects));
     desiredStates = nextDesiredStates(random, desiredStates);
-    steps.push({ what: "commit", ...generateTiming(random), edits: desiredStates });
-    if (index === killAt) steps.push(...generateKill(random));
+    steps.push({ what: "commit", ...generateTiming(random), desiredStates });
+    if (index === killCommitIndex) steps.push(...generateKill(random));
     // This edit happens during the commit's rollout.
-    if (random.chance(0.4)) steps.push({ ...generateEdit(random, parts), isAfterRest: false });
+    if (random.chance(0.4))
+      steps.push({ ...generateEdit(random, scenarioObjects), isAfterConvergence: false });
   }
-  return { parts, steps };
+  return { scenarioObjects, steps };
 }
 
-const AT_ONCE = { afterMs: 0, isAfterRest: false } as const;
+const AT_ONCE = { afterMs: 0, isAfterConvergence: false } as const;
 
-function generateTiming(random: Random): Pick<ScenarioStep, "afterMs" | "isAfterRest"> {
-  return { afterMs: 200 + random.int(3500), isAfterRest: random.chance(0.6) };
+function generateTiming(random: Random): Pick<ScenarioStep, "afterMs" | "isAfterConvergence"> {
+  return { afterMs: 200 + random.int(3500), isAfterConvergence: random.chance(0.6) };
 }
 
 function firstDesiredState(random: Random, index: number): DesiredState {
@@ -109,7 +110,7 @@ function nextDesiredStates(
   if (direction === "remove-edge") return removeEdge(random, before);
   const distance = 1 + random.int(2);
   const next = before.map((desired, index) => {
-    const speeds = random.chance(0.3) ? generatePodDelays(random) : {};
+    const podDelays = random.chance(0.3) ? generatePodDelays(random) : {};
     const targets = random.chance(0.1) ? generateTargets(random, index) : desired.targets;
     const isUp = direction === "both" ? random.chance(0.5) : direction === "up";
     const nextVersion = random.chance(0.85)
@@ -117,7 +118,7 @@ function nextDesiredStates(
       : desired.version;
     return {
       ...desired,
-      ...speeds,
+      ...podDelays,
       targets,
       version: Math.min(VERSION_MAX, Math.max(1, nextVersion)),
     };
@@ -175,25 +176,30 @@ function capAtTargetVersions(
  * Generates a kill, often followed by a foreign edit that rolls out while no agent holds the Lease.
  */
 function generateKill(random: Random): readonly ScenarioStep[] {
-  const kill: ScenarioStep = { what: "kill", ...AT_ONCE, written: 1 + random.int(2) };
+  const kill: ScenarioStep = { what: "kill", ...AT_ONCE, writtenCount: 1 + random.int(2) };
   const edit: Edit = { field: "all versions", value: 1 + random.int(3) };
-  return random.chance(0.6) ? [kill, { what: "edit", ...AT_ONCE, part: 0, edit }] : [kill];
+  return random.chance(0.6) ? [kill, { what: "edit", ...AT_ONCE, objectIndex: 0, edit }] : [kill];
 }
 
-function generateEdit(random: Random, parts: readonly ScenarioObject[]): ScenarioStep {
+function generateEdit(random: Random, scenarioObjects: readonly ScenarioObject[]): ScenarioStep {
   const field = random.pick(FIELDS);
   const edit: Edit =
     field === "label" || field === "revisionHistoryLimit"
       ? { field }
       : { field, value: field === "replicas" ? 1 + random.int(3) : generateVersion(random) };
-  return { what: "edit", ...generateTiming(random), part: random.int(parts.length), edit };
+  return {
+    what: "edit",
+    ...generateTiming(random),
+    objectIndex: random.int(scenarioObjects.length),
+    edit,
+  };
 }
 
 /** Summarizes a scenario for a test title: `4 objects, 3 commits, 1 edit, a kill`. */
-export function briefScenario({ parts, steps }: Scenario): string {
+export function briefScenario({ scenarioObjects, steps }: Scenario): string {
   const edits = steps.filter(({ what }) => what === "edit").length;
   return [
-    `${parts.length} objects`,
+    `${scenarioObjects.length} objects`,
     `${steps.filter(({ what }) => what === "commit").length} commits`,
     ...(edits > 0 ? [edits === 1 ? "1 edit" : `${edits} edits`] : []),
     ...(steps.some(({ what }) => what === "kill") ? ["a kill"] : []),

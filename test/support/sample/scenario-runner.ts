@@ -6,7 +6,7 @@ import { auditMark } from "../cluster/audit-log.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import { admin, realCluster } from "../cluster/real-cluster.ts";
 import { manifestFiles } from "../manifests/kube-manifests.ts";
-import { withTag } from "../manifests/workload-manifests.ts";
+import { imageTagPatch } from "../manifests/workload-manifests.ts";
 import { elasticTarget } from "../rollout/elastic-objects.ts";
 import { openTestStack, type RegisterCleanup, type TestStack } from "../stack/test-stack.ts";
 import { runFakeOperator } from "./fake-operator.ts";
@@ -14,7 +14,7 @@ import { buildManifest, versionText } from "./manifests.ts";
 import { readRequests } from "./observer/agent-requests.ts";
 import { findMismatches } from "./observer/convergence.ts";
 import { type WatchedNamespace, watchNamespace } from "./observer/namespace-watch.ts";
-import { EDITED_LIMIT } from "./observer/observation.ts";
+import { EDITED_HISTORY_LIMIT } from "./observer/observation.ts";
 import { type CheckResult, checkWrites } from "./observer/write-check.ts";
 import type {
   DesiredState,
@@ -65,7 +65,11 @@ export async function runScenario(
   const { namespace, user } = stack;
   const watch = await watchNamespace(realCluster(), namespace);
   const abortController = new AbortController();
-  const operatorContext = { namespace, history: watch.history, parts: scenario.parts };
+  const operatorContext = {
+    namespace,
+    history: watch.history,
+    scenarioObjects: scenario.scenarioObjects,
+  };
   const operator = runFakeOperator(admin(), operatorContext, abortController.signal);
   registerCleanup(async () => {
     abortController.abort();
@@ -83,7 +87,7 @@ export async function runScenario(
     agent: undefined,
   };
   for (const step of scenario.steps) {
-    if (step.isAfterRest) await untilConverged(run, CONVERGENCE_TIMEOUT_MS);
+    if (step.isAfterConvergence) await untilConverged(run, CONVERGENCE_TIMEOUT_MS);
     await delay(step.afterMs);
     await perform(run, step, registerCleanup);
     if (step === scenario.steps[0]) await start(run, registerCleanup);
@@ -121,12 +125,12 @@ async function perform(
 ): Promise<void> {
   switch (step.what) {
     case "commit":
-      return commit(run, step.edits);
+      return commit(run, step.desiredStates);
     case "edit":
       return edit(run, step);
     case "kill": {
       const { history } = run.watch;
-      await history.until(() => objectsAtTip(run).length >= step.written, KILL_TIMEOUT_MS);
+      await history.until(() => objectsAtTip(run).length >= step.writtenCount, KILL_TIMEOUT_MS);
       await run.agent?.kill();
       run.trace.push(`killed when ${objectsAtTip(run).join(" ")} carried the last commit`);
       run.agent = await startAgent(run.stack, { registerCleanup });
@@ -140,43 +144,55 @@ function objectsAtTip({ watch: { history }, tip }: Run): readonly string[] {
 }
 
 async function commit(run: Run, desiredStates: readonly DesiredState[]): Promise<void> {
-  const { parts } = run.scenario;
-  const manifests = desiredStates.map((desired, index) => buildManifest(parts, index, desired));
+  const { scenarioObjects } = run.scenario;
+  const manifests = desiredStates.map((desired, index) =>
+    buildManifest(scenarioObjects, index, desired),
+  );
   run.desiredStates = desiredStates;
   run.tip = await run.stack.commit(manifestFiles(...manifests));
   const targets = desiredStates.map(
     (desired, index) =>
-      [nameAt(parts, index), desired.targets.map((target) => nameAt(parts, target))] as const,
+      [
+        nameAt(scenarioObjects, index),
+        desired.targets.map((target) => nameAt(scenarioObjects, target)),
+      ] as const,
   );
   run.commits.set(run.tip, new Map(targets));
-  const wanted = desiredStates.map(
+  const desiredObjects = desiredStates.map(
     ({ version, replicas }, index) =>
-      `${nameAt(parts, index)} ${parts[index]?.kind} 9.${version} x${replicas} after [${targets[index]?.[1].join(" ")}]`,
+      `${nameAt(scenarioObjects, index)} ${scenarioObjects[index]?.kind} 9.${version} x${replicas} after [${targets[index]?.[1].join(" ")}]`,
   );
-  run.trace.push(`commit ${run.tip.slice(0, 6)}: ${wanted.join("; ")}`);
+  run.trace.push(`commit ${run.tip.slice(0, 6)}: ${desiredObjects.join("; ")}`);
 }
 
-function nameAt(parts: readonly ScenarioObject[], index: number): string {
-  return parts[index]?.name ?? "";
+function nameAt(scenarioObjects: readonly ScenarioObject[], index: number): string {
+  return scenarioObjects[index]?.name ?? "";
 }
 
 async function edit(run: Run, step: ScenarioStep & { what: "edit" }): Promise<void> {
-  const { parts } = run.scenario;
-  const edited = step.edit.field === "all versions" ? parts : parts.slice(step.part, step.part + 1);
-  await Promise.all(edited.map(async (part) => editPart(run, part, step.edit)));
+  const { scenarioObjects } = run.scenario;
+  const edited =
+    step.edit.field === "all versions"
+      ? scenarioObjects
+      : scenarioObjects.slice(step.objectIndex, step.objectIndex + 1);
+  await Promise.all(
+    edited.map(async (scenarioObject) => editObject(run, scenarioObject, step.edit)),
+  );
 }
 
-async function editPart(run: Run, part: ScenarioObject, change: Edit): Promise<void> {
-  if (run.watch.history.latest(part.name) === undefined) return;
-  const isWorkload = part.kind === "Deployment" || part.kind === "StatefulSet";
-  const patch = patchOf(part, change, isWorkload);
+async function editObject(run: Run, scenarioObject: ScenarioObject, change: Edit): Promise<void> {
+  if (run.watch.history.latest(scenarioObject.name) === undefined) return;
+  const isWorkload = scenarioObject.kind === "Deployment" || scenarioObject.kind === "StatefulSet";
+  const patch = patchOf(scenarioObject, change, isWorkload);
   const after = await admin().patch(
-    targetOf(part, run.stack.namespace),
+    targetOf(scenarioObject, run.stack.namespace),
     isWorkload ? { strategic: patch } : { merge: patch },
     { as: "kubectl-edit" },
   );
   run.foreignRevisions.add(Number(resourceVersionOf(after)));
-  run.trace.push(`edit ${part.name} at ${resourceVersionOf(after)}: ${JSON.stringify(patch)}`);
+  run.trace.push(
+    `edit ${scenarioObject.name} at ${resourceVersionOf(after)}: ${JSON.stringify(patch)}`,
+  );
 }
 
 function targetOf({ kind, name }: ScenarioObject, namespace: string): Target {
@@ -191,13 +207,13 @@ function patchOf({ name }: ScenarioObject, change: Edit, isWorkload: boolean): J
     case "label":
       return { metadata: { labels: { edited: "yes" } } };
     case "revisionHistoryLimit":
-      return { spec: { revisionHistoryLimit: EDITED_LIMIT } };
+      return { spec: { revisionHistoryLimit: EDITED_HISTORY_LIMIT } };
     case "replicas":
       return { spec: { [isWorkload ? "replicas" : "count"]: change.value } };
     case "version":
     case "all versions": {
       const version = versionText(change.value);
-      return isWorkload ? withTag(name, version) : { spec: { version } };
+      return isWorkload ? imageTagPatch(name, version) : { spec: { version } };
     }
   }
 }
@@ -219,11 +235,11 @@ async function untilConverged(
   timeoutMs: number,
 ): Promise<readonly string[]> {
   const { history } = watch;
-  const wanted = desiredStates.map(({ version, replicas }, index) => ({
-    name: nameAt(scenario.parts, index),
+  const desiredObjects = desiredStates.map(({ version, replicas }, index) => ({
+    name: nameAt(scenario.scenarioObjects, index),
     version,
-    size: replicas,
+    replicas,
   }));
-  await history.until(() => findMismatches(history, wanted).length === 0, timeoutMs);
-  return findMismatches(history, wanted);
+  await history.until(() => findMismatches(history, desiredObjects).length === 0, timeoutMs);
+  return findMismatches(history, desiredObjects);
 }

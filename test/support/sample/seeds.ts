@@ -4,13 +4,13 @@ import { suiteSize } from "../runner/soak.ts";
  * The number of seeds. Those of the soak run cover every kind of commit and edit, and also kill the
  * agent.
  */
-const SEEDS = suiteSize({ sample: 2, soak: 20 });
+const SEED_COUNT = suiteSize({ sample: 2, soak: 20 });
 
 /** The seeds to run. `SAMPLE_SEED` selects one, and `SAMPLE_SEEDS` sets the count. */
 export function sampleSeeds(): readonly number[] {
-  const only = numberFrom("SAMPLE_SEED");
-  if (only !== undefined) return [only];
-  return Array.from({ length: numberFrom("SAMPLE_SEEDS") ?? SEEDS }, (_, seed) => seed);
+  const singleSeed = numberFrom("SAMPLE_SEED");
+  if (singleSeed !== undefined) return [singleSeed];
+  return Array.from({ length: numberFrom("SAMPLE_SEEDS") ?? SEED_COUNT }, (_, seed) => seed);
 }
 
 function numberFrom(name: "SAMPLE_SEED" | "SAMPLE_SEEDS"): number | undefined {

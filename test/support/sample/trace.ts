@@ -9,9 +9,9 @@ export function traceHistory(history: History): readonly string[] {
   const changes = history.names().flatMap((name) => history.changesOf(name));
   const lines = changes
     .toSorted((a, b) => a.revision - b.revision)
-    .map((observation) => ({ sight: observation, text: traceObservation(observation) }));
+    .map((observation) => ({ observation, text: traceObservation(observation) }));
   const lastLineByUid = new Map<string, string>();
-  return lines.flatMap(({ sight: observation, text }) => {
+  return lines.flatMap(({ observation, text }) => {
     if (lastLineByUid.get(observation.uid) === text) return [];
     lastLineByUid.set(observation.uid, text);
     return [`${observation.revision} ${text}`];

@@ -61,22 +61,22 @@ export interface ConnectStackOptions {
  * Connects the real agent code to a real server and repository, as `main.ts` does. It does not
  * depend on Vitest.
  */
-export function connectStack(to: ConnectStackOptions): {
+export function connectStack(settings: ConnectStackOptions): {
   readonly stack: Reconciler;
   readonly lease: LeasePort;
   readonly config: AgentConfig;
 } {
   const text = [
-    `cluster: { name: ${to.clusterName ?? "test"}, connect: kubeconfig }`,
-    `agent: { namespace: ${to.agentNamespace}, renamedFrom: ${JSON.stringify(to.renamedFrom ?? [])} }`,
+    `cluster: { name: ${settings.clusterName ?? "test"}, connect: kubeconfig }`,
+    `agent: { namespace: ${settings.agentNamespace}, renamedFrom: ${JSON.stringify(settings.renamedFrom ?? [])} }`,
     "stacks:",
-    `  - name: ${to.name}`,
-    `    source: ${JSON.stringify(to.source)}`,
-    `    namespace: ${to.namespace}`,
-    ...to.config.map((line) => `    ${line}`),
-    ...[...to.siblings].map(
+    `  - name: ${settings.name}`,
+    `    source: ${JSON.stringify(settings.source)}`,
+    `    namespace: ${settings.namespace}`,
+    ...settings.config.map((line) => `    ${line}`),
+    ...[...settings.siblings].map(
       ([name, source]) =>
-        `  - { name: ${name}, namespace: ${to.namespace}, source: ${JSON.stringify(source)} }`,
+        `  - { name: ${name}, namespace: ${settings.namespace}, source: ${JSON.stringify(source)} }`,
     ),
     "",
   ].join("\n");
@@ -87,30 +87,30 @@ export function connectStack(to: ConnectStackOptions): {
   if (stackConfig === undefined) throw new Error("a config without a stack");
   const { name: manager, concurrency, namespace } = config.agent;
   const { cluster, lease, findServer } = connectKubernetes({
-    credentials: { kind: "kubeconfig", files: [to.kubeconfig], context: undefined },
+    credentials: { kind: "kubeconfig", files: [settings.kubeconfig], context: undefined },
     manager,
     namespace,
     holder: `test-${randomBytes(4).toString("hex")}`,
     userAgent: "lockstep/test",
     concurrency,
-    log: to.log,
-    clock: to.clock,
+    log: settings.log,
+    clock: settings.clock,
   });
   const environment = {
-    workDir: to.folder,
-    configFolder: to.folder,
+    workDir: settings.folder,
+    configFolder: settings.folder,
     token: undefined,
     httpsProxy: undefined,
     noProxy: undefined,
     searchPath: pathWith("kubectl"),
-    clock: to.clock,
+    clock: settings.clock,
   };
-  const committer = chooseCommitter(config, stackConfig, to.folder);
+  const committer = chooseCommitter(config, stackConfig, settings.folder);
   const { branch } = stackConfig.reports;
   const stack = new Reconciler(
     createSetup(config, stackConfig, {
       ports: {
-        cluster: to.wrapCluster(cluster),
+        cluster: settings.wrapCluster(cluster),
         source: openSource(stackConfig.source, environment),
         reportBranch: openReportBranch(stackConfig.source, { branch, ...committer }, environment),
         external: createExternalClient({ findServer }),
@@ -118,8 +118,8 @@ export function connectStack(to: ConnectStackOptions): {
           ...environment,
           forgeToken: undefined,
         }),
-        clock: to.clock,
-        log: to.log,
+        clock: settings.clock,
+        log: settings.log,
         metrics: {
           passStarted: () => undefined,
           passEnded: () => undefined,
@@ -142,14 +142,14 @@ export function connectStack(to: ConnectStackOptions): {
           },
         }),
       openOtherSource: ({ name, source }) =>
-        openSource(source, { ...environment, workDir: join(to.folder, "siblings", name) }),
+        openSource(source, { ...environment, workDir: join(settings.folder, "siblings", name) }),
     }),
-    to.registry,
+    settings.registry,
     {
       async checkOut(commit, options) {
         const result = await checkOut(commit, options);
         if (result.ok) {
-          await to.installation?.install(config.agent, stackConfig, result.value.desired);
+          await settings.installation?.install(config.agent, stackConfig, result.value.desired);
         }
         return result;
       },

@@ -30,7 +30,7 @@ export interface GiteaStack {
   /** `owner/name` */
   readonly repository: string;
   /** An API client for the repository's owner. */
-  readonly person: GiteaClient;
+  readonly ownerClient: GiteaClient;
   /** The lines of the stack's configuration. */
   readonly config: readonly string[];
   /** Replaces the agent's token. */
@@ -44,7 +44,7 @@ export interface GiteaStack {
    */
   pass(): Promise<StackStatus>;
   /** All pull requests, oldest first. */
-  pulls(): Promise<readonly GiteaPullRequest[]>;
+  listPullRequests(): Promise<readonly GiteaPullRequest[]>;
   /** Files of a pull request's diff, as `path +added -removed`. */
   diffOf(number: number): Promise<readonly string[]>;
   /** The text of a file on a branch. */
@@ -58,16 +58,16 @@ export interface GiteaStack {
 export async function openGiteaStack(
   forge: GiteaFixture,
   options: Omit<TestStackOptions, "source" | "config"> & {
-    readonly lines?: readonly string[];
+    readonly configLines?: readonly string[];
     readonly reports?: JsonObject;
     /** An existing repository, as `owner/name`. By default a new one is created. */
-    readonly at?: string;
+    readonly existingRepository?: string;
     /** A proxy for Git requests, in place of Gitea's own address. */
-    readonly through?: string;
+    readonly gitProxyUrl?: string;
   } = {},
 ): Promise<GiteaStack> {
-  const repository = options.at ?? (await forge.makeRepository());
-  const person = forge.gitea.admin;
+  const repository = options.existingRepository ?? (await forge.makeRepository());
+  const ownerClient = forge.gitea.admin;
   const folder = await mkdtemp(join(tmpdir(), "lockstep-gitea-stack-"));
   onTestFinished(async () => rm(folder, { recursive: true, force: true }));
   const tokenFile = join(folder, "token");
@@ -75,38 +75,48 @@ export async function openGiteaStack(
     await writeFile(tokenFile, `${token}\n`);
   }
   await setToken(forge.token);
-  const { lines = [], reports = {}, at: _, through = forge.gitea.url, ...stackOptions } = options;
+  const {
+    configLines = [],
+    reports = {},
+    existingRepository: _,
+    gitProxyUrl = forge.gitea.url,
+    ...stackOptions
+  } = options;
   const pullRequest = { forge: "gitea", api: forge.gitea.api, repository, tokenFile };
-  const source = { url: `${through}/${repository}.git`, tokenFile, username: person.user };
+  const source = { url: `${gitProxyUrl}/${repository}.git`, tokenFile, username: ownerClient.user };
   const reportsLine = `reports: ${JSON.stringify({ every: "1s", ...reports, pullRequest })}`;
-  const sharedFields = { repository, person, setToken, config: [...lines, reportsLine] };
-  const stack = await openTestStack({ ...stackOptions, source, config: [...lines, reportsLine] });
+  const sharedFields = { repository, ownerClient, setToken, config: [...configLines, reportsLine] };
+  const stack = await openTestStack({
+    ...stackOptions,
+    source,
+    config: [...configLines, reportsLine],
+  });
   return toGiteaStack(stack, sharedFields, async (newLines) =>
-    openTestStack({ ...stackOptions, like: stack, config: [...newLines, reportsLine] }),
+    openTestStack({ ...stackOptions, reuseFrom: stack, config: [...newLines, reportsLine] }),
   );
 }
 
 function toGiteaStack(
   stack: TestStack,
-  sharedFields: Pick<GiteaStack, "repository" | "person" | "config" | "setToken">,
+  sharedFields: Pick<GiteaStack, "repository" | "ownerClient" | "config" | "setToken">,
   reopen: (lines: readonly string[]) => Promise<TestStack>,
 ): GiteaStack {
-  const { repository, person } = sharedFields;
+  const { repository, ownerClient } = sharedFields;
   async function list(path: string): Promise<readonly Json[]> {
-    const response = await person.request("GET", `/repos/${repository}${path}`);
+    const response = await ownerClient.request("GET", `/repos/${repository}${path}`);
     return isJsonList(response) ? response : [];
   }
   return {
     ...sharedFields,
     stack,
     reopen: async (lines) => toGiteaStack(await reopen(lines), sharedFields, reopen),
-    commit: async (files) => person.commitFiles(repository, { branch: "main", files }),
+    commit: async (files) => ownerClient.commitFiles(repository, { branch: "main", files }),
     async pass() {
       await stack.sync();
       await settle(stack);
       return stack.pass();
     },
-    pulls: async () =>
+    listPullRequests: async () =>
       (await list("/pulls?state=all&sort=oldest")).filter(isJsonObject).map(toPullRequest),
     diffOf: async (number) =>
       (await list(`/pulls/${number}/files`)).map(
@@ -114,8 +124,8 @@ function toGiteaStack(
           `${textAt(each, "filename")} +${numberAt(each, "additions")} -${numberAt(each, "deletions")}`,
       ),
     async read(path, branch) {
-      const at = `/repos/${repository}/contents/${path}?ref=${encodeURIComponent(branch)}`;
-      const content = textAt(await person.request("GET", at), "content") ?? "";
+      const contentsPath = `/repos/${repository}/contents/${path}?ref=${encodeURIComponent(branch)}`;
+      const content = textAt(await ownerClient.request("GET", contentsPath), "content") ?? "";
       return Buffer.from(content, "base64").toString("utf8");
     },
   };

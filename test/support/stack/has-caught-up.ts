@@ -27,12 +27,14 @@ async function isEqualToStored(watch: ResourceWatch): Promise<boolean> {
   const { apiVersion, kind, namespace, labelSelector, name } = watch.selection;
   const scope = namespace === "" ? {} : { namespace };
   const stored = await admin().list({ apiVersion, kind, ...scope }, labelSelector);
-  const wanted = name === "" ? stored : stored.filter((each) => idOf(each).name === name);
+  const selectedObjects = name === "" ? stored : stored.filter((each) => idOf(each).name === name);
   const { kind: state, objects } = watch.state();
-  return state === "synced" && versions(wanted) === versions([...objects.values()]);
+  return (
+    state === "synced" && formatVersions(selectedObjects) === formatVersions([...objects.values()])
+  );
 }
 
-function versions(objects: readonly JsonObject[]): string {
+function formatVersions(objects: readonly JsonObject[]): string {
   const all = objects.map((each) => `${uidOf(each)} ${resourceVersionOf(each)}`);
   return all.toSorted().join("\n");
 }

@@ -13,8 +13,8 @@ export class HookStack {
   #mark: number;
   readonly #options: TestStackOptions;
 
-  static async open(context: TestContext, more: TestStackOptions = {}): Promise<HookStack> {
-    const options = { registerCleanup: context.onTestFinished, ...more };
+  static async open(context: TestContext, overrides: TestStackOptions = {}): Promise<HookStack> {
+    const options = { registerCleanup: context.onTestFinished, ...overrides };
     return new HookStack(await openTestStack(options), await auditMark(), options);
   }
 
@@ -32,7 +32,7 @@ export class HookStack {
 
   /** Replaces the agent by a new one with no in-memory state. */
   async restart(): Promise<void> {
-    this.agent = await openTestStack({ ...this.#options, like: this.agent });
+    this.agent = await openTestStack({ ...this.#options, reuseFrom: this.agent });
   }
 
   /** Syncs, checks `inSync`, and returns the writes since the last call. */

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { sha256 } from "../../../src/adapters/digest/digests.ts";
+import { sha256Base64Url } from "../../../src/adapters/digest/digests.ts";
 import { connectKubernetes } from "../../../src/adapters/kubernetes/connection.ts";
 import { findOrphans } from "../../../src/agent/operations/install/orphans.ts";
 import {
@@ -76,11 +76,11 @@ export class Installation {
   /** Grants what the stack needs at a commit, and revokes what it no longer needs. Without a commit it only adds. */
   async install(agent: AgentConfig["agent"], stack: StackConfig, desired?: Desired): Promise<void> {
     const task = this.#queue.then(async () => {
-      const reader = connectAsAdmin();
+      const inspector = connectAsAdmin();
       try {
-        return await this.#install(agent, stack, desired, reader);
+        return await this.#install(agent, stack, desired, inspector);
       } finally {
-        await reader.cluster.close();
+        await inspector.cluster.close();
       }
     });
     this.#queue = task.catch(() => undefined);
@@ -90,21 +90,21 @@ export class Installation {
   async #install(
     agent: AgentConfig["agent"],
     stack: StackConfig,
-    rendered: Desired | undefined,
-    reader: ClusterInspector,
+    commitContent: Desired | undefined,
+    inspector: ClusterInspector,
   ): Promise<void> {
     const key = JSON.stringify(stack);
-    if (rendered === undefined && this.#stacks.has(key)) return;
-    const desired = rendered ?? EMPTY_CONTENT.desired;
-    const options = { agent, cluster: reader.cluster, sha256 };
+    if (commitContent === undefined && this.#stacks.has(key)) return;
+    const desired = commitContent ?? EMPTY_CONTENT.desired;
+    const options = { agent, cluster: inspector.cluster, sha256: sha256Base64Url };
     // A stack's first commit has no orphans, and the search would list every kind.
     const isFirst = ![stack.name, ...stack.renamedFrom].some((name) => this.#contents.has(name));
     const leftovers =
-      rendered && !isFirst ? await findOrphans(stack, desired, options) : { orphans: [] };
+      commitContent && !isFirst ? await findOrphans(stack, desired, options) : { orphans: [] };
     const content = { stack, desired, ...leftovers };
-    if (rendered) this.#contents.set(stack.name, content);
+    if (commitContent) this.#contents.set(stack.name, content);
     const contents = [content, ...this.#contents.values()];
-    const resources = await findResources(contents, reader, { log: SILENT_LOG });
+    const resources = await findResources(contents, inspector, { log: SILENT_LOG });
     this.#stacks.set(key, stack);
     const permissions = [...this.#stacks.values()].flatMap((each) => {
       const latest = { ...(this.#contents.get(each.name) ?? EMPTY_CONTENT), stack: each };
@@ -114,12 +114,14 @@ export class Installation {
   }
 
   async #grant(permissions: readonly Permission[]): Promise<void> {
-    const wanted = minimalPermissions(permissions.map((each) => ({ ...each, isOptional: false })));
-    const added = wanted.filter((each) => !this.#granted.has(JSON.stringify(each)));
-    if (added.length === 0 && wanted.length === this.#granted.size) return;
-    this.#granted = new Set(wanted.map((each) => JSON.stringify(each)));
+    const requiredPermissions = minimalPermissions(
+      permissions.map((each) => ({ ...each, isOptional: false })),
+    );
+    const added = requiredPermissions.filter((each) => !this.#granted.has(JSON.stringify(each)));
+    if (added.length === 0 && requiredPermissions.length === this.#granted.size) return;
+    this.#granted = new Set(requiredPermissions.map((each) => JSON.stringify(each)));
     await Promise.all(
-      [...rulesByNamespace(wanted)].map(async ([scope, rules]) => {
+      [...rulesByNamespace(requiredPermissions)].map(async ([scope, rules]) => {
         if (scope !== "" && !(await createNamespace(scope))) return;
         await this.#applyRole(scope, rules);
         const sample = added.find(({ namespace }) => namespace === scope);

@@ -16,11 +16,11 @@ export interface RequestHooks {
 }
 
 /** Wraps the cluster port, so that a test can act between the agent's decision and its write. */
-export function interpose(cluster: ClusterPort, actions: RequestHooks): ClusterPort {
+export function interpose(cluster: ClusterPort, hooks: RequestHooks): ClusterPort {
   return {
     findKind: async (kind) => cluster.findKind(kind),
     async read(ref) {
-      await actions.beforeRead?.(ref);
+      await hooks.beforeRead?.(ref);
       return cluster.read(ref);
     },
     readMany: async (refs) => cluster.readMany(refs),
@@ -29,30 +29,30 @@ export function interpose(cluster: ClusterPort, actions: RequestHooks): ClusterP
     findKindsOf: async (labelSelector) => cluster.findKindsOf(labelSelector),
     async apply(request) {
       if (request.isDryRun) {
-        await actions.beforeDryRun?.();
+        await hooks.beforeDryRun?.();
         return cluster.apply(request);
       }
-      await actions.beforeApply?.(request);
+      await hooks.beforeApply?.(request);
       const response = await cluster.apply(request);
-      await actions.afterApply?.(request);
+      await hooks.afterApply?.(request);
       return response;
     },
     async create(request) {
-      await actions.beforeCreate?.(request.ref);
+      await hooks.beforeCreate?.(request.ref);
       return cluster.create(request);
     },
     async probeCreate(request) {
-      await actions.beforeProbe?.();
+      await hooks.beforeProbe?.();
       return cluster.probeCreate(request);
     },
     async patchOwnership(request) {
-      await actions.beforePatch?.();
+      await hooks.beforePatch?.();
       const response = await cluster.patchOwnership(request);
-      await actions.afterPatch?.();
+      await hooks.afterPatch?.();
       return response;
     },
     async delete(request) {
-      await actions.beforeDelete?.();
+      await hooks.beforeDelete?.();
       return cluster.delete(request);
     },
     watch: (selection, onChange) => cluster.watch(selection, onChange),

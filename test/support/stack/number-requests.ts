@@ -7,7 +7,7 @@ type Interceptor = (send: () => Promise<unknown>) => Promise<unknown>;
 export interface NumberedRequests {
   readonly wrap: (cluster: ClusterPort) => ClusterPort;
   /** Restarts the count at 0, and intercepts the request with this number once. */
-  arm(at: number, interceptor: Interceptor): void;
+  arm(requestNumber: number, interceptor: Interceptor): void;
   /** Whether the intercepted request has been made. */
   hasIntercepted(): boolean;
   /** Fails all further requests, as if the process had been killed. */
@@ -20,14 +20,14 @@ export class Killed extends Error {
 }
 
 export function numberRequests(): NumberedRequests {
-  let armed: { readonly at: number; readonly interceptor: Interceptor } | undefined;
-  let next = 0;
+  let armed: { readonly requestNumber: number; readonly interceptor: Interceptor } | undefined;
+  let nextRequestNumber = 0;
   let isKilled = false;
   async function intercept<Result>(send: () => Promise<Result>): Promise<Result> {
     if (isKilled) throw new Killed();
-    const number = next;
-    next += 1;
-    if (armed?.at !== number) return send();
+    const number = nextRequestNumber;
+    nextRequestNumber += 1;
+    if (armed?.requestNumber !== number) return send();
     const { interceptor } = armed;
     armed = undefined;
     let response: { readonly value: Result } | undefined;
@@ -38,9 +38,9 @@ export function numberRequests(): NumberedRequests {
   }
   return {
     wrap: (cluster) => wrapRequests(cluster, intercept),
-    arm(at, interceptor) {
-      armed = { at, interceptor };
-      next = 0;
+    arm(requestNumber, interceptor) {
+      armed = { requestNumber, interceptor };
+      nextRequestNumber = 0;
     },
     hasIntercepted: () => armed === undefined,
     kill() {

@@ -6,10 +6,10 @@ import type { TestStack } from "./test-stack.ts";
 /** Runs passes until the status satisfies the check. */
 export async function passUntil(
   stack: TestStack,
-  what: string,
+  description: string,
   check: (status: StackStatus) => boolean,
 ): Promise<StackStatus> {
-  return eventually(what, async () => {
+  return eventually(description, async () => {
     const status = await stack.pass();
     return check(status) ? status : undefined;
   });

@@ -221,28 +221,35 @@ function editableFields(namespace: string): readonly (readonly [Target, readonly
  * Generates `count` edits of different fields. Only ConfigMap keys are ever removed. With
  * `isConfigMapsOnly`, the edits change only ConfigMaps and remove nothing.
  */
-export function drawEdits(
+export function generateEdits(
   random: Random,
   count: number,
-  { namespace, isMapsOnly = false }: { readonly namespace: string; readonly isMapsOnly?: boolean },
+  {
+    namespace,
+    isConfigMapsOnly = false,
+  }: { readonly namespace: string; readonly isConfigMapsOnly?: boolean },
 ): readonly FieldEdit[] {
   const remainingFields = editableFields(namespace).filter(
-    ([{ kind }]) => !isMapsOnly || kind === "ConfigMap",
+    ([{ kind }]) => !isConfigMapsOnly || kind === "ConfigMap",
   );
   const edits: FieldEdit[] = [];
   while (edits.length < count && remainingFields.length > 0) {
     const [field] = remainingFields.splice(random.int(remainingFields.length), 1);
     if (field === undefined) break;
     const [target, steps] = field;
-    const randomValue = drawValue(random, target, steps);
+    const randomValue = generateValue(random, target, steps);
     // `isConfigMapsOnly` avoids removals: a removed field has no manager, so it cannot be
     // attributed to a person.
-    edits.push({ target, steps, value: isMapsOnly ? (randomValue ?? "web") : randomValue });
+    edits.push({ target, steps, value: isConfigMapsOnly ? (randomValue ?? "web") : randomValue });
   }
   return edits;
 }
 
-function drawValue(random: Random, { kind }: Target, steps: readonly Step[]): FieldEdit["value"] {
+function generateValue(
+  random: Random,
+  { kind }: Target,
+  steps: readonly Step[],
+): FieldEdit["value"] {
   if (steps.at(-1) === "port") return 1_000 + random.int(60_000);
   if (kind === "ConfigMap" && random.chance(0.1)) return null;
   const text = random.pick(STRING_VALUES);

@@ -34,7 +34,7 @@ export type RegisterCleanup = (end: () => Promise<void>) => void;
 export interface TestStackOptions {
   readonly registerCleanup?: RegisterCleanup;
   /** Reuses the objects and repository of an earlier stack, as after a restart of the agent. */
-  readonly like?: TestStack;
+  readonly reuseFrom?: TestStack;
   /** A user with roles that the test wrote, in place of the generated ServiceAccount. */
   readonly user?: TestUser;
   /** Why the stack must run as a cluster administrator, in place of the generated ServiceAccount. */
@@ -58,7 +58,7 @@ export interface TestStackOptions {
    * The names of the agent's stacks, and their repositories, which default to this stack's. Each
    * opened stack adds itself to `registry`.
    */
-  readonly family?: {
+  readonly agentStacks?: {
     readonly names: readonly string[];
     readonly repositories?: ReadonlyMap<string, string>;
     readonly registry: StackRegistry;
@@ -99,12 +99,12 @@ export interface TestStack {
 
 export async function openTestStack(options: TestStackOptions = {}): Promise<TestStack> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-stack-"));
-  const location = await chooseLocation(options, folder);
-  const { repository, user } = location;
+  const identity = await chooseIdentity(options, folder);
+  const { repository, user } = identity;
   const logLines: string[] = [];
   const installation = installationOf(user);
   const { stack, lease, config } = connectStack({
-    ...location,
+    ...identity,
     installation,
     clusterName: options.clusterName,
     clock: options.clock ?? realClock,
@@ -112,17 +112,20 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     folder,
     config: options.config ?? [],
     renamedFrom: options.renamedFrom ?? [],
-    siblings: siblingsOf(options.family, location),
-    registry: options.family?.registry ?? new StackRegistry(),
+    siblings: siblingsOf(options.agentStacks, identity),
+    registry: options.agentStacks?.registry ?? new StackRegistry(),
     wrapCluster(cluster) {
-      if (options.name === undefined && options.like === undefined) skipFirstMemberSearch(cluster);
+      if (options.name === undefined && options.reuseFrom === undefined)
+        skipFirstMemberSearch(cluster);
       return options.wrapCluster?.(cluster) ?? cluster;
     },
     log: recordingLog(logLines),
   });
-  let running: { readonly end: AbortController; readonly loop: Promise<void> } | undefined;
+  let running:
+    | { readonly abortController: AbortController; readonly loop: Promise<void> }
+    | undefined;
   async function stop(): Promise<void> {
-    running?.end.abort();
+    running?.abortController.abort();
     await running?.loop;
     running = undefined;
   }
@@ -140,7 +143,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     stack.setup.ports.cluster.findWarnings = () => [];
   }
   return {
-    ...location,
+    ...identity,
     stack,
     lease,
     logLines,
@@ -167,14 +170,14 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
       return status;
     },
     start() {
-      const end = new AbortController();
+      const abortController = new AbortController();
       const loop = runStack(stack, {
-        signal: end.signal,
+        signal: abortController.signal,
         schedule: cronSchedule,
         lease,
         onStatus: () => undefined,
       });
-      running = { end, loop };
+      running = { abortController, loop };
     },
     stop,
     object: (id) => stack.status.objects.find((each) => each.id === id),
@@ -198,7 +201,7 @@ function skipFirstMemberSearch(cluster: ClusterPort): void {
   };
 }
 
-type Location = Pick<
+type StackIdentity = Pick<
   TestStack,
   "name" | "namespace" | "agentNamespace" | "repository" | "source" | "user"
 >;
@@ -207,12 +210,12 @@ type Location = Pick<
  * Takes each value from `reuseFrom` or the options, and creates the missing ones. An explicit user
  * overrides that of `reuseFrom`.
  */
-async function chooseLocation(options: TestStackOptions, folder: string): Promise<Location> {
-  const { like, asAdminBecause } = options;
+async function chooseIdentity(options: TestStackOptions, folder: string): Promise<StackIdentity> {
+  const { reuseFrom, asAdminBecause } = options;
   const user = asAdminBecause === undefined ? options.user : await reserveUser();
-  const provided: Partial<Location> = {
+  const provided: Partial<StackIdentity> = {
     ...options,
-    ...like,
+    ...reuseFrom,
     ...(user === undefined ? {} : { user }),
   };
   const suffix = randomBytes(4).toString("hex");
@@ -229,13 +232,13 @@ async function chooseLocation(options: TestStackOptions, folder: string): Promis
 }
 
 function siblingsOf(
-  family: TestStackOptions["family"],
-  { name: stackName, source }: Location,
+  agentStacks: TestStackOptions["agentStacks"],
+  { name: stackName, source }: StackIdentity,
 ): ReadonlyMap<string, SourceSettings> {
-  const names = (family?.names ?? []).filter((name) => name !== stackName);
+  const names = (agentStacks?.names ?? []).filter((name) => name !== stackName);
   return new Map(
     names.map((name) => {
-      const url = family?.repositories?.get(name);
+      const url = agentStacks?.repositories?.get(name);
       return [name, url === undefined ? source : { url }];
     }),
   );

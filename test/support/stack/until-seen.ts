@@ -11,12 +11,13 @@ import type { TestStack } from "./test-stack.ts";
 export async function untilSeen(stack: TestStack, ...targets: readonly Target[]): Promise<void> {
   for (const target of targets) {
     const stored = await admin().get(target);
-    const wanted = BigInt(resourceVersionOf(stored));
+    const minResourceVersion = BigInt(resourceVersionOf(stored));
     await eventually(`the watch brings ${target.kind} ${target.name}`, () =>
       stack.stack.cache.watches.all.some((watch) =>
         [...watch.state().objects.values()].some(
           (cached) =>
-            uidOf(cached) === uidOf(stored) && BigInt(resourceVersionOf(cached)) >= wanted,
+            uidOf(cached) === uidOf(stored) &&
+            BigInt(resourceVersionOf(cached)) >= minResourceVersion,
         ),
       ),
     );

@@ -1,7 +1,7 @@
 import { expect } from "vitest";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { settings, targetIn } from "../manifests/kube-manifests.ts";
+import { configMapManifest, targetIn } from "../manifests/kube-manifests.ts";
 import type { TestStack } from "./test-stack.ts";
 
 /** A long timeout, because concurrent stacks start slowly on a busy machine. */
@@ -15,7 +15,7 @@ export async function commitOnly(
   stack: TestStack,
   ...objects: readonly JsonObject[]
 ): Promise<void> {
-  const documents = [settings("kept", {}), ...objects].map((each) => JSON.stringify(each));
+  const documents = [configMapManifest("kept", {}), ...objects].map((each) => JSON.stringify(each));
   await stack.commit({ "all.yaml": documents.join("\n---\n") });
 }
 

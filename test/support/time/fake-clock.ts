@@ -32,7 +32,7 @@ export class FakeClock implements ClockPort {
   }
 
   /** Advances the clock. Work that a timer starts runs until it waits for something else. */
-  async pass(byMs: number): Promise<void> {
+  async advance(byMs: number): Promise<void> {
     const endMs = this.#nowMs + byMs;
     await settle();
     for (

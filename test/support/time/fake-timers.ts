@@ -3,7 +3,7 @@ import type { Timers } from "../../../simulator/src/controllers/runtime/timers.t
 /** Timers that fire only when a test advances them. */
 export interface FakeTimers extends Timers {
   /** Advances by `ms` and runs the timers that become due, in order. */
-  pass(ms: number): void;
+  advance(ms: number): void;
 }
 
 interface PendingTimer {
@@ -37,7 +37,7 @@ export function fakeTimers(): FakeTimers {
         pendingTimers = pendingTimers.filter((each) => each !== entry);
       };
     },
-    pass: (ms) => {
+    advance: (ms) => {
       const endMs = now + ms;
       for (let runs = 0; runs < RUNS_MAX; runs += 1) {
         const next = takeDue(endMs);

@@ -35,23 +35,24 @@ export function checkCase(fuzzCase: FuzzCase, objects: CheckedObjects): readonly
 }
 
 /** Finds fields in Git that are missing from the object. */
-function findMissing({ last }: FuzzCase, after: JsonObject): readonly string[] {
-  return findMissingFields(last, after).map(
-    ({ location: path, value }) =>
-      `Git's ${path.join(" ")} = ${JSON.stringify(value)} is not there`,
+function findMissing({ lastManifest }: FuzzCase, after: JsonObject): readonly string[] {
+  return findMissingFields(lastManifest, after).map(
+    ({ path, value }) => `Git's ${path.join(" ")} = ${JSON.stringify(value)} is not there`,
   );
 }
 
 /** Finds fields that Git dropped but that remain, unless an allowed manager owns them. */
 export function findLeftovers(fuzzCase: FuzzCase, objects: CheckedObjects): readonly string[] {
   const { before, after, fresh } = objects;
-  const { kind, last } = fuzzCase;
-  const allowedPaths = allowedOwned(before);
-  const dropped = kind.parts.filter((part) => findMissingFields(part.fields, last).length > 0);
+  const { kind, lastManifest } = fuzzCase;
+  const allowedPaths = pathsOfAllowedManager(before);
+  const dropped = kind.parts.filter(
+    (part) => findMissingFields(part.fields, lastManifest).length > 0,
+  );
   return dropped
     .filter((part) => !allowedPaths.some((path) => path === part.ownedPath))
     .flatMap((part) =>
-      findMissingFields(part.fields, last).flatMap((droppedField) =>
+      findMissingFields(part.fields, lastManifest).flatMap((droppedField) =>
         describeLeftover(part, droppedField, { after, fresh }),
       ),
     );
@@ -59,7 +60,7 @@ export function findLeftovers(fuzzCase: FuzzCase, objects: CheckedObjects): read
 
 function describeLeftover(
   part: DroppableFields,
-  { location: path, value }: { readonly location: readonly string[]; readonly value: Json },
+  { path, value }: { readonly path: readonly string[]; readonly value: Json },
   { after, fresh }: Pick<CheckedObjects, "after" | "fresh">,
 ): readonly string[] {
   const liveValue = valueIn(after, path);
@@ -92,20 +93,23 @@ function containsValue(liveValue: Json, value: Json): boolean {
  * `ancient-changes` entry. An addition starts with `zz` or `many-`.
  */
 function findAdditions(before: JsonObject, after: JsonObject): readonly string[] {
-  const merged = [before, after].flatMap((object) => ownedPaths(object, "ancient-changes Update"));
+  const mergedPaths = [before, after].flatMap((object) =>
+    ownedPaths(object, "ancient-changes Update"),
+  );
   return foreignAdditionPaths(withoutBookkeeping(after), [])
     .filter(
-      (place) =>
-        !merged.some(
-          (path) => path.endsWith(`.${place.at(-1)}`) || path.endsWith(`["${place.at(-1)}"]`),
+      (additionPath) =>
+        !mergedPaths.some(
+          (path) =>
+            path.endsWith(`.${additionPath.at(-1)}`) || path.endsWith(`["${additionPath.at(-1)}"]`),
         ),
     )
-    .filter((path) => !lostOwner(path.join("."), after))
+    .filter((path) => !hasLostOwner(path.join("."), after))
     .map((path) => `the foreign addition at ${path.join(" ")} remains`);
 }
 
 /** Whether a label lost its owner when the server merged the oldest managers. */
-function lostOwner(path: string, object: JsonObject): boolean {
+function hasLostOwner(path: string, object: JsonObject): boolean {
   return path.includes("labels.many-") && ownersOf(object, path).length === 0;
 }
 
@@ -138,25 +142,25 @@ function findUnwantedChanges(before: JsonObject, after: JsonObject): readonly st
   const protectedEntries = entriesOf(before).filter(
     (name) => name.startsWith(`${ALLOWED_MANAGER} `) || name === "operator Update status",
   );
-  const entries = protectedEntries.flatMap((name) =>
+  const entryFailures = protectedEntries.flatMap((name) =>
     isJsonEqual(entryOf(before, name) ?? null, entryOf(after, name) ?? null)
       ? []
       : [`the entry of ${name} has changed: ${JSON.stringify(entryOf(after, name))}`],
   );
-  const values = [
+  const valueFailures = [
     ["status", "phase"],
     ["metadata", "finalizers"],
     ["spec", "clusterIP"],
   ].flatMap((path) => {
-    const [was, is] = [valueIn(before, path), valueIn(after, path)];
-    return isJsonEqual(was ?? null, is ?? null) ? [] : [`${path.join(" ")} has changed`];
+    const [oldValue, newValue] = [valueIn(before, path), valueIn(after, path)];
+    return isJsonEqual(oldValue ?? null, newValue ?? null) ? [] : [`${path.join(" ")} has changed`];
   });
-  const bad =
+  const ownershipFailures =
     listAt(after, "metadata", "managedFields").length === 0 ? ["no ownership is left"] : [];
-  return [...entries, ...values, ...bad];
+  return [...entryFailures, ...valueFailures, ...ownershipFailures];
 }
 
-function allowedOwned(object: JsonObject): readonly string[] {
+function pathsOfAllowedManager(object: JsonObject): readonly string[] {
   return entriesOf(object)
     .filter((name) => name.startsWith(`${ALLOWED_MANAGER} `))
     .flatMap((name) => ownedPaths(object, name));

@@ -11,11 +11,11 @@ import { withMetadata } from "../manifests/kube-manifests.ts";
 import { entryOf } from "../ownership/managed-fields.ts";
 import type { FuzzKind } from "./kinds.ts";
 import { mergeParts } from "./merge-parts.ts";
-import type { ForeignWrite, FuzzCase, Start } from "./random-case.ts";
+import type { ForeignWrite, FuzzCase, Creation } from "./random-case.ts";
 
 /** The manager that the stacks' configuration allows. */
 export const ALLOWED_MANAGER = "tuner";
-export const EARLIER_NAME = "oldstep";
+export const EARLIER_MANAGER_NAME = "oldstep";
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
 export function targetIn(namespace: string, { kind, name }: FuzzCase): Target {
@@ -26,35 +26,33 @@ export function targetIn(namespace: string, { kind, name }: FuzzCase): Target {
 export async function createInitialObject(fuzzCase: FuzzCase, namespace: string): Promise<void> {
   const { preexisting } = fuzzCase;
   const body = mergeParts(preexisting, { metadata: { namespace } });
-  await STARTS[fuzzCase.start](body, fuzzCase);
+  await CREATORS[fuzzCase.creation](body, fuzzCase);
 }
 
 /** Creates the object in each way. `our name` is Lockstep's field manager name. */
-const STARTS: Readonly<Record<Start, (body: JsonObject, fuzzCase: FuzzCase) => Promise<unknown>>> =
-  {
-    none: async () => undefined,
-    "kubectl apply": async (body) =>
-      admin().create(
-        withMetadata(body, { annotations: { [LAST_APPLIED]: JSON.stringify(body) } }),
-        {
-          as: "kubectl-client-side-apply",
-        },
-      ),
-    "kubectl create": async (body) => admin().create(body, { as: "kubectl-create" }),
-    "our name, Update": async (body) => admin().create(body, { as: "lockstep" }),
-    "an earlier name": async (body) => admin().apply(body, { as: EARLIER_NAME }),
-    "a peer's apply": async (body) => admin().apply(body, { as: "argocd-controller" }),
-    "unnamed client": async (body) => admin().create(body),
-    async reset(body) {
-      await admin().create(body, { as: "somebody" });
-      await reset(targetOf(body));
-    },
-    "another version": async (body, { kind }) =>
-      admin().create(
-        { ...body, apiVersion: kind.otherVersion ?? kind.apiVersion },
-        { as: "kubectl-create" },
-      ),
-  };
+const CREATORS: Readonly<
+  Record<Creation, (body: JsonObject, fuzzCase: FuzzCase) => Promise<unknown>>
+> = {
+  none: async () => undefined,
+  "kubectl apply": async (body) =>
+    admin().create(withMetadata(body, { annotations: { [LAST_APPLIED]: JSON.stringify(body) } }), {
+      as: "kubectl-client-side-apply",
+    }),
+  "kubectl create": async (body) => admin().create(body, { as: "kubectl-create" }),
+  "our name, Update": async (body) => admin().create(body, { as: "lockstep" }),
+  "an earlier name": async (body) => admin().apply(body, { as: EARLIER_MANAGER_NAME }),
+  "a peer's apply": async (body) => admin().apply(body, { as: "argocd-controller" }),
+  "unnamed client": async (body) => admin().create(body),
+  async reset(body) {
+    await admin().create(body, { as: "somebody" });
+    await resetManagedFields(targetOf(body));
+  },
+  "another version": async (body, { kind }) =>
+    admin().create(
+      { ...body, apiVersion: kind.otherVersion ?? kind.apiVersion },
+      { as: "kubectl-create" },
+    ),
+};
 
 /** Performs a foreign write on a live object. A rejected write is skipped. */
 export async function tryForeignWrite(
@@ -71,22 +69,22 @@ export async function tryForeignWrite(
 
 // oxlint-disable-next-line complexity -- one line for each act
 async function sendForeignWrite(
-  { act, by, part, addition }: ForeignWrite,
-  { kind, first }: FuzzCase,
+  { writeKind, manager, part, addition }: ForeignWrite,
+  { kind, firstManifest }: FuzzCase,
   target: Target,
 ): Promise<void> {
   const identity = identityOf(target);
-  const other = { ...target, apiVersion: kind.otherVersion ?? kind.apiVersion };
-  const otherVersionIdentity = identityOf(other);
-  switch (act) {
+  const otherVersionTarget = { ...target, apiVersion: kind.otherVersion ?? kind.apiVersion };
+  const otherVersionIdentity = identityOf(otherVersionTarget);
+  switch (writeKind) {
     case "co-own a part":
-      await applyAs(by, mergeParts(identity, part.fields));
+      await applyAs(manager, mergeParts(identity, part.fields));
       return;
     case "co-own all":
-      await applyAs(by, mergeParts(first, identity));
+      await applyAs(manager, mergeParts(firstManifest, identity));
       return;
     case "copy our entry":
-      await copyLockstepEntry(target, { manager: by });
+      await copyLockstepEntry(target, { manager });
       return;
     case "copy our entry as legacy":
       await copyLockstepEntry(target, { manager: "kubectl-client-side-apply" });
@@ -95,23 +93,23 @@ async function sendForeignWrite(
       await copyLockstepEntry(target, { manager: "ancient-changes" });
       return;
     case "co-own at another version":
-      await applyAs(by, mergeParts(otherVersionIdentity, part.fields));
+      await applyAs(manager, mergeParts(otherVersionIdentity, part.fields));
       return;
     case "add by apply":
-      await applyAs(by, mergeParts(identity, addition));
+      await applyAs(manager, mergeParts(identity, addition));
       return;
     case "add by update":
-      await updateAs(by, target, addition);
+      await updateAs(manager, target, addition);
       return;
     case "add at another version":
-      await updateAs(by, other, addition);
+      await updateAs(manager, otherVersionTarget, addition);
       return;
     case "change a part":
-      await updateAs(by, target, withChangedValues(part.fields));
+      await updateAs(manager, target, withChangedValues(part.fields));
       return;
     case "change a part and change it back":
-      await updateAs(by, target, withChangedValues(part.fields));
-      await updateAs(by, target, part.fields);
+      await updateAs(manager, target, withChangedValues(part.fields));
+      await updateAs(manager, target, part.fields);
       return;
     case "allowed: add by update":
       await updateAs(ALLOWED_MANAGER, target, kind.allowedAddition);
@@ -123,7 +121,7 @@ async function sendForeignWrite(
       await applyAs(ALLOWED_MANAGER, mergeParts(identity, part.fields));
       return;
     case "reset":
-      await reset(target);
+      await resetManagedFields(target);
       return;
     case "strip our entry":
       await removeLockstepEntry(target);
@@ -213,7 +211,7 @@ async function writeEntries(
   await admin().patch(target, { json }, { as: "forger" });
 }
 
-async function reset(target: Target): Promise<void> {
+async function resetManagedFields(target: Target): Promise<void> {
   await admin().patch(target, { merge: { metadata: { managedFields: [{}] } } }, { as: "resetter" });
 }
 

@@ -28,18 +28,18 @@ function itemKey(item: Json): string {
 function mergeValues(first: Json | undefined, second: Json): Json {
   if (isJsonObject(first) && isJsonObject(second)) return mergeParts(first, second);
   if (!isJsonList(first) || !isJsonList(second)) return second;
-  const kept = first.map((item) => {
+  const mergedItems = first.map((item) => {
     const other = second.find((each) => itemKey(each) === itemKey(item));
     return other === undefined ? item : mergeValues(item, other);
   });
   const newItems = second.filter((item) => !first.some((each) => itemKey(each) === itemKey(item)));
-  return [...kept, ...newItems];
+  return [...mergedItems, ...newItems];
 }
 
 /** Something that is in the first body and not in the second. */
 export interface MissingField {
   /** The path from the object's root, as names of fields and items. */
-  readonly location: readonly string[];
+  readonly path: readonly string[];
   readonly value: Json;
 }
 
@@ -49,7 +49,7 @@ export function findMissingFields(
   second: Json | undefined,
   path: readonly string[] = [],
 ): readonly MissingField[] {
-  if (second === undefined) return [{ location: path, value: first }];
+  if (second === undefined) return [{ path, value: first }];
   if (isJsonObject(first) && isJsonObject(second)) {
     return Object.entries(first).flatMap(([name, value]) =>
       findMissingFields(value, second[name], [...path, name]),
@@ -62,7 +62,7 @@ export function findMissingFields(
       return findMissingFields(item, other, [...path, name]);
     });
   }
-  return isJsonEqual(first, second) ? [] : [{ location: path, value: first }];
+  return isJsonEqual(first, second) ? [] : [{ path, value: first }];
 }
 
 /** The value at a path. */

@@ -7,7 +7,7 @@ import { mergeParts } from "./merge-parts.ts";
  * How an object is created before the first sync. `none` leaves that to Lockstep, `our name` is the
  * field manager `lockstep`, a peer is Argo CD, and `reset` clears `managedFields` afterwards.
  */
-const STARTS = [
+const CREATIONS = [
   "none",
   "none",
   "none",
@@ -20,7 +20,7 @@ const STARTS = [
   "reset",
   "another version",
 ] as const;
-export type Start = (typeof STARTS)[number];
+export type Creation = (typeof CREATIONS)[number];
 
 /**
  * What other managers do to a managed object. `our entry` is Lockstep's in `managedFields`,
@@ -57,8 +57,8 @@ const CLIENT_MANAGERS = ["kubectl-edit", "k9s", "Mozilla", "aaa", "zzz", "kubect
 
 /** A foreign write with its random parameters. */
 export interface ForeignWrite {
-  readonly act: WriteKind;
-  readonly by: string;
+  readonly writeKind: WriteKind;
+  readonly manager: string;
   readonly part: DroppableFields;
   readonly addition: JsonObject;
 }
@@ -68,11 +68,11 @@ export interface FuzzCase {
   readonly seed: number;
   readonly kind: FuzzKind;
   readonly name: string;
-  readonly start: Start;
+  readonly creation: Creation;
   /** The object as it was created by hand, in the first commit, and in the last commit. */
   readonly preexisting: JsonObject;
-  readonly first: JsonObject;
-  readonly last: JsonObject;
+  readonly firstManifest: JsonObject;
+  readonly lastManifest: JsonObject;
   readonly writes: readonly ForeignWrite[];
 }
 
@@ -83,26 +83,26 @@ export function generateCase(seed: number): FuzzCase {
   const before = kind.parts.filter(() => random.chance(0.8));
   const first = before.filter(() => random.chance(0.9));
   const last = first.filter(() => random.chance(0.4));
-  const start = random.pick(STARTS);
+  const creation = random.pick(CREATIONS);
   const extra = pickOne(random, kind.additions) ?? {};
   return {
     seed,
     kind,
     name,
-    start,
+    creation,
     preexisting: mergeParts(bodyOf(kind, name, before), extra),
-    first: bodyOf(kind, name, first),
-    last: bodyOf(kind, name, last),
+    firstManifest: bodyOf(kind, name, first),
+    lastManifest: bodyOf(kind, name, last),
     writes: Array.from({ length: random.int(5) }, () => generateWrite(random, kind, first)),
   };
 }
 
 /** Describes a case on one line. */
-export function describeCase({ seed, kind, start, writes }: FuzzCase): string {
+export function describeCase({ seed, kind, creation, writes }: FuzzCase): string {
   const writeSummary = writes
-    .map(({ act, by, part }) => `${act} (${by}, ${part.ownedPath})`)
+    .map(({ writeKind, manager, part }) => `${writeKind} (${manager}, ${part.ownedPath})`)
     .join("; ");
-  return `seed ${seed}: ${kind.kind}, start: ${start}; then: ${writeSummary}`;
+  return `seed ${seed}: ${kind.kind}, start: ${creation}; then: ${writeSummary}`;
 }
 
 function generateWrite(
@@ -111,8 +111,8 @@ function generateWrite(
   parts: readonly DroppableFields[],
 ): ForeignWrite {
   return {
-    act: random.pick(WRITE_KINDS),
-    by: random.pick(CLIENT_MANAGERS),
+    writeKind: random.pick(WRITE_KINDS),
+    manager: random.pick(CLIENT_MANAGERS),
     part: pickOne(random, parts) ?? { fields: {}, ownedPath: "" },
     addition: pickOne(random, kind.additions) ?? {},
   };

@@ -12,19 +12,19 @@ export const KIBANA = "Kibana.kibana.k8s.elastic.co/elastic/kb";
 export const FLEET = "Agent.agent.k8s.elastic.co/elastic/fleet";
 export const BEATS = "Beat.beat.k8s.elastic.co/elastic/logs";
 export const SETTINGS = "ConfigMap/elastic/settings";
-export const PASSWORD = "Secret/elastic/users";
+export const USERS_SECRET = "Secret/elastic/users";
 export const WEB = "Deployment.apps/elastic/web";
 
 const TIERS: readonly (readonly [tier: number, ids: readonly string[]])[] = [
   [0, [NAMESPACE]],
-  [1, [SETTINGS, PASSWORD]],
+  [1, [SETTINGS, USERS_SECRET]],
   [2, [ELASTICSEARCH]],
   [3, [KIBANA, FLEET]],
   [4, [BEATS, WEB]],
 ];
 
 export const EDGES: PageStack["edges"] = [
-  ...[SETTINGS, PASSWORD, ELASTICSEARCH, KIBANA, FLEET, BEATS, WEB].map((from) => ({
+  ...[SETTINGS, USERS_SECRET, ELASTICSEARCH, KIBANA, FLEET, BEATS, WEB].map((from) => ({
     from,
     to: NAMESPACE,
     gate: "exists",
@@ -32,7 +32,7 @@ export const EDGES: PageStack["edges"] = [
     informational: false,
     unversioned: false,
   })),
-  pageEdge(ELASTICSEARCH, PASSWORD, "exists", "association:spec.auth.fileRealm"),
+  pageEdge(ELASTICSEARCH, USERS_SECRET, "exists", "association:spec.auth.fileRealm"),
   pageEdge(KIBANA, ELASTICSEARCH, "lockstep", "association:spec.elasticsearchRef"),
   pageEdge(FLEET, ELASTICSEARCH, "lockstep", "association:spec.elasticsearchRefs"),
   pageEdge(BEATS, KIBANA, "lockstep", "association:spec.kibanaRef"),
@@ -82,7 +82,7 @@ export const HISTORY = [
     steps: [
       { id: NAMESPACE, done: "created" },
       { id: SETTINGS, done: "created" },
-      { id: PASSWORD, done: "created" },
+      { id: USERS_SECRET, done: "created" },
     ],
     counts: { applied: 3, reverted: 0, refused: 0, held: 5 },
     quietPasses: 1,

@@ -11,16 +11,16 @@ export function emptyPage(): PageDocument {
 
 /** A stack before its first pass, one without manifests, and one that never had a valid commit. */
 export function newStacksPage(): PageDocument {
-  const commit = "";
+  const noRevision = "";
   return pageOf(
-    pageStack(stackStatus({ name: "first-look", revision: commit, inSync: false }), {
+    pageStack(stackStatus({ name: "first-look", revision: noRevision, inSync: false }), {
       lastPassAt: "",
     }),
     pageStack(stackStatus({ name: "no-manifests", inSync: true }), { mode: "observe" }),
     pageStack(
       stackStatus({
         name: "never-good",
-        revision: commit,
+        revision: noRevision,
         tip: COMMIT,
         inSync: false,
         problems: [

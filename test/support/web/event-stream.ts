@@ -12,7 +12,7 @@ export interface EventStream {
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly events: readonly ReceivedEvent[];
   /** Whether the stream has closed. */
-  readonly isEnded: () => boolean;
+  readonly isClosed: () => boolean;
   /** Whether the response was complete, rather than cut off. */
   readonly isComplete: () => boolean;
   close(): void;
@@ -27,7 +27,7 @@ export async function openEventStream(
   return new Promise((resolve, reject) => {
     const events: ReceivedEvent[] = [];
     let text = "";
-    let isEnded = false;
+    let isClosed = false;
     const clientRequest: ClientRequest = request(
       { host: "127.0.0.1", port, path, agent: false, headers },
       (response) => {
@@ -40,13 +40,13 @@ export async function openEventStream(
         });
         response.on("error", () => undefined);
         response.on("close", () => {
-          isEnded = true;
+          isClosed = true;
         });
         resolve({
           status: response.statusCode ?? 0,
           headers: response.headers,
           events,
-          isEnded: () => isEnded,
+          isClosed: () => isClosed,
           isComplete: () => response.complete,
           close() {
             clientRequest.destroy();

@@ -1,6 +1,6 @@
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
-import type { HubTiming } from "../../../src/web/events/hub.ts";
+import type { HubLimits } from "../../../src/web/events/hub.ts";
 import type { RunningServer } from "../../../src/web/http/listener.ts";
 import { readPageAssets, startPageServer } from "../../../src/web/page-server.ts";
 import { fakeView } from "../agent/fake-view.ts";
@@ -10,7 +10,7 @@ import { programPath } from "../real/programs.ts";
 /** The page in a browser, with the server behind it. */
 export interface OpenPage {
   readonly page: Page;
-  readonly address: string;
+  readonly url: string;
   /** The browser's errors and warnings, in order. */
   readonly consoleErrors: readonly string[];
   /** Replaces the document that the server shows. */
@@ -56,7 +56,7 @@ async function takeIdleTab(browser: Browser): Promise<Page | undefined> {
 export async function openPage(
   browser: Browser,
   document: PageDocument,
-  options: BrowserContextOptions & { readonly timing?: Partial<HubTiming> } = {},
+  options: BrowserContextOptions & { readonly timing?: Partial<HubLimits> } = {},
 ): Promise<OpenPage> {
   const { timing = { coalesceMs: 20 }, ...contextOptions } = options;
   const served = await servePage(document, timing);
@@ -69,14 +69,14 @@ export async function openPage(
     if (["error", "warning"].includes(message.type())) consoleErrors.push(message.text());
   });
   page.on("pageerror", (error) => consoleErrors.push(error.message));
-  const address = `http://127.0.0.1:${served.port()}/`;
-  await page.goto(address);
+  const url = `http://127.0.0.1:${served.port()}/`;
+  await page.goto(url);
   if (contextOptions.javaScriptEnabled !== false) {
     await page.waitForSelector('[data-connection="live"]');
   }
   return {
     page,
-    address,
+    url,
     consoleErrors,
     ...served,
     async close() {
@@ -96,10 +96,10 @@ interface ServedPage
   port(): number;
 }
 
-async function servePage(document: PageDocument, timing: Partial<HubTiming>): Promise<ServedPage> {
+async function servePage(document: PageDocument, timing: Partial<HubLimits>): Promise<ServedPage> {
   const assets = await readPageAssets();
   let nowMs = NOW_MS;
-  const { view, show } = fakeView(document);
+  const { view, setDocument } = fakeView(document);
   let server: RunningServer | undefined;
   async function start(port: number): Promise<void> {
     server = await startPageServer(
@@ -111,7 +111,7 @@ async function servePage(document: PageDocument, timing: Partial<HubTiming>): Pr
   const port = server?.port ?? 0;
   return {
     port: () => port,
-    show,
+    show: setDocument,
     advanceClock(byMs) {
       nowMs += byMs;
     },

@@ -10,7 +10,7 @@ import {
   HISTORY,
   KIBANA,
   OUTDATED_VERSION,
-  PASSWORD,
+  USERS_SECRET,
   SETTINGS,
   WEB,
 } from "./elastic-page.ts";
@@ -89,7 +89,7 @@ export function driftPage(): PageDocument {
               manager: "kubectl-client-side-apply",
               at: ago(7300),
             }),
-            driftStatus(PASSWORD, {
+            driftStatus(USERS_SECRET, {
               class: "missing",
               path: "",
               desired: null,
@@ -108,7 +108,7 @@ export function driftPage(): PageDocument {
               at: ago(90_000),
             }),
           ],
-          restarts: [{ source: PASSWORD, consumers: [WEB], at: ago(180) }],
+          restarts: [{ source: USERS_SECRET, consumers: [WEB], at: ago(180) }],
           orphans: [
             {
               id: "ConfigMap/elastic/old-settings",

@@ -12,8 +12,8 @@ export interface WebhookRequest {
 }
 
 /** Sends one request to the local webhook listener, on a new connection. */
-export async function sendWebhook(port: number, hook: WebhookRequest): Promise<HttpResult> {
-  const { path = "/hooks/git", method = "POST", headers = {}, body = "" } = hook;
+export async function sendWebhook(port: number, webhook: WebhookRequest): Promise<HttpResult> {
+  const { path = "/hooks/git", method = "POST", headers = {}, body = "" } = webhook;
   return new Promise((resolve, reject) => {
     const clientRequest = request(
       {

@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createLog, type LogOptions, type MaskingLog } from "../../../src/adapters/log/log.ts";
 
-function open(options: Partial<LogOptions> = {}): {
+function openLog(options: Partial<LogOptions> = {}): {
   readonly log: MaskingLog;
   readonly lines: string[];
 } {
@@ -22,7 +22,7 @@ function withoutTime(line: string | undefined): string {
 }
 
 test("JSON lines have the level, the time, the fields and the message", () => {
-  const { log, lines } = open({ format: "json" });
+  const { log, lines } = openLog({ format: "json" });
   log.warn("The remote is down.", { stack: "shop", tries: 3, ids: ["a", "b"] });
   expect(lines.map((line) => JSON.parse(line) as unknown)).toEqual([
     {
@@ -38,7 +38,7 @@ test("JSON lines have the level, the time, the fields and the message", () => {
 });
 
 test("text lines have the time, level, message and key=value fields", () => {
-  const { log, lines } = open();
+  const { log, lines } = openLog();
   log.info("Pass ended.", { stack: "shop", writes: 2, reason: "a b", ids: ["a", "b"], ok: true });
   expect(lines.map(withoutTime)).toEqual([
     'info  Pass ended. stack=shop writes=2 reason="a b" ids=a,b ok=true',
@@ -53,7 +53,7 @@ test.each([
   ["error", "error"],
 ] as const)("level %s shows %s", (level, loggedLevels) => {
   for (const format of ["json", "text"] as const) {
-    const { log, lines } = open({ level, format });
+    const { log, lines } = openLog({ level, format });
     log.debug("debug");
     log.info("info");
     log.warn("warn");
@@ -65,14 +65,14 @@ test.each([
 });
 
 test("logged text cannot start a new line or move the cursor", () => {
-  const { log, lines } = open();
+  const { log, lines } = openLog();
   log.info("a\nb\u001B[2J", { x: "\u202E\r" });
   expect(lines.map(withoutTime)).toEqual(['info  a\\nb\\u001b[2J x="\\u202e\\r"']);
 });
 
 describe("masking", () => {
   test("masks text that looks like credentials without registration", () => {
-    const { log, lines } = open();
+    const { log, lines } = openLog();
     log.error("Cannot fetch https://bot:hunter2@host/a", {
       header: "Bearer hunter2",
       urls: ["https://hunter2@host"],
@@ -83,7 +83,7 @@ describe("masking", () => {
   });
 
   test("masks registered secrets in every encoding", () => {
-    const { log, lines } = open();
+    const { log, lines } = openLog();
     log.maskSecrets(["  hunter/2\n", "hunter/2longer"]);
     log.info('hunter/2 hunter%2F2 aHVudGVyLzI= hunter/2longer {"a":"hunter/2"}');
     expect(lines.map(withoutTime)).toEqual([
@@ -92,7 +92,7 @@ describe("masking", () => {
   });
 
   test("does not mask a value of three characters", () => {
-    const { log, lines } = open();
+    const { log, lines } = openLog();
     log.maskSecrets(["", "abc"]);
     log.info("abc");
     expect(lines.map(withoutTime)).toEqual(["info  abc"]);
@@ -103,7 +103,7 @@ describe("masking", () => {
     const secret = fc.string({ unit: "grapheme", maxLength: 30 }).map((text) => `Q~${text}~Q`);
     fc.assert(
       fc.property(secret, fc.constantFrom("json", "text"), (value, format) => {
-        const { log, lines } = open({ format });
+        const { log, lines } = openLog({ format });
         log.maskSecrets([value]);
         log.info(`<${value}>`, { x: value, y: [value], z: JSON.stringify({ value }) });
         expect(lines.join("")).not.toContain("Q~");

@@ -25,10 +25,10 @@ describe("the system clock", () => {
     const callback = vi.fn<() => void>();
     createSystemClock().after(delayMs, callback);
     vi.advanceTimersByTime(Math.max(0, dueMs - 1));
-    const early = callback.mock.calls.length;
+    const callsBeforeDue = callback.mock.calls.length;
     vi.advanceTimersByTime(1);
     vi.advanceTimersByTime(dueMs);
-    expect([dueMs === 0 ? 0 : early, callback.mock.calls.length]).toEqual([0, 1]);
+    expect([dueMs === 0 ? 0 : callsBeforeDue, callback.mock.calls.length]).toEqual([0, 1]);
   });
 
   test("does not call back after it is cancelled partway through a long delay", () => {

@@ -23,7 +23,7 @@ test.each([
   expect(fake.cluster.writes()).toEqual([]);
 });
 
-const NOT_A_SOURCE =
+const NOT_SECRET_OR_CONFIG_MAP =
   "is not a Secret or ConfigMap ID; expected Secret/[namespace/]name or ConfigMap/[namespace/]name";
 
 test.each([
@@ -33,12 +33,12 @@ test.each([
   ["blame Gadget.example.org/shop/nope", "not found in the cluster or in Git"],
   ["blame deplo/shop/web", "has no such resource type"],
   ["blame deploy/shop/web -n other", "is not in the namespace other"],
-  ["consumers nonsense", NOT_A_SOURCE],
-  ["consumers Deployment.apps/shop/web", NOT_A_SOURCE],
-  ["consumers Secret.apps/shop/login", NOT_A_SOURCE],
-  ["consumers Secret/a/b/c", NOT_A_SOURCE],
+  ["consumers nonsense", NOT_SECRET_OR_CONFIG_MAP],
+  ["consumers Deployment.apps/shop/web", NOT_SECRET_OR_CONFIG_MAP],
+  ["consumers Secret.apps/shop/login", NOT_SECRET_OR_CONFIG_MAP],
+  ["consumers Secret/a/b/c", NOT_SECRET_OR_CONFIG_MAP],
   ["consumers Secret/a --stack nope", "unknown stack nope"],
-  ["disown Deployment.apps/shop/web", NOT_A_SOURCE],
+  ["disown Deployment.apps/shop/web", NOT_SECRET_OR_CONFIG_MAP],
   ["drift --stack nope", "unknown stack nope"],
 ])("`%s` exits with 2: %s", async (commandLine, message) => {
   expect(await runFakeCommand(await openSyncedStack(FILES), commandLine)).toEqual({

@@ -98,29 +98,29 @@ test.each(layeredFiles.map((file) => relative(SRC, file)))(
 );
 
 /**
- * Groups the files by `unitOf`, and returns each import cycle between groups as a list of imports.
+ * Groups the files by `groupOf`, and returns each import cycle between groups as a list of imports.
  */
-function findImportCycles(unitOf: (file: string) => string): string[][] {
+function findImportCycles(groupOf: (file: string) => string): string[][] {
   const imports = new Map<string, Map<string, string>>();
   for (const file of files) {
-    const targets = imports.get(unitOf(file)) ?? new Map<string, string>();
+    const targets = imports.get(groupOf(file)) ?? new Map<string, string>();
     for (const target of relativeImportsOf(file)) {
-      targets.set(unitOf(target), `${relative(SRC, file)} imports ${relative(SRC, target)}`);
+      targets.set(groupOf(target), `${relative(SRC, file)} imports ${relative(SRC, target)}`);
     }
-    targets.delete(unitOf(file));
-    imports.set(unitOf(file), targets);
+    targets.delete(groupOf(file));
+    imports.set(groupOf(file), targets);
   }
   const cycles: string[][] = [];
   const visited = new Set<string>();
-  function visit(unit: string, path: readonly string[], reasons: readonly string[]): void {
-    if (path.includes(unit)) cycles.push(reasons.slice(path.indexOf(unit)));
-    if (visited.has(unit)) return;
-    visited.add(unit);
-    for (const [target, reason] of imports.get(unit) ?? []) {
-      visit(target, [...path, unit], [...reasons, reason]);
+  function visit(group: string, path: readonly string[], importChain: readonly string[]): void {
+    if (path.includes(group)) cycles.push(importChain.slice(path.indexOf(group)));
+    if (visited.has(group)) return;
+    visited.add(group);
+    for (const [target, importText] of imports.get(group) ?? []) {
+      visit(target, [...path, group], [...importChain, importText]);
     }
   }
-  for (const unit of imports.keys()) visit(unit, [], []);
+  for (const group of imports.keys()) visit(group, [], []);
   return cycles;
 }
 
@@ -179,9 +179,9 @@ test("the simulator imports no decision logic from core", () => {
   ).toEqual([]);
 });
 
-const simulator = files.filter((file) => layerOf(file) === "simulator");
+const simulatorFiles = files.filter((file) => layerOf(file) === "simulator");
 
-test.each(simulator.map((file) => relative(SRC, file)))(
+test.each(simulatorFiles.map((file) => relative(SRC, file)))(
   "%s imports only from its allowed parts of the simulator",
   (path) => {
     const part = partOf(join(SRC, path));

@@ -10,11 +10,12 @@ const IMPORT_PATTERN = /^import (?!type )[^;]*?"([^"]+)";/gm;
 function modulesFrom(path: string, visited: string[] = []): string[] {
   if (visited.includes(path)) return visited;
   const imports = [...readFileSync(join(SRC, path), "utf8").matchAll(IMPORT_PATTERN)].map(
-    ([, to = ""]) => to,
+    ([, importPath = ""]) => importPath,
   );
-  let all = [...visited, path];
-  for (const to of imports) all = modulesFrom(relative(SRC, join(SRC, dirname(path), to)), all);
-  return all;
+  let modulePaths = [...visited, path];
+  for (const importPath of imports)
+    modulePaths = modulesFrom(relative(SRC, join(SRC, dirname(path), importPath)), modulePaths);
+  return modulePaths;
 }
 
 const modules = modulesFrom("web/page/page.ts");

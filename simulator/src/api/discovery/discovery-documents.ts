@@ -209,9 +209,12 @@ function describeAggregatedResource(resource: Resource): JsonObject {
  */
 function responseKind(
   { group, version, kind }: Pick<Resource, "group" | "version" | "kind">,
-  owner: Resource,
+  parentResource: Resource,
 ): JsonObject {
-  const isImplied = !owner.isCustom && group === owner.group && version === owner.version;
+  const isImplied =
+    !parentResource.isCustom &&
+    group === parentResource.group &&
+    version === parentResource.version;
   return isImplied ? { group: "", version: "", kind } : { group, version, kind };
 }
 

@@ -17,7 +17,7 @@ import {
  */
 const DOCUMENT = { swagger: 1, info: 2, paths: 8, definitions: 9 } as const;
 const INFO = { title: 1, version: 2 } as const;
-const NAMED = { name: 1, value: 2 } as const;
+const NAMED_VALUE = { name: 1, value: 2 } as const;
 const PATHS_PATH = 2;
 const PATH_ITEM = { get: 2, put: 3, post: 4, delete: 5, patch: 8 } as const;
 const OPERATION = { parameters: 8, responses: 9, extension: 13 } as const;
@@ -64,7 +64,11 @@ export function encodeOpenApi(document: JsonObject): Buffer {
 }
 
 function encodeNamedValue(field: number, name: string, value: Buffer): Buffer {
-  return proto.message(field, proto.string(NAMED.name, name), proto.message(NAMED.value, value));
+  return proto.message(
+    field,
+    proto.string(NAMED_VALUE.name, name),
+    proto.message(NAMED_VALUE.value, value),
+  );
 }
 
 function encodePathItem(item: Json): Buffer {
@@ -107,7 +111,7 @@ function encodeOkResponse(): Buffer {
 }
 
 function encodeSchema(schema: Json): Buffer {
-  const values = valueAt(schema, "additionalProperties");
+  const additionalProperties = valueAt(schema, "additionalProperties");
   const items = objectAt(schema, "items");
   const properties = Object.entries(objectAt(schema, "properties") ?? {});
   const defaultValue = objectAt(schema, "default");
@@ -115,10 +119,10 @@ function encodeSchema(schema: Json): Buffer {
     ...encodeStringFields(schema),
     ...(defaultValue === undefined ? [] : [proto.message(SCHEMA.default, encodeAny(defaultValue))]),
     ...textsAt(schema, "required").map((each) => proto.string(SCHEMA.required, each)),
-    ...(isJsonObject(values)
-      ? [proto.message(SCHEMA.values, proto.message(1, encodeSchema(values)))]
+    ...(isJsonObject(additionalProperties)
+      ? [proto.message(SCHEMA.values, proto.message(1, encodeSchema(additionalProperties)))]
       : []),
-    ...(values === true ? [proto.message(SCHEMA.values, proto.trueValue(2))] : []),
+    ...(additionalProperties === true ? [proto.message(SCHEMA.values, proto.trueValue(2))] : []),
     ...encodeType(schema),
     ...(items === undefined
       ? []

@@ -171,7 +171,12 @@ function customResourceSchema(
   return {
     ...crdSchema,
     type: "object",
-    properties: { ...objectAt(crdSchema, "properties"), apiVersion: stringSchema, kind: stringSchema, metadata },
+    properties: {
+      ...objectAt(crdSchema, "properties"),
+      apiVersion: stringSchema,
+      kind: stringSchema,
+      metadata,
+    },
   };
 }
 

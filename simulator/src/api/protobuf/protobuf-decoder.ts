@@ -13,7 +13,7 @@ import type { Schema } from "../../schema/schema.ts";
 const WIRE_FIELDS_URL = new URL("./wire-fields.json", import.meta.url);
 
 /** The prefix of every Kubernetes protobuf body: "k8s" and a zero byte. */
-const MAGIC = Buffer.from([0x6b, 0x38, 0x73, 0x00]);
+const MAGIC_PREFIX = Buffer.from([0x6b, 0x38, 0x73, 0x00]);
 const DEPTH_MAX = 100;
 
 /**
@@ -41,13 +41,13 @@ export class ProtobufDecoder {
    * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#protobuf-encoding
    */
   decode(body: Buffer): JsonObject {
-    if (!body.subarray(0, MAGIC.length).equals(MAGIC)) {
+    if (!body.subarray(0, MAGIC_PREFIX.length).equals(MAGIC_PREFIX)) {
       throw new WireError(
-        `provided data does not appear to be a protobuf message, expected prefix [${[...MAGIC].join(" ")}]`,
+        `provided data does not appear to be a protobuf message, expected prefix [${[...MAGIC_PREFIX].join(" ")}]`,
       );
     }
     // The envelope is a `runtime.Unknown`: field 1 is the TypeMeta, and field 2 the object.
-    const envelope = fieldsByNumber(body.subarray(MAGIC.length));
+    const envelope = fieldsByNumber(body.subarray(MAGIC_PREFIX.length));
     const typeMeta = fieldsByNumber(bytesOf(envelope.get(1)));
     const apiVersion = bytesOf(typeMeta.get(1)).toString("utf8");
     const kind = bytesOf(typeMeta.get(2)).toString("utf8");

@@ -83,8 +83,11 @@ const DEPLOYMENT_OWNER = { collection: DEPLOYMENTS, kind: "Deployment" };
 function affectedObjects(change: Change, view: ClusterView): readonly ObjectLocation[] {
   if (!isInCollection(change.location, PODS)) return selfOrController(change, DEPLOYMENT_OWNER);
   if (change.kind !== "deleted") return [];
-  const sets = selfOrController(change, { collection: REPLICA_SETS, kind: "ReplicaSet" });
-  return sets.flatMap((location) => {
+  const replicaSetLocations = selfOrController(change, {
+    collection: REPLICA_SETS,
+    kind: "ReplicaSet",
+  });
+  return replicaSetLocations.flatMap((location) => {
     const object = view.get(location);
     if (object === undefined) return [];
     return selfOrController({ ...change, location, object, before: undefined }, DEPLOYMENT_OWNER);

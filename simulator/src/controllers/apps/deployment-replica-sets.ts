@@ -183,10 +183,11 @@ export function sum(numbers: readonly number[]): number {
  * `maxSurge`.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#max-surge
  */
-export function allowedCurrentReplicas(spec: DeploymentSpec, sets: ReplicaSets): number {
-  const currentSize = sets.current === undefined ? 0 : replicasOf(sets.current);
+export function allowedCurrentReplicas(spec: DeploymentSpec, replicaSets: ReplicaSets): number {
+  const currentSize = replicaSets.current === undefined ? 0 : replicasOf(replicaSets.current);
   if (spec.isRecreate || currentSize >= spec.replicas) return spec.replicas;
-  const surgeBudget = spec.replicas + spec.maxSurge - currentSize - sum(sets.old.map(replicasOf));
+  const surgeBudget =
+    spec.replicas + spec.maxSurge - currentSize - sum(replicaSets.old.map(replicasOf));
   return currentSize + Math.max(0, Math.min(surgeBudget, spec.replicas - currentSize));
 }
 
@@ -197,30 +198,30 @@ export function allowedCurrentReplicas(spec: DeploymentSpec, sets: ReplicaSets):
  */
 export function scaleDownOldReplicaSets(
   spec: DeploymentSpec,
-  sets: ReplicaSets,
+  replicaSets: ReplicaSets,
 ): readonly Scaling[] {
-  const sizes = sets.old.map(replicasOf);
-  const desiredSizes = spec.isRecreate ? sizes.map(() => 0) : desiredOldSizes(spec, sets);
-  return sets.old.flatMap((replicaSet, index) => {
+  const sizes = replicaSets.old.map(replicasOf);
+  const desiredSizes = spec.isRecreate ? sizes.map(() => 0) : desiredOldSizes(spec, replicaSets);
+  return replicaSets.old.flatMap((replicaSet, index) => {
     const replicas = desiredSizes[index] ?? 0;
     return replicas === sizes[index] ? [] : [{ replicaSet, replicas }];
   });
 }
 
-function desiredOldSizes(spec: DeploymentSpec, sets: ReplicaSets): readonly number[] {
-  const sizes = sets.old.map(replicasOf);
-  const current = sets.current === undefined ? 0 : replicasOf(sets.current);
+function desiredOldSizes(spec: DeploymentSpec, replicaSets: ReplicaSets): readonly number[] {
+  const sizes = replicaSets.old.map(replicasOf);
+  const current = replicaSets.current === undefined ? 0 : replicasOf(replicaSets.current);
   const minAvailable = spec.replicas - spec.maxUnavailable;
-  const currentUnavailable = current - statusCount(sets.current, "availableReplicas");
+  const currentUnavailable = current - statusCount(replicaSets.current, "availableReplicas");
   const maxScaledDown = current + sum(sizes) - minAvailable - currentUnavailable;
   if (maxScaledDown <= 0) return sizes;
-  const unavailable = sets.old.map((each) =>
+  const unavailable = replicaSets.old.map((each) =>
     Math.max(0, replicasOf(each) - statusCount(each, "availableReplicas")),
   );
   const remaining = subtractInOrder(sizes, { limits: unavailable, count: maxScaledDown });
   const available =
-    statusCount(sets.current, "availableReplicas") +
-    sum(sets.old.map((each) => statusCount(each, "availableReplicas")));
+    statusCount(replicaSets.current, "availableReplicas") +
+    sum(replicaSets.old.map((each) => statusCount(each, "availableReplicas")));
   return subtractInOrder(remaining, { limits: remaining, count: available - minAvailable });
 }
 

@@ -252,13 +252,13 @@ function isRunningAndAvailable(state: StatefulSetState, pod: JsonObject | undefi
 
 function scaleDown(state: StatefulSetState): PhaseResult {
   const { statefulSet, replicas, startOrdinal, pods, isParallel } = state;
-  const condemned = [...pods]
+  const excessPods = [...pods]
     .filter(([ordinal]) => ordinal < startOrdinal || ordinal >= startOrdinal + replicas)
     .toSorted(([a], [b]) => b - a)
     .map(([, pod]) => pod);
-  const firstUnhealthy = condemned.findLast((pod) => !isRunningAndAvailable(state, pod));
+  const firstUnhealthy = excessPods.findLast((pod) => !isRunningAndAvailable(state, pod));
   const writes: Write[] = [];
-  for (const pod of condemned) {
+  for (const pod of excessPods) {
     if (isTerminating(pod)) {
       if (isParallel) continue;
       return { writes, mayContinue: false };
@@ -269,7 +269,7 @@ function scaleDown(state: StatefulSetState): PhaseResult {
     writes.push(...deleteStatefulPod(statefulSet, pod));
     if (!isParallel) return { writes, mayContinue: false };
   }
-  return { writes, mayContinue: condemned.length === 0 };
+  return { writes, mayContinue: excessPods.length === 0 };
 }
 
 /** Replaces outdated pods one at a time, from the highest ordinal down to the partition. */

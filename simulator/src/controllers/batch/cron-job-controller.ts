@@ -59,7 +59,8 @@ function reconcile(
   );
   const active = jobs.filter((each) => !isJobFinished(each));
   const scheduledMs = mostRecentScheduleTime(cronJob, schedule, view.now);
-  const startWrites = scheduledMs === undefined ? [] : startJob(cronJob, { scheduledMs, active }, view);
+  const startWrites =
+    scheduledMs === undefined ? [] : startJob(cronJob, { scheduledMs, active }, view);
   const createsJob = startWrites.some((each) => each.kind === "create");
   return {
     writes: [
@@ -152,14 +153,14 @@ function statusOf(
     .map((each) => textAt(each, "status", "completionTime") ?? "")
     .concat(textAt(cronJob, "status", "lastSuccessfulTime") ?? "")
     .toSorted();
-  const upper = successTimes.at(-1) ?? "";
+  const last = successTimes.at(-1) ?? "";
   return omitUndefined({
     active: active.length === 0 ? undefined : active,
     lastScheduleTime:
       scheduledMs === undefined
         ? textAt(cronJob, "status", "lastScheduleTime")
         : formatTimestamp(scheduledMs),
-    lastSuccessfulTime: upper === "" ? undefined : upper,
+    lastSuccessfulTime: last === "" ? undefined : last,
   });
 }
 
@@ -235,8 +236,10 @@ const MACROS: ReadonlyMap<string, string> = new Map([
 export function parseCronSchedule(expression: string, timeZone: string): CronSchedule | undefined {
   const fields = (MACROS.get(expression.trim()) ?? expression).trim().split(/\s+/);
   if (fields.length !== FIELD_RANGES.length) return undefined;
-  const sets = fields.map((field, index) => parseField(field, FIELD_RANGES[index] ?? [0, 0]));
-  const [minutes, hours, days, months, weekdays] = sets;
+  const allowedValues = fields.map((field, index) =>
+    parseField(field, FIELD_RANGES[index] ?? [0, 0]),
+  );
+  const [minutes, hours, days, months, weekdays] = allowedValues;
   if (!minutes || !hours || !days || !months || !weekdays) return undefined;
   const isDayWildcard = fields[2]?.startsWith("*") === true;
   const isWeekdayWildcard = fields[4]?.startsWith("*") === true;
@@ -270,8 +273,8 @@ function parsePart(
   const step = stepText === undefined ? 1 : parseValue(stepText);
   const bounds = parseSpan(span, range, stepText !== undefined);
   if (bounds === undefined || step === undefined || step < 1) return undefined;
-  const [first, upper] = bounds;
-  return Array.from({ length: Math.floor((upper - first) / step) + 1 }, (_, i) => first + i * step);
+  const [first, last] = bounds;
+  return Array.from({ length: Math.floor((last - first) / step) + 1 }, (_, i) => first + i * step);
 }
 
 /** The first and last value of a span. A single value with a step runs to the end of the range. */
@@ -281,9 +284,9 @@ function parseSpan(
   isStepped: boolean,
 ): readonly [number, number] | undefined {
   if (span === "*" || span === "?") return [lowest, highest];
-  const [first, upper = isStepped ? highest : first] = span.split("-").map(parseValue);
-  if (first === undefined || upper === undefined) return undefined;
-  return first < lowest || upper > highest || first > upper ? undefined : [first, upper];
+  const [first, last = isStepped ? highest : first] = span.split("-").map(parseValue);
+  if (first === undefined || last === undefined) return undefined;
+  return first < lowest || last > highest || first > last ? undefined : [first, last];
 }
 
 function parseValue(expression: string): number | undefined {

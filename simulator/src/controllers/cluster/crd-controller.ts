@@ -64,7 +64,7 @@ function establish(crd: JsonObject, view: ClusterView): readonly Write[] {
   const { acceptedNames, conflict } = acceptNames(crd, view.list(CRDS));
   const time = formatTimestamp(view.now);
   const oldConditions = conditionsOf(crd);
-  const accepted = setCondition(oldConditions, {
+  const withNamesAccepted = setCondition(oldConditions, {
     type: "NamesAccepted",
     lastTransitionTime: time,
     ...(conflict === undefined
@@ -74,9 +74,9 @@ function establish(crd: JsonObject, view: ClusterView): readonly Write[] {
   const wasEstablished = textAt(findCondition(oldConditions, "Established"), "status") === "True";
   const isInstalling =
     textAt(findCondition(oldConditions, "Established"), "reason") === "Installing";
-  const established = wasEstablished
-    ? accepted
-    : setCondition(accepted, {
+  const withEstablished = wasEstablished
+    ? withNamesAccepted
+    : setCondition(withNamesAccepted, {
         type: "Established",
         lastTransitionTime: time,
         ...establishedFields(conflict === undefined, isInstalling),
@@ -84,7 +84,7 @@ function establish(crd: JsonObject, view: ClusterView): readonly Write[] {
   return writeStatus(crd, {
     ...objectAt(crd, "status"),
     acceptedNames,
-    conditions: established,
+    conditions: withEstablished,
   });
 }
 
@@ -210,7 +210,9 @@ function acceptedName(
   field: string,
   reason: string,
 ): Json | undefined {
-  return names.conflictReasons.has(reason) ? names.previousNames[field] : names.requestedNames[field];
+  return names.conflictReasons.has(reason)
+    ? names.previousNames[field]
+    : names.requestedNames[field];
 }
 
 interface NameConflict {

@@ -54,8 +54,9 @@ function affectedObjects(change: Change, view: ClusterView): readonly ObjectLoca
   const isDeleted = kind === "deleted";
   const self =
     !isDeleted && (ownersOf(object).length > 0 || isTerminating(object)) ? [location] : [];
-  const isDeletionEdge = isDeleted || (isTerminating(object) && !(before && isTerminating(before)));
-  const dependents = isDeletionEdge ? view.ownedBy(uidOf(object)) : [];
+  const deletionStartedOrFinished =
+    isDeleted || (isTerminating(object) && !(before && isTerminating(before)));
+  const dependents = deletionStartedOrFinished ? view.ownedBy(uidOf(object)) : [];
   const owners = isDeleted ? ownersOf(before ?? object) : removedOwners(change);
   return [
     ...self,
@@ -106,12 +107,15 @@ function collectDependent(object: JsonObject, view: ClusterView): readonly Write
   }));
   const invalidOwner = owners.find(({ state }) => state === "other-namespace");
   if (invalidOwner !== undefined) return [warnOfInvalidNamespace(object, invalidOwner.reference)];
-  const departedOwners = owners.filter(({ state }) => state !== "exists");
-  if (departedOwners.length === 0 || departedOwners.some(({ state }) => state === "unknown")) {
+  const missingOrDeletingOwners = owners.filter(({ state }) => state !== "exists");
+  if (
+    missingOrDeletingOwners.length === 0 ||
+    missingOrDeletingOwners.some(({ state }) => state === "unknown")
+  ) {
     return [];
   }
-  if (departedOwners.length < owners.length) {
-    const uids = departedOwners.map(({ reference }) => textAt(reference, "uid") ?? "");
+  if (missingOrDeletingOwners.length < owners.length) {
+    const uids = missingOrDeletingOwners.map(({ reference }) => textAt(reference, "uid") ?? "");
     return [removeOwnerReferences(object, new Set(uids))];
   }
   const propagationPolicy = propagationPolicyFor(object, owners, view);

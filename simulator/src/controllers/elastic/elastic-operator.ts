@@ -92,20 +92,20 @@ function reconcile(
 ): ReconcileResult {
   const { namespace } = idOf(object);
   const collection = product.workload === "StatefulSet" ? STATEFUL_SETS : DEPLOYMENTS;
-  const sets = podSetsOf(object, product);
-  const workloads = sets.map((set) => view.get({ ...collection, namespace, name: set.name }));
+  const podSets = podSetsOf(object, product);
+  const workloads = podSets.map((set) => view.get({ ...collection, namespace, name: set.name }));
   const isNew = workloads.every((each) => each === undefined);
   const association = associationOf(object, view);
   const labels = elasticLabels(object, product);
   const pods = view.list(PODS, namespace).filter((pod) => hasLabels(pod, labels));
-  const status = elasticStatus({ object, product, sets, workloads, pods, association });
+  const status = elasticStatus({ object, product, podSets, workloads, pods, association });
   if (isNew && association === "Pending") return { writes: writeStatus(object, status) };
   const workloadWrites = [
     ...createMissingServices(object, product, view),
-    ...sets.flatMap((set, index) =>
+    ...podSets.flatMap((set, index) =>
       ensureWorkload(workloads[index], elasticWorkload(object, product, set)),
     ),
-    ...deleteRemovedNodeSets(object, new Set(sets.map((set) => set.name)), view),
+    ...deleteRemovedNodeSets(object, new Set(podSets.map((set) => set.name)), view),
   ];
   const events = isNew
     ? [normalEvent(object, "Created", `Created the pods of ${idOf(object).name}`)]
@@ -199,11 +199,11 @@ function elasticWorkload(object: JsonObject, product: ElasticProduct, set: PodSe
 function elasticServices(
   object: JsonObject,
   product: ElasticProduct,
-  sets: readonly PodSet[],
+  podSets: readonly PodSet[],
 ): readonly JsonObject[] {
   const { namespace, name } = idOf(object);
   const selector = elasticLabels(object, product);
-  const headlessSets = product.workload === "StatefulSet" ? sets : [];
+  const headlessSets = product.workload === "StatefulSet" ? podSets : [];
   const desired = [
     { name: `${name}-${product.suffix}-http`, spec: { selector } },
     ...headlessSets.map((set) => ({
@@ -234,7 +234,7 @@ type Association = "Pending" | "Established" | undefined;
 interface ElasticState {
   readonly object: JsonObject;
   readonly product: ElasticProduct;
-  readonly sets: readonly PodSet[];
+  readonly podSets: readonly PodSet[];
   /** The workload of each set, or `undefined` where it does not exist yet. */
   readonly workloads: readonly (JsonObject | undefined)[];
   /** Includes terminating pods. */
@@ -263,8 +263,8 @@ function associationOf(object: JsonObject, view: ClusterView): Association {
  * @see https://www.elastic.co/docs/reference/cloud-on-k8s/api-docs
  */
 function elasticStatus(state: ElasticState): JsonObject {
-  const { object, product, sets, pods, association } = state;
-  const desired = sets.reduce((sum, set) => sum + set.count, 0);
+  const { object, product, podSets, pods, association } = state;
+  const desired = podSets.reduce((sum, set) => sum + set.count, 0);
   const ready = pods.filter(isReady).length;
   const isRolloutComplete = isRolledOut(state, desired);
   const isElasticsearch = product.workload === "StatefulSet";

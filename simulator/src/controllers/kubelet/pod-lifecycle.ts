@@ -90,10 +90,10 @@ function startInitContainers(sync: PodSync, initSpecs: readonly Container[]): Re
     waitingStatus(each, "PodInitializing"),
   );
   const initContainers = started.map((each) => each.status);
-  const decision = recordAttempt(sync, started, { containers, initContainers });
-  if (!areAllInitialized) return decision;
+  const reconcileResult = recordAttempt(sync, started, { containers, initContainers });
+  if (!areAllInitialized) return reconcileResult;
   syncState.nextAttemptMs = view.now + pace.podStartMs / 2;
-  return { ...decision, requeueAfterMs: pace.podStartMs / 2 };
+  return { ...reconcileResult, requeueAfterMs: pace.podStartMs / 2 };
 }
 
 function startInitContainer(container: Container, sync: PodSync): StartResult {

@@ -274,6 +274,6 @@ function terminatedState(container: Container, exitCode: number, now: number): J
   };
 }
 
-function sha256(waitingState: string): string {
-  return createHash("sha256").update(waitingState).digest("hex");
+function sha256(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
 }

@@ -65,7 +65,7 @@ function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult
   }
   const condition = conditionOf(pod, "PodScheduled");
   if (textAt(condition, "message") === result.message) return NO_WRITES;
-  const next = omitUndefined({
+  const unschedulableCondition = omitUndefined({
     type: "PodScheduled",
     observedGeneration: generationOf(pod),
     status: "False",
@@ -78,7 +78,7 @@ function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult
     writes: [
       ...writeStatus(pod, {
         ...objectAt(pod, "status"),
-        conditions: setCondition(conditionsOf(pod), next),
+        conditions: setCondition(conditionsOf(pod), unschedulableCondition),
       }),
       warningEvent(pod, "FailedScheduling", result.message),
     ],
@@ -180,15 +180,15 @@ function isTolerated(taint: Json, pod: JsonObject): boolean {
     const key = textAt(each, "key") ?? "";
     if (toleratedEffect !== "" && toleratedEffect !== effect) return false;
     if (textAt(each, "operator") === "Exists") return key === "" || key === textAt(taint, "key");
-    return key === textAt(taint, "key") && valueField(each) === valueField(taint);
+    return key === textAt(taint, "key") && taintValueOf(each) === taintValueOf(taint);
   });
 }
 
 function formatTaint(taint: Json): string {
-  return `${textAt(taint, "key") ?? ""}: ${valueField(taint)}`;
+  return `${textAt(taint, "key") ?? ""}: ${taintValueOf(taint)}`;
 }
 
-function valueField(value: Json): string {
+function taintValueOf(value: Json): string {
   return textAt(value, "value") ?? "";
 }
 

@@ -182,7 +182,7 @@ const RUNS_PER_SECOND_MAX = 200;
 /** @param scheduleBatch Called whenever a task is added. */
 function createWorkQueue(timers: Timers, scheduleBatch: () => void): WorkQueue {
   const readyTasks = new Map<string, Task>();
-  const delayedTasks = new Map<string, () => void>();
+  const timerCancelByTask = new Map<string, () => void>();
   const failures = new Map<string, number>();
   const runCounter = createRunCounter(timers);
 
@@ -193,12 +193,12 @@ function createWorkQueue(timers: Timers, scheduleBatch: () => void): WorkQueue {
 
   function addAfter(task: Task, ms: number): void {
     const key = keyOf(task);
-    delayedTasks.get(key)?.();
+    timerCancelByTask.get(key)?.();
     const cancel = timers.after(Math.max(ms, 1), () => {
-      delayedTasks.delete(key);
+      timerCancelByTask.delete(key);
       add(task);
     });
-    delayedTasks.set(key, cancel);
+    timerCancelByTask.set(key, cancel);
   }
 
   return {
@@ -222,8 +222,8 @@ function createWorkQueue(timers: Timers, scheduleBatch: () => void): WorkQueue {
       return undefined;
     },
     stop: () => {
-      for (const cancel of delayedTasks.values()) cancel();
-      delayedTasks.clear();
+      for (const cancel of timerCancelByTask.values()) cancel();
+      timerCancelByTask.clear();
       readyTasks.clear();
     },
   };
@@ -232,12 +232,12 @@ function createWorkQueue(timers: Timers, scheduleBatch: () => void): WorkQueue {
 /** Counts calls per key within the current second. */
 function createRunCounter(timers: Timers): { count(key: string): number } {
   const counts = new Map<string, number>();
-  let second = 0;
+  let countedSecond = 0;
   return {
     count: (key) => {
-      const now = Math.floor(timers.now() / 1000);
-      if (now !== second) counts.clear();
-      second = now;
+      const currentSecond = Math.floor(timers.now() / 1000);
+      if (currentSecond !== countedSecond) counts.clear();
+      countedSecond = currentSecond;
       const count = (counts.get(key) ?? 0) + 1;
       counts.set(key, count);
       return count;

@@ -35,14 +35,14 @@ export function createEventRecorder(api: Api): EventRecorder {
   let recordedCount = 0;
   return {
     record: (involvedObject, event, source) => {
-      const key = [
+      const eventKey = [
         uidOf(involvedObject),
         source.component,
         event.type,
         event.reason,
         event.message,
       ];
-      const location = recordedEvents.get(key.join("\n"));
+      const location = recordedEvents.get(eventKey.join("\n"));
       const live = location === undefined ? undefined : api.context.store.get(location);
       const now = api.context.now();
       const object =
@@ -58,7 +58,7 @@ export function createEventRecorder(api: Api): EventRecorder {
           ? { kind: "create", object }
           : { kind: "update", object, subresource: "" };
       if (tryWrite(write, source.userAgent, api)) {
-        recordedEvents.set(key.join("\n"), locationIn(EVENTS, object));
+        recordedEvents.set(eventKey.join("\n"), locationIn(EVENTS, object));
       }
       recordedCount += 1;
       if (recordedCount % EVENTS_PER_CLEANUP === 0) deleteExpiredEvents(recordedEvents, api);
@@ -123,14 +123,14 @@ function deleteExpiredEvents(recordedEvents: Map<string, ObjectLocation>, api: A
     .list(EVENTS)
     .items.map((object) => ({ object, timeMs: parseTimestamp(lastTimeOf(object)) ?? 0 }))
     .toSorted((a, b) => a.timeMs - b.timeMs);
-  const expiry = api.context.now() - EVENT_TTL_MS;
-  const excess = events.length - EVENTS_MAX;
+  const cutoffMs = api.context.now() - EVENT_TTL_MS;
+  const excessCount = events.length - EVENTS_MAX;
   for (const [index, { object, timeMs }] of events.entries()) {
-    if (index >= excess && timeMs >= expiry) break;
+    if (index >= excessCount && timeMs >= cutoffMs) break;
     tryWrite({ kind: "delete", target: object, options: {} }, "kube-apiserver", api);
   }
-  for (const [key, location] of recordedEvents) {
-    if (api.context.store.get(location) === undefined) recordedEvents.delete(key);
+  for (const [eventKey, location] of recordedEvents) {
+    if (api.context.store.get(location) === undefined) recordedEvents.delete(eventKey);
   }
 }
 

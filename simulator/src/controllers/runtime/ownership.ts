@@ -92,21 +92,21 @@ type ObjectsByKey = Map<string, Map<string, JsonObject>>;
 
 /** Indexes all later changes. The caller must `add` the existing objects. */
 export function openOwnerIndex(store: ObjectStore): OwnerIndex {
-  const objects: ObjectsByKey = new Map();
+  const objectsByKey: ObjectsByKey = new Map();
   function add(object: JsonObject): void {
     for (const key of indexKeys(object)) {
-      const bucket = objects.get(key) ?? new Map<string, JsonObject>();
-      objects.set(key, bucket.set(uidOf(object), object));
+      const bucket = objectsByKey.get(key) ?? new Map<string, JsonObject>();
+      objectsByKey.set(key, bucket.set(uidOf(object), object));
     }
   }
   const stop = store.watch((change) => {
-    if (change.before !== undefined) remove(objects, change.before);
+    if (change.before !== undefined) remove(objectsByKey, change.before);
     if (change.kind !== "deleted") add(change.object);
   });
   return {
-    ownedBy: (uid) => [...(objects.get(uid)?.values() ?? [])],
+    ownedBy: (uid) => [...(objectsByKey.get(uid)?.values() ?? [])],
     withoutController: (kind, namespace) => [
-      ...(objects.get(`${kind} ${namespace}`)?.values() ?? []),
+      ...(objectsByKey.get(`${kind} ${namespace}`)?.values() ?? []),
     ],
     add,
     stop,
@@ -123,11 +123,11 @@ export function objectsOf(
   );
 }
 
-function remove(objects: ObjectsByKey, object: JsonObject): void {
+function remove(objectsByKey: ObjectsByKey, object: JsonObject): void {
   for (const key of indexKeys(object)) {
-    const bucket = objects.get(key);
+    const bucket = objectsByKey.get(key);
     bucket?.delete(uidOf(object));
-    if (bucket?.size === 0) objects.delete(key);
+    if (bucket?.size === 0) objectsByKey.delete(key);
   }
 }
 

@@ -62,30 +62,30 @@ function targetOf(write: ObjectWrite): JsonObject {
 
 function requestOf(write: ObjectWrite): Request {
   const { name } = idOf(targetOf(write));
-  const json = { name, subresource: "", contentType: "application/json" };
+  const baseRequest = { name, subresource: "", contentType: "application/json" };
   switch (write.kind) {
     case "create":
-      return { ...json, verb: "create", name: "", body: JSON.stringify(write.object) };
+      return { ...baseRequest, verb: "create", name: "", body: JSON.stringify(write.object) };
     case "update":
       return {
-        ...json,
+        ...baseRequest,
         verb: "update",
         subresource: write.subresource,
         body: JSON.stringify(write.object),
       };
     case "patch":
       return {
-        ...json,
+        ...baseRequest,
         verb: "patch",
         subresource: write.subresource,
         contentType: MERGE_PATCH,
         body: JSON.stringify(write.patch),
       };
     case "delete":
-      return { ...json, verb: "delete", body: JSON.stringify(deleteOptions(write)) };
+      return { ...baseRequest, verb: "delete", body: JSON.stringify(deleteOptions(write)) };
     case "bind":
       return {
-        ...json,
+        ...baseRequest,
         verb: "create",
         subresource: "binding",
         body: JSON.stringify(bindingOf(write.pod, write.node)),

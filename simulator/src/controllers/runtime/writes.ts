@@ -51,9 +51,9 @@ export function writeStatus(
   object: JsonObject,
   status: Readonly<Record<string, JsonObject[string] | undefined>>,
 ): readonly Write[] {
-  const next = omitUndefined(status);
-  if (isJsonEqual(objectAt(object, "status") ?? {}, next)) return [];
-  return [{ kind: "update", object: { ...object, status: next }, subresource: "status" }];
+  const newStatus = omitUndefined(status);
+  if (isJsonEqual(objectAt(object, "status") ?? {}, newStatus)) return [];
+  return [{ kind: "update", object: { ...object, status: newStatus }, subresource: "status" }];
 }
 
 export function mergePatch(target: JsonObject, patch: JsonObject): Write {

@@ -46,8 +46,8 @@ function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult
   if (isTerminating(volume)) {
     const finalizers = listAt(volume, "metadata", "finalizers");
     if (phase === "Bound" || !finalizers.includes(PROTECTION_FINALIZER)) return NO_WRITES;
-    const next = finalizersWithout(volume, PROTECTION_FINALIZER);
-    return { writes: [mergePatch(volume, { metadata: { finalizers: next } })] };
+    const remainingFinalizers = finalizersWithout(volume, PROTECTION_FINALIZER);
+    return { writes: [mergePatch(volume, { metadata: { finalizers: remainingFinalizers } })] };
   }
   if (textAt(volume, "status", "phase") !== phase) {
     return {

@@ -74,13 +74,13 @@ function nameAndTemplateWarnings(
  * to the ReplicaSets.
  */
 function deploymentWarnings(next: JsonObject, live: JsonObject | undefined): readonly string[] {
-  const isUnchanged =
+  const areAnnotationsUnchanged =
     live !== undefined &&
     isJsonEqual(
       objectAt(next, "metadata", "annotations"),
       objectAt(live, "metadata", "annotations"),
     );
-  return isUnchanged
+  return areAnnotationsUnchanged
     ? nameAndTemplateWarnings(next, live)
     : [
         ...(live === undefined ? nameWarnings(next) : []),
@@ -147,10 +147,12 @@ function ingressWarnings(next: JsonObject): readonly string[] {
 function serviceWarnings(next: JsonObject): readonly string[] {
   const spec = objectAt(next, "spec") ?? {};
   const isHeadless = spec["clusterIP"] === "None";
-  const isNameIgnored =
+  const isExternalNameIgnored =
     (textAt(spec, "externalName") ?? "") !== "" && spec["type"] !== "ExternalName";
   return [
-    ...(isNameIgnored ? ['spec.externalName is ignored when spec.type is not "ExternalName"'] : []),
+    ...(isExternalNameIgnored
+      ? ['spec.externalName is ignored when spec.type is not "ExternalName"']
+      : []),
     ...(isHeadless && spec["sessionAffinity"] === "ClientIP"
       ? ["spec.SessionAffinity is ignored for headless services"]
       : []),

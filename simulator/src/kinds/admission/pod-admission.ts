@@ -23,17 +23,17 @@ const GATED_MESSAGE = "Scheduling is blocked due to non-empty scheduling gates";
  * @see https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/
  */
 export function admitPod(pod: JsonObject, context: ClusterContext): JsonObject {
-  const bareObject = withoutStatus(pod);
+  const podWithoutStatus = withoutStatus(pod);
   const spec = {
-    ...objectAt(bareObject, "spec"),
-    ...gracePeriodOverride(bareObject),
-    ...podPriority(bareObject, context),
+    ...objectAt(podWithoutStatus, "spec"),
+    ...gracePeriodOverride(podWithoutStatus),
+    ...podPriority(podWithoutStatus, context),
   };
-  const withAccount = addServiceAccount({ ...bareObject, spec }, context);
-  const specWithTolerations = addTolerations(objectAt(withAccount, "spec") ?? {});
-  checkRuntimeClass(withAccount, context);
+  const podWithAccount = addServiceAccount({ ...podWithoutStatus, spec }, context);
+  const specWithTolerations = addTolerations(objectAt(podWithAccount, "spec") ?? {});
+  checkRuntimeClass(podWithAccount, context);
   return {
-    ...withAccount,
+    ...podWithAccount,
     spec: specWithTolerations,
     status: initialStatus(specWithTolerations, context.now()),
   };
@@ -123,7 +123,7 @@ const SYSTEM_CLASSES: ReadonlyMap<string, number> = new Map([
 interface Priority {
   readonly className: string;
   readonly value: number;
-  readonly preemption: string;
+  readonly preemptionPolicy: string;
 }
 
 /**
@@ -133,7 +133,7 @@ interface Priority {
  * @see https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/
  */
 function podPriority(pod: JsonObject, context: ClusterContext): JsonObject {
-  const { className, value, preemption } = priorityOf(pod, context);
+  const { className, value, preemptionPolicy } = priorityOf(pod, context);
   const declared = numberAt(pod, "spec", "priority");
   if (declared !== undefined && declared !== value) {
     throw admissionError(
@@ -142,16 +142,16 @@ function podPriority(pod: JsonObject, context: ClusterContext): JsonObject {
     );
   }
   const policy = textAt(pod, "spec", "preemptionPolicy");
-  if (policy !== undefined && policy !== preemption) {
+  if (policy !== undefined && policy !== preemptionPolicy) {
     throw admissionError(
       pod,
-      `the string value of PreemptionPolicy (${policy}) must not be provided in pod spec; priority admission controller computed ${preemption} from the given PriorityClass name`,
+      `the string value of PreemptionPolicy (${policy}) must not be provided in pod spec; priority admission controller computed ${preemptionPolicy} from the given PriorityClass name`,
     );
   }
   return {
     ...(className === "" ? {} : { priorityClassName: className }),
     priority: value,
-    preemptionPolicy: preemption,
+    preemptionPolicy,
   };
 }
 
@@ -164,7 +164,7 @@ function priorityOf(pod: JsonObject, context: ClusterContext): Priority {
   if (value === undefined) {
     throw admissionError(pod, `no PriorityClass with name ${name} was found`);
   }
-  return { className: name, value, preemption: "PreemptLowerPriority" };
+  return { className: name, value, preemptionPolicy: "PreemptLowerPriority" };
 }
 
 /** The default priority class. If there are several, the lowest wins. */
@@ -174,14 +174,14 @@ function globalDefault(context: ClusterContext): Priority {
     .items.filter((each) => each["globalDefault"] === true)
     .map(priorityOfClass)
     .toSorted((a, b) => a.value - b.value);
-  return classes[0] ?? { className: "", value: 0, preemption: "PreemptLowerPriority" };
+  return classes[0] ?? { className: "", value: 0, preemptionPolicy: "PreemptLowerPriority" };
 }
 
 function priorityOfClass(object: JsonObject): Priority {
   return {
     className: textAt(object, "metadata", "name") ?? "",
     value: numberAt(object, "value") ?? 0,
-    preemption: textAt(object, "preemptionPolicy") ?? "PreemptLowerPriority",
+    preemptionPolicy: textAt(object, "preemptionPolicy") ?? "PreemptLowerPriority",
   };
 }
 

@@ -158,14 +158,14 @@ const NANOS_PER_UNIT = 1_000_000_000n;
 const BYTE_RESOURCES = ["memory", "ephemeral-storage"];
 
 function containerWarnings(spec: JsonObject, fieldPath: string): readonly string[] {
-  const ports = new Map<string, readonly string[]>();
+  const fieldPathsByPort = new Map<string, readonly string[]>();
   return ["initContainers", "containers"].flatMap((listName) =>
     objectsAt(spec, listName).flatMap((container, index) => {
       const path = `${fieldPath}.${listName}[${index}]`;
       return [
         ...fractionalByteWarnings(container, `${path}.resources`),
         ...environmentWarnings(container, path),
-        ...portWarnings(container, path, ports),
+        ...portWarnings(container, path, fieldPathsByPort),
       ];
     }),
   );
@@ -198,18 +198,18 @@ function environmentWarnings(container: JsonObject, fieldPath: string): readonly
   });
 }
 
-/** @param ports The field paths at which each port has been seen so far. Updated in place. */
+/** @param fieldPathsByPort The field paths at which each port has been seen so far. Updated in place. */
 function portWarnings(
   container: JsonObject,
   fieldPath: string,
-  ports: Map<string, readonly string[]>,
+  fieldPathsByPort: Map<string, readonly string[]>,
 ): readonly string[] {
   return listAt(container, "ports").flatMap((port, index) => {
     const number = numberAt(objectAt(port), "containerPort") ?? 0;
     const key = `${number}/${textAt(port, "protocol") ?? "TCP"}`;
     const path = `${fieldPath}.ports[${index}]`;
-    const earlierPaths = ports.get(key) ?? [];
-    ports.set(key, [...earlierPaths, path]);
+    const earlierPaths = fieldPathsByPort.get(key) ?? [];
+    fieldPathsByPort.set(key, [...earlierPaths, path]);
     return earlierPaths.map((other) => `${path}: duplicate port definition with ${other}`);
   });
 }

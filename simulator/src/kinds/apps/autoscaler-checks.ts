@@ -172,10 +172,10 @@ function metricIdentifierErrors(source: JsonObject, fieldPath: string): readonly
 function targetErrors(target: JsonObject, fieldPath: string): readonly FieldError[] {
   const type = textAt(target, "type") ?? "";
   const utilization = numberAt(target, "averageUtilization");
-  const isKnown = ["Utilization", "Value", "AverageValue"].includes(type);
+  const isKnownType = ["Utilization", "Value", "AverageValue"].includes(type);
   return [
     ...(type === "" ? [required(`${fieldPath}.type`, "must specify a metric target type")] : []),
-    ...(type !== "" && !isKnown
+    ...(type !== "" && !isKnownType
       ? [invalid(`${fieldPath}.type`, type, "must be either Utilization, Value, or AverageValue")]
       : []),
     ...["value", "averageValue"].flatMap((field) => {
@@ -214,9 +214,9 @@ function utilizationErrors(target: JsonObject, fieldPath: string): readonly Fiel
 }
 
 function objectTargetErrors(target: JsonObject, fieldPath: string): readonly FieldError[] {
-  const isSet =
+  const hasTargetValue =
     textAt(target, "value") !== undefined || textAt(target, "averageValue") !== undefined;
-  return isSet
+  return hasTargetValue
     ? []
     : [required(`${fieldPath}.averageValue`, "must set either a target value or averageValue")];
 }
@@ -228,8 +228,10 @@ function externalTargetErrors(target: JsonObject, fieldPath: string): readonly F
     const detail = "may not set both a target value for metric and a per-pod target";
     return [forbidden(`${fieldPath}.value`, detail)];
   }
-  const text = "must set either a target value for metric or a per-pod target";
-  return hasValue || hasAverage ? [] : [required(`${fieldPath}.averageValue`, text)];
+  const missingTargetMessage = "must set either a target value for metric or a per-pod target";
+  return hasValue || hasAverage
+    ? []
+    : [required(`${fieldPath}.averageValue`, missingTargetMessage)];
 }
 
 function scalingRulesErrors(rules: JsonObject, fieldPath: string): readonly FieldError[] {

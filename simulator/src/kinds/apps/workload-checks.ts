@@ -184,19 +184,19 @@ function deadlineErrors(spec: JsonObject): readonly FieldError[] {
 /** A StatefulSet's pod template, with a volume added for each claim template. */
 function withClaimVolumes(spec: JsonObject): JsonObject {
   const template = objectAt(spec, "template") ?? {};
-  const claims = listAt(spec, "volumeClaimTemplates").map((each) => {
+  const claimVolumes = listAt(spec, "volumeClaimTemplates").map((each) => {
     const name = textAt(each, "metadata", "name") ?? "";
     // The placeholder keeps an unnamed claim template from also causing a `claimName` error.
     return { name, persistentVolumeClaim: { claimName: name || "x" } };
   });
-  if (claims.length === 0) return template;
-  const names = new Set(claims.map((each) => each.name));
+  if (claimVolumes.length === 0) return template;
+  const names = new Set(claimVolumes.map((each) => each.name));
   const otherVolumes = listAt(template, "spec", "volumes").filter(
     (each) => !names.has(textAt(each, "name") ?? ""),
   );
   return {
     ...template,
-    spec: { ...objectAt(template, "spec"), volumes: [...claims, ...otherVolumes] },
+    spec: { ...objectAt(template, "spec"), volumes: [...claimVolumes, ...otherVolumes] },
   };
 }
 
@@ -257,13 +257,13 @@ function daemonStrategyErrors(strategy: JsonObject, fieldPath: string): readonly
 function daemonRollingErrors(rollingUpdate: JsonObject, fieldPath: string): readonly FieldError[] {
   const maxUnavailable = rollingUpdate["maxUnavailable"] ?? 0;
   const maxSurge = rollingUpdate["maxSurge"] ?? 0;
-  const isNoSurge = isZeroOrInvalid(maxSurge);
+  const isSurgeZero = isZeroOrInvalid(maxSurge);
   return [
     ...intOrPercentErrors(`${fieldPath}.maxUnavailable`, maxUnavailable),
     ...intOrPercentErrors(`${fieldPath}.maxSurge`, maxSurge),
     ...over100PercentErrors(`${fieldPath}.maxUnavailable`, maxUnavailable),
     ...over100PercentErrors(`${fieldPath}.maxSurge`, maxSurge),
-    ...(!isZeroOrInvalid(maxUnavailable) && !isNoSurge
+    ...(!isZeroOrInvalid(maxUnavailable) && !isSurgeZero
       ? [
           invalid(
             `${fieldPath}.maxSurge`,
@@ -272,7 +272,7 @@ function daemonRollingErrors(rollingUpdate: JsonObject, fieldPath: string): read
           ),
         ]
       : []),
-    ...(isZeroOrInvalid(maxUnavailable) && isNoSurge
+    ...(isZeroOrInvalid(maxUnavailable) && isSurgeZero
       ? [required(`${fieldPath}.maxUnavailable`, "cannot be 0 when maxSurge is 0")]
       : []),
   ];

@@ -221,9 +221,9 @@ function restartPolicyErrors(spec: JsonObject, field: string): readonly FieldErr
     : [];
 }
 
-const ACTIONS = ["Count", "FailIndex", "FailJob", "Ignore"];
+const POD_FAILURE_ACTIONS = ["Count", "FailIndex", "FailJob", "Ignore"];
 
-const ONE_OF_MESSAGE = "specifying one of OnExitCodes and OnPodConditions is required";
+const MISSING_REQUIREMENT_MESSAGE = "specifying one of OnExitCodes and OnPodConditions is required";
 
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#pod-failure-policy */
 function podFailureErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
@@ -232,11 +232,13 @@ function podFailureErrors(spec: JsonObject, fieldPath: string): readonly FieldEr
   return itemErrors(policy, `${fieldPath}.podFailurePolicy.rules`, (rule, path) => {
     const action = textAt(rule, "action") ?? "";
     const codes = objectAt(rule, "onExitCodes");
-    const isSet = codes !== undefined || listAt(rule, "onPodConditions").length > 0;
+    const hasRequirement = codes !== undefined || listAt(rule, "onPodConditions").length > 0;
     return [
-      ...(ACTIONS.includes(action) ? [] : [notSupported(`${path}.action`, action, ACTIONS)]),
+      ...(POD_FAILURE_ACTIONS.includes(action)
+        ? []
+        : [notSupported(`${path}.action`, action, POD_FAILURE_ACTIONS)]),
       ...objectErrors(rule, `${path}.onExitCodes`, exitCodeErrors),
-      ...(isSet ? [] : [invalid(path, null, ONE_OF_MESSAGE)]),
+      ...(hasRequirement ? [] : [invalid(path, null, MISSING_REQUIREMENT_MESSAGE)]),
     ];
   });
 }

@@ -134,6 +134,6 @@ function parseNonNegativeInt(expression: string): number | string {
   if (!/^[+-]?\d+$/.test(expression)) {
     return `failed to parse int from ${expression}: strconv.Atoi: parsing ${JSON.stringify(expression)}: invalid syntax`;
   }
-  const count = Number(expression);
-  return count < 0 ? `negative number (${count}) not allowed: ${expression}` : count;
+  const value = Number(expression);
+  return value < 0 ? `negative number (${value}) not allowed: ${expression}` : value;
 }

@@ -38,9 +38,9 @@ export function secretErrors(object: JsonObject): readonly FieldError[] {
   ];
 }
 
-type TypeCheck = (data: JsonObject, object: JsonObject) => readonly FieldError[];
+type SecretTypeCheck = (data: JsonObject, object: JsonObject) => readonly FieldError[];
 
-const SECRET_TYPE_CHECKS: ReadonlyMap<string, TypeCheck> = new Map<string, TypeCheck>([
+const SECRET_TYPE_CHECKS: ReadonlyMap<string, SecretTypeCheck> = new Map<string, SecretTypeCheck>([
   ["kubernetes.io/service-account-token", serviceAccountTokenErrors],
   ["kubernetes.io/dockercfg", (data) => jsonErrors(data, ".dockercfg")],
   ["kubernetes.io/dockerconfigjson", (data) => jsonErrors(data, ".dockerconfigjson")],
@@ -62,8 +62,8 @@ function serviceAccountTokenErrors(_data: JsonObject, object: JsonObject): reado
 }
 
 function basicAuthErrors(data: JsonObject): readonly FieldError[] {
-  const isSet = Object.hasOwn(data, "username") || Object.hasOwn(data, "password");
-  return isSet ? [] : [required("data[username]"), required("data[password]")];
+  const hasCredentials = Object.hasOwn(data, "username") || Object.hasOwn(data, "password");
+  return hasCredentials ? [] : [required("data[username]"), required("data[password]")];
 }
 
 function sshAuthErrors(data: JsonObject): readonly FieldError[] {
@@ -89,11 +89,11 @@ function jsonError(json: string): string | undefined {
     return undefined;
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    const first = json.trim().slice(0, 1);
-    if (first === "") return "unexpected end of JSON input";
-    return /[[{"\d-]/.test(first)
+    const firstCharacter = json.trim().slice(0, 1);
+    if (firstCharacter === "") return "unexpected end of JSON input";
+    return /[[{"\d-]/.test(firstCharacter)
       ? "invalid JSON"
-      : `invalid character '${first}' looking for beginning of value`;
+      : `invalid character '${firstCharacter}' looking for beginning of value`;
   }
 }
 

@@ -208,18 +208,18 @@ const POD_SECURITY_VERSION = /^(latest|v1\.\d+)$/;
 export function namespaceErrors(object: JsonObject): readonly FieldError[] {
   const labels = objectAt(object, "metadata", "labels") ?? {};
   return ["enforce", "audit", "warn"].flatMap((mode) => [
-    ...labelError(labels, `${POD_SECURITY_PREFIX}${mode}`, {
+    ...labelValueErrors(labels, `${POD_SECURITY_PREFIX}${mode}`, {
       isValid: (level) => POD_SECURITY_LEVELS.includes(level),
       detail: `must be one of ${POD_SECURITY_LEVELS.join(", ")}`,
     }),
-    ...labelError(labels, `${POD_SECURITY_PREFIX}${mode}-version`, {
+    ...labelValueErrors(labels, `${POD_SECURITY_PREFIX}${mode}-version`, {
       isValid: (version) => POD_SECURITY_VERSION.test(version),
       detail: 'must be "latest" or "v1.x"',
     }),
   ]);
 }
 
-function labelError(
+function labelValueErrors(
   labels: JsonObject,
   key: string,
   rule: { readonly isValid: (value: string) => boolean; readonly detail: string },

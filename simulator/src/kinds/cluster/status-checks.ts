@@ -74,8 +74,8 @@ const STATUS_COUNTS: ReadonlyMap<string, StatusCounts> = new Map<string, StatusC
 /** A pod has at most one address per IP family. */
 function podIpErrors(status: JsonObject): readonly FieldError[] {
   const addresses = listAt(status, "podIPs").map((each) => textAt(each, "ip") ?? "");
-  const areIpv6 = addresses.map((each) => each.includes(":"));
-  if (new Set(areIpv6).size === addresses.length) return [];
+  const isIpv6ByAddress = addresses.map((each) => each.includes(":"));
+  if (new Set(isIpv6ByAddress).size === addresses.length) return [];
   const goAddresses = addresses.map((each) => ({ IP: each }));
   return [
     invalid("status.podIPs", goAddresses, "may specify no more than one IP for each IP family"),

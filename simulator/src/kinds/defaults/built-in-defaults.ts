@@ -39,7 +39,7 @@ import {
   podStatusDefaults,
 } from "./pod-defaults.ts";
 
-const MILLI_NANOS = 1_000_000n;
+const NANOS_PER_MILLI = 1_000_000n;
 
 /** Normalizes a built-in object and fills in its defaults. Idempotent. */
 export function applyBuiltInDefaults(object: JsonObject, schema: Schema): JsonObject {
@@ -113,7 +113,7 @@ function defaultValue(value: Json, schema: Schema): Json {
 function roundUpToMilli(amounts: JsonObject): JsonObject {
   return mapFields(amounts, (amount) => {
     const isBelowMilli = typeof amount === "string" && /[nu]$/.test(amount);
-    return isBelowMilli ? formatNanos(quantityNanos(amount), MILLI_NANOS) : amount;
+    return isBelowMilli ? formatNanos(quantityNanos(amount), NANOS_PER_MILLI) : amount;
   });
 }
 

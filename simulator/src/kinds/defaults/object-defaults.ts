@@ -59,10 +59,10 @@ export function jobDefaults(job: JsonObject): JsonObject {
 export function replicationControllerDefaults(object: JsonObject): JsonObject {
   const spec = objectAt(object, "spec") ?? {};
   const labels = objectAt(spec, "template", "metadata", "labels");
-  const labelled = withTemplateLabels(object);
+  const withLabels = withTemplateLabels(object);
   const hasSelector = Object.keys(objectAt(spec, "selector") ?? {}).length > 0;
-  if (labels === undefined || hasSelector) return labelled;
-  return { ...labelled, spec: { ...spec, selector: labels } };
+  if (labels === undefined || hasSelector) return withLabels;
+  return { ...withLabels, spec: { ...spec, selector: labels } };
 }
 
 /** Adds the label that lets a namespace be selected by name. */
@@ -86,13 +86,13 @@ export function claimDefaults(claim: JsonObject): JsonObject {
 
 /** Keeps `podCIDR` and `podCIDRs` consistent. `podCIDR` wins. */
 export function nodeSpecDefaults(spec: JsonObject): JsonObject {
-  const [first = ""] = listAt(spec, "podCIDRs");
-  const cidr = spec["podCIDR"] ?? first;
+  const [firstCidr = ""] = listAt(spec, "podCIDRs");
+  const cidr = spec["podCIDR"] ?? firstCidr;
   if (cidr === "") return spec;
   return {
     ...spec,
     podCIDR: cidr,
-    podCIDRs: first === cidr ? listAt(spec, "podCIDRs") : [cidr],
+    podCIDRs: firstCidr === cidr ? listAt(spec, "podCIDRs") : [cidr],
   };
 }
 
@@ -150,18 +150,22 @@ export function crdDefaults(crd: JsonObject): JsonObject {
   const spec = objectAt(crd, "spec") ?? {};
   const names = objectAt(spec, "names") ?? {};
   const kind = textAt(names, "kind") ?? "";
-  const derived: JsonObject =
+  const derivedNames: JsonObject =
     kind === "" ? {} : { singular: kind.toLowerCase(), listKind: `${kind}List` };
   return {
     ...crd,
-    spec: { ...spec, names: { ...derived, ...withoutEmpty(names) } },
+    spec: { ...spec, names: { ...derivedNames, ...withoutEmpty(names) } },
     status: { ...storedVersionsOf(spec), ...withoutEmpty(objectAt(crd, "status") ?? {}) },
   };
 }
 
 function storedVersionsOf(spec: JsonObject): JsonObject {
-  const stored = listAt(spec, "versions").find((each) => objectAt(each)?.["storage"] === true);
-  return stored === undefined ? {} : { storedVersions: [textAt(stored, "name") ?? ""] };
+  const storageVersion = listAt(spec, "versions").find(
+    (each) => objectAt(each)?.["storage"] === true,
+  );
+  return storageVersion === undefined
+    ? {}
+    : { storedVersions: [textAt(storageVersion, "name") ?? ""] };
 }
 
 /** Drops nulls, empty strings and empty lists. */
@@ -174,10 +178,10 @@ function withoutEmpty(object: JsonObject): JsonObject {
 
 /** Drops an empty conversion webhook. */
 export function crdConversionDefaults({ webhook, ...conversion }: JsonObject): JsonObject {
-  const isSet =
+  const hasWebhookSettings =
     objectAt(webhook, "clientConfig") !== undefined ||
     listAt(webhook, "conversionReviewVersions").length > 0;
-  return webhook === undefined || !isSet ? conversion : { ...conversion, webhook };
+  return webhook === undefined || !hasWebhookSettings ? conversion : { ...conversion, webhook };
 }
 
 function withTemplateLabels(object: JsonObject): JsonObject {

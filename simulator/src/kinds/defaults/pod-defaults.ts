@@ -41,13 +41,13 @@ export function podDefaults(pod: JsonObject): JsonObject {
 /** Keeps `podIP` and `podIPs` consistent. `podIP` wins. */
 export function podStatusDefaults(status: JsonObject): JsonObject {
   const addresses = listAt(status, "podIPs");
-  const first = textAt(addresses, 0, "ip") ?? "";
-  const address = textAt(status, "podIP") ?? first;
+  const firstAddress = textAt(addresses, 0, "ip") ?? "";
+  const address = textAt(status, "podIP") ?? firstAddress;
   if (address === "") return status;
   return {
     ...status,
     podIP: address,
-    podIPs: first === address ? addresses : [{ ip: address }],
+    podIPs: firstAddress === address ? addresses : [{ ip: address }],
   };
 }
 
@@ -69,9 +69,9 @@ function requestDefaults(container: JsonObject): JsonObject {
 
 /** Defaults `hostPort` to `containerPort`, for a pod with `hostNetwork`. */
 function withDefaultHostPort(port: JsonObject): JsonObject {
-  const number = port["containerPort"] ?? 0;
-  const host = port["hostPort"] ?? 0;
-  return { ...port, hostPort: host === 0 ? number : host };
+  const containerPort = port["containerPort"] ?? 0;
+  const hostPort = port["hostPort"] ?? 0;
+  return { ...port, hostPort: hostPort === 0 ? containerPort : hostPort };
 }
 
 function mapListField(
@@ -117,11 +117,11 @@ function podRequestDefaults(spec: JsonObject): JsonObject {
   const resources = objectAt(spec, "resources");
   const limits = objectAt(resources, "limits");
   if (limits === undefined) return {};
-  const added = Object.entries(limits)
+  const defaultRequests = Object.entries(limits)
     .filter(([name]) => POD_LEVEL_RESOURCES.test(name))
     .map(([name, limit]): [string, Json] => [name, requestOfContainers(spec, name) ?? limit]);
-  if (added.length === 0) return {};
-  const requests = { ...Object.fromEntries(added), ...objectAt(resources, "requests") };
+  if (defaultRequests.length === 0) return {};
+  const requests = { ...Object.fromEntries(defaultRequests), ...objectAt(resources, "requests") };
   return { resources: { ...resources, requests } };
 }
 

@@ -17,7 +17,7 @@ import {
   columnErrors,
   conversionErrors,
   scaleErrors,
-  selectableErrors,
+  selectableFieldErrors,
 } from "./crd-version-checks.ts";
 
 const SCOPES = ["Cluster", "Namespaced"];
@@ -168,7 +168,7 @@ function perVersionFieldErrors(versions: readonly JsonObject[]): readonly FieldE
     ),
     ...versionFieldErrors(versions, "additionalPrinterColumns", columnErrors),
     ...versions.flatMap((version, index) =>
-      selectableErrors(
+      selectableFieldErrors(
         version,
         versions.length === 1
           ? "spec.selectableFields"

@@ -126,10 +126,10 @@ function metadataErrors(
   fieldPath: string,
 ): readonly FieldError[] {
   if (metadata === undefined) return [];
-  const { type: _type, description: _description, properties, ...others } = metadata;
+  const { type: _type, description: _description, properties, ...otherKeywords } = metadata;
   const names = Object.keys(isJsonObject(properties) ? properties : {});
   const constrainsOnlyNames =
-    Object.keys(others).length === 0 &&
+    Object.keys(otherKeywords).length === 0 &&
     names.every((each) => each === "name" || each === "generateName");
   const detail =
     "must not specify anything other than name and generateName, but metadata is implicitly specified";
@@ -188,11 +188,12 @@ function typeErrors(
 
 function extensionErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   const type = textAt(schema, "type") ?? "";
-  const preserved = schema["x-kubernetes-preserve-unknown-fields"];
+  const preserveUnknownFields = schema["x-kubernetes-preserve-unknown-fields"];
   const isEmbedded = schema["x-kubernetes-embedded-resource"] === true;
-  const hasNoFields = preserved !== true && objectAt(schema, "properties") === undefined;
+  const hasNoFields =
+    preserveUnknownFields !== true && objectAt(schema, "properties") === undefined;
   return [
-    ...(preserved === false
+    ...(preserveUnknownFields === false
       ? [
           invalid(
             `${fieldPath}.x-kubernetes-preserve-unknown-fields`,

@@ -62,7 +62,10 @@ export function columnErrors(columns: Json, fieldPath: string): readonly FieldEr
 }
 
 /** Validates `selectableFields`. */
-export function selectableErrors(version: JsonObject, fieldPath: string): readonly FieldError[] {
+export function selectableFieldErrors(
+  version: JsonObject,
+  fieldPath: string,
+): readonly FieldError[] {
   const schema = objectAt(version, "schema", "openAPIV3Schema") ?? {};
   const seen = new Set<string>();
   return listAt(version, "selectableFields").flatMap((each, index) => {

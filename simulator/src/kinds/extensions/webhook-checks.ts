@@ -20,7 +20,7 @@ const REVIEW_VERSIONS = ["v1", "v1beta1"];
 
 const OPERATIONS = ["*", "CONNECT", "CREATE", "DELETE", "UPDATE"];
 
-const SEGMENTS_MIN = 3;
+const NAME_SEGMENTS_MIN = 3;
 
 const TIMEOUT_SECONDS_MAX = 30;
 
@@ -76,7 +76,7 @@ function webhookErrors(webhook: JsonObject, fieldPath: string): readonly FieldEr
 function nameErrors(name: string, fieldPath: string): readonly FieldError[] {
   if (name === "") return [required(fieldPath)];
   const errors = dnsSubdomainErrors(name).map((each) => invalid(fieldPath, name, each));
-  if (errors.length > 0 || name.split(".").length >= SEGMENTS_MIN) return errors;
+  if (errors.length > 0 || name.split(".").length >= NAME_SEGMENTS_MIN) return errors;
   return [
     invalid(fieldPath, name, "should be a domain with at least three segments separated by dots"),
   ];
@@ -144,9 +144,9 @@ function wildcardListErrors(
   ];
 }
 
-function urlErrors(detail: string, fieldPath: string): readonly FieldError[] {
+function urlErrors(urlText: string, fieldPath: string): readonly FieldError[] {
   const formatHint = "desired format: https://host[/path]";
-  const url = URL.canParse(detail) ? new URL(detail) : undefined;
+  const url = URL.canParse(urlText) ? new URL(urlText) : undefined;
   if (url === undefined) return [required(fieldPath, `url must be a valid URL; ${formatHint}`)];
   const user = url.password === "" ? url.username : `${url.username}:${url.password}`;
   return [

@@ -16,7 +16,7 @@ interface SandboxGlobals {
 let sandbox: { readonly globals: SandboxGlobals; readonly context: Context } | undefined;
 /** The current request's remaining time. `undefined` outside `withSharedTimeLimit`. */
 let sharedBudget: { remainingMs: number } | undefined;
-let isRunning = false;
+let isInsideTimeLimit = false;
 
 /** All `withTimeLimit` calls inside `compute` share one time limit. */
 export function withSharedTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
@@ -37,7 +37,7 @@ export function withSharedTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX
  * `compute` pass through.
  */
 export function withTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
-  if (isRunning) return compute();
+  if (isInsideTimeLimit) return compute();
   const budget = sharedBudget;
   if (budget === undefined) return runWithin(compute, timeMsMax);
   const startMs = performance.now();
@@ -56,13 +56,13 @@ function runWithin<T>(compute: () => T, timeMsMax: number): T {
   globals.run = () => {
     result = { value: compute() };
   };
-  isRunning = true;
+  isInsideTimeLimit = true;
   try {
     RUN_SCRIPT.runInContext(context, { timeout: Math.floor(timeMsMax) });
   } catch (error) {
     throw isTimeout(error) ? timeoutError() : error;
   } finally {
-    isRunning = false;
+    isInsideTimeLimit = false;
     globals.run = doNothing;
   }
   if (result === undefined) throw new Error("the computation ended without a value");

@@ -110,17 +110,17 @@ function withNodePorts(
   }: { readonly context: ClusterContext; readonly sharesNodePorts: boolean },
 ): JsonObject {
   const spec = objectAt(service, "spec") ?? {};
-  const taken = new Map<number, number>();
+  const allocatedPorts = new Map<number, number>();
   const ports = servicePorts(service).map((port, index) => {
     if (!allocatesNodePorts(service) || numberAt(port, "nodePort") !== undefined) return port;
     const key = sharesNodePorts ? (numberAt(port, "port") ?? 0) : index;
-    const nodePort = taken.get(key) ?? freeNodePort(context, [...taken.values()]);
-    taken.set(key, nodePort);
+    const nodePort = allocatedPorts.get(key) ?? freeNodePort(context, [...allocatedPorts.values()]);
+    allocatedPorts.set(key, nodePort);
     return { ...port, nodePort };
   });
   const healthCheckPort =
     needsHealthCheckNodePort(service) && numberAt(spec, "healthCheckNodePort") === undefined
-      ? { healthCheckNodePort: freeNodePort(context, [...taken.values()]) }
+      ? { healthCheckNodePort: freeNodePort(context, [...allocatedPorts.values()]) }
       : {};
   return {
     ...service,
@@ -147,8 +147,8 @@ function keepAllocated(next: JsonObject, live: JsonObject): JsonObject {
   if (!needsClusterIp(next) || !needsClusterIp(live)) return next;
   const spec = objectAt(next, "spec") ?? {};
   const previous = objectAt(live, "spec") ?? {};
-  const isRequested = spec["clusterIP"] !== undefined || spec["clusterIPs"] !== undefined;
-  const address = isRequested
+  const isClusterIpRequested = spec["clusterIP"] !== undefined || spec["clusterIPs"] !== undefined;
+  const address = isClusterIpRequested
     ? {}
     : { clusterIP: previous["clusterIP"], clusterIPs: previous["clusterIPs"] };
   return {
@@ -164,8 +164,8 @@ function preservedNodePorts(next: JsonObject, live: JsonObject): JsonObject {
   const requested = new Set(desired.map((port) => port["nodePort"]));
   const ports = desired.map((port) => {
     // Ports are matched by name, whatever else changes.
-    const old = previous.findLast((each) => (each["name"] ?? "") === (port["name"] ?? ""));
-    const nodePort = old?.["nodePort"];
+    const livePort = previous.findLast((each) => (each["name"] ?? "") === (port["name"] ?? ""));
+    const nodePort = livePort?.["nodePort"];
     const isFree = nodePort !== undefined && !requested.has(nodePort);
     return isFree && port["nodePort"] === undefined ? { ...port, nodePort } : port;
   });
@@ -348,11 +348,11 @@ const STATIC_PORTS = 86;
 /**
  * An unused node port.
  *
- * @param taken The ports already allocated to the same Service.
+ * @param allocatedPorts The ports already allocated to the same Service.
  * @throws {StatusError} 500 if the range is full.
  */
-function freeNodePort(context: ClusterContext, taken: readonly number[]): number {
-  const used = new Set([...usedNodePorts(context.store.list(SERVICES).items), ...taken]);
+function freeNodePort(context: ClusterContext, allocatedPorts: readonly number[]): number {
+  const used = new Set([...usedNodePorts(context.store.list(SERVICES).items), ...allocatedPorts]);
   const size = LAST_PORT - FIRST_PORT - STATIC_PORTS + 1;
   const start = randomNumber(context, size);
   for (let attempt = 0; attempt < size; attempt += 1) {

@@ -51,10 +51,10 @@ function ruleErrors(
 }
 
 function policyPortErrors(port: JsonObject, fieldPath: string): readonly FieldError[] {
-  const number = port["port"];
+  const portNumberOrName = port["port"];
   return [
     ...enumErrors(port, `${fieldPath}.protocol`, PROTOCOLS),
-    ...(number === undefined ? [] : portErrors(`${fieldPath}.port`, number)),
+    ...(portNumberOrName === undefined ? [] : portErrors(`${fieldPath}.port`, portNumberOrName)),
     ...endPortErrors(port, `${fieldPath}.endPort`),
   ];
 }
@@ -75,9 +75,9 @@ function endPortErrors(port: JsonObject, fieldPath: string): readonly FieldError
 
 function peerErrors(peer: JsonObject, fieldPath: string): readonly FieldError[] {
   const block = objectAt(peer, "ipBlock");
-  const pods = objectAt(peer, "podSelector");
-  const namespaces = objectAt(peer, "namespaceSelector");
-  const count = [block, pods, namespaces].filter((each) => each !== undefined).length;
+  const podSelector = objectAt(peer, "podSelector");
+  const namespaceSelector = objectAt(peer, "namespaceSelector");
+  const count = [block, podSelector, namespaceSelector].filter((each) => each !== undefined).length;
   if (count === 0) return [required(fieldPath, "must specify a peer")];
   if (block !== undefined && count > 1) {
     return [forbidden(fieldPath, "may not specify both ipBlock and another peer")];
@@ -105,11 +105,12 @@ function ipBlockErrors(block: JsonObject, fieldPath: string): readonly FieldErro
 
 /** Whether a CIDR range is a strict subset of another. Both must be valid. */
 export function isWithinRange(subnet: string, range: string): boolean {
-  const [address = "", bits = "0"] = subnet.split("/");
-  const [start = "", rangeBits = "0"] = range.split("/");
+  const [address = "", prefixLength = "0"] = subnet.split("/");
+  const [start = "", rangePrefixLength = "0"] = range.split("/");
   const family = isIP(start) === 6 ? "ipv6" : "ipv4";
-  if (isIP(address) !== isIP(start) || Number(bits) <= Number(rangeBits)) return false;
+  if (isIP(address) !== isIP(start) || Number(prefixLength) <= Number(rangePrefixLength))
+    return false;
   const list = new BlockList();
-  list.addSubnet(start, Number(rangeBits), family);
+  list.addSubnet(start, Number(rangePrefixLength), family);
   return list.check(address, family);
 }

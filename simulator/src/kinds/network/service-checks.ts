@@ -262,7 +262,7 @@ function trafficPolicyValueErrors(service: JsonObject, spec: JsonObject): readon
   return policy === undefined ? [required(field)] : enumErrors(spec, field, ["Cluster", "Local"]);
 }
 
-function clusterAddressError(
+function singleClusterIpErrors(
   ip: string,
   fieldPath: string,
   { type, family }: { readonly type: string; readonly family: Json | undefined },
@@ -275,22 +275,22 @@ function clusterAddressError(
   if (version === 0) return ipAddressErrors(ip).map((error) => invalid(fieldPath, ip, error));
   const requestedFamily = typeof family === "string" ? family : "";
   const isWrongFamily = requestedFamily !== "" && requestedFamily !== `IPv${version}`;
-  const expected = `expected an ${requestedFamily} value as indicated by \`ipFamilies[0]\``;
-  return isWrongFamily ? [invalid(fieldPath, ip, expected)] : [];
+  const wrongFamilyMessage = `expected an ${requestedFamily} value as indicated by \`ipFamilies[0]\``;
+  return isWrongFamily ? [invalid(fieldPath, ip, wrongFamilyMessage)] : [];
 }
 
 export function clusterAddressErrors(spec: JsonObject): readonly FieldError[] {
   const addresses: readonly Json[] = listAt(spec, "clusterIPs");
-  const only = textAt(spec, "clusterIP") ?? "";
-  if (only === "" && addresses.length > 0) {
+  const clusterIp = textAt(spec, "clusterIP") ?? "";
+  if (clusterIp === "" && addresses.length > 0) {
     const detail = "must be empty when `clusterIP` is not specified";
     return [invalid("spec.clusterIPs", addresses, detail)];
   }
-  if (only !== "" && addresses.length > 0 && addresses[0] !== only) {
+  if (clusterIp !== "" && addresses.length > 0 && addresses[0] !== clusterIp) {
     return [invalid("spec.clusterIPs", addresses, "first value must match `clusterIP`")];
   }
   return addresses.flatMap((each, index) =>
-    clusterAddressError(typeof each === "string" ? each : "", `spec.clusterIPs[${index}]`, {
+    singleClusterIpErrors(typeof each === "string" ? each : "", `spec.clusterIPs[${index}]`, {
       type: textAt(spec, "type") ?? "",
       family: listAt(spec, "ipFamilies")[index],
     }),

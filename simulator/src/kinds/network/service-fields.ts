@@ -31,8 +31,9 @@ export function mayHaveNodePorts(service: JsonObject): boolean {
 export function allocatesNodePorts(service: JsonObject): boolean {
   const type = serviceType(service);
   if (type === "NodePort") return true;
-  const isAllocated = objectAt(service, "spec")?.["allocateLoadBalancerNodePorts"] !== false;
-  return type === "LoadBalancer" && isAllocated;
+  const isAllocationEnabled =
+    objectAt(service, "spec")?.["allocateLoadBalancerNodePorts"] !== false;
+  return type === "LoadBalancer" && isAllocationEnabled;
 }
 
 /** Whether the Service needs a `healthCheckNodePort`. */

@@ -39,7 +39,7 @@ const SIDECARS_ONLY_MESSAGE = "may not be set for init containers without restar
 
 /** Pod-level values that container validation needs. */
 interface PodContext {
-  readonly volumes: ReadonlySet<string>;
+  readonly volumeNames: ReadonlySet<string>;
   readonly graceSeconds: number;
 }
 
@@ -47,10 +47,10 @@ interface PodContext {
 export function containersErrors(
   spec: JsonObject,
   fieldPath: string,
-  volumes: ReadonlySet<string>,
+  volumeNames: ReadonlySet<string>,
 ): readonly FieldError[] {
   const graceSeconds = numberAt(spec, "terminationGracePeriodSeconds") ?? 0;
-  const podContext: PodContext = { volumes, graceSeconds };
+  const podContext: PodContext = { volumeNames, graceSeconds };
   const names = new Set<string>();
   const containers = listAt(spec, "containers").filter(isJsonObject);
   if (containers.length === 0) return [required(`${fieldPath}.containers`)];
@@ -86,7 +86,7 @@ function commonErrors(
     ...enumErrors(container, `${fieldPath}.terminationMessagePolicy`, MESSAGE_POLICIES),
     ...containerPortErrors(container, fieldPath),
     ...environmentErrors(container, fieldPath),
-    ...mountErrors(container, fieldPath, podContext.volumes),
+    ...mountErrors(container, fieldPath, podContext.volumeNames),
     ...enumErrors(container, `${fieldPath}.imagePullPolicy`, PULL_POLICIES),
     ...resourceErrors(objectAt(container, "resources") ?? {}, `${fieldPath}.resources`),
     ...resizeErrors(container, fieldPath),
@@ -145,12 +145,12 @@ function hostPortConflicts(
 ): readonly FieldError[] {
   const usedHostPorts = new Set<string>();
   return containers.flatMap((container, index) =>
-    listAt(container, "ports").flatMap((port, place) => {
+    listAt(container, "ports").flatMap((port, portIndex) => {
       const number = numberAt(port, "hostPort") ?? 0;
       if (!isJsonObject(port) || number === 0) return [];
       const key = `${textAt(port, "protocol") ?? ""}/${textAt(port, "hostIP") ?? ""}/${number}`;
       if (usedHostPorts.has(key)) {
-        return [duplicate(`${fieldPath}[${index}].ports[${place}].hostPort`, key)];
+        return [duplicate(`${fieldPath}[${index}].ports[${portIndex}].hostPort`, key)];
       }
       usedHostPorts.add(key);
       return [];
@@ -159,8 +159,10 @@ function hostPortConflicts(
 }
 
 function hostPortErrors(port: JsonObject, fieldPath: string): readonly FieldError[] {
-  const host = port["hostPort"];
-  return host === undefined || host === 0 ? [] : portNumberErrors(`${fieldPath}.hostPort`, host);
+  const hostPort = port["hostPort"];
+  return hostPort === undefined || hostPort === 0
+    ? []
+    : portNumberErrors(`${fieldPath}.hostPort`, hostPort);
 }
 
 const PROPAGATIONS = ["Bidirectional", "HostToContainer", "None"];
@@ -168,23 +170,23 @@ const PROPAGATIONS = ["Bidirectional", "HostToContainer", "None"];
 /**
  * Validates volume mounts and devices.
  *
- * @param volumes The names of the pod's volumes.
+ * @param volumeNames The names of the pod's volumes.
  */
 function mountErrors(
   container: JsonObject,
   fieldPath: string,
-  volumes: ReadonlySet<string>,
+  volumeNames: ReadonlySet<string>,
 ): readonly FieldError[] {
   const paths = new Set<string>();
   return [
     ...itemErrors(container, `${fieldPath}.volumeMounts`, (mount, path) => [
-      ...volumeNameErrors(mount, path, volumes),
+      ...volumeNameErrors(mount, path, volumeNames),
       ...mountPathErrors(mount, path, paths),
       ...subPathErrors(mount, path, `${fieldPath}.volumeMounts`),
       ...enumErrors(mount, `${fieldPath}.volumeMounts.mountPropagation`, PROPAGATIONS),
     ]),
     ...itemErrors(container, `${fieldPath}.volumeDevices`, (device, path) => [
-      ...volumeNameErrors(device, path, volumes),
+      ...volumeNameErrors(device, path, volumeNames),
       ...requiredStringErrors(device, `${path}.devicePath`),
     ]),
   ];
@@ -207,12 +209,12 @@ function mountPathErrors(
 function volumeNameErrors(
   mount: JsonObject,
   fieldPath: string,
-  volumes: ReadonlySet<string>,
+  volumeNames: ReadonlySet<string>,
 ): readonly FieldError[] {
   const name = textAt(mount, "name") ?? "";
   return [
     ...(name === "" ? [required(`${fieldPath}.name`)] : []),
-    ...(volumes.has(name) ? [] : [valueNotFound(`${fieldPath}.name`, name)]),
+    ...(volumeNames.has(name) ? [] : [valueNotFound(`${fieldPath}.name`, name)]),
   ];
 }
 

@@ -14,7 +14,7 @@ import {
 } from "../syntax/field-checks.ts";
 
 /** Fields that an environment variable may take its value from. */
-const POD_FIELDS = [
+const ENV_VAR_SOURCE_FIELDS = [
   "metadata.name",
   "metadata.namespace",
   "metadata.uid",
@@ -53,7 +53,7 @@ function valueFromErrors(variable: JsonObject, fieldPath: string): readonly Fiel
   if (valueFrom === undefined) return [];
   const referenceErrors = [
     ...objectErrors(valueFrom, `${fieldPath}.fieldRef`, (each, path) =>
-      fieldReferenceErrors(each, path, POD_FIELDS),
+      fieldReferenceErrors(each, path, ENV_VAR_SOURCE_FIELDS),
     ),
     ...objectErrors(valueFrom, `${fieldPath}.resourceFieldRef`, (each, path) =>
       resourceReferenceErrors(each, path, { requiresContainerName: false }),
@@ -61,14 +61,14 @@ function valueFromErrors(variable: JsonObject, fieldPath: string): readonly Fiel
     ...objectErrors(valueFrom, `${fieldPath}.configMapKeyRef`, keySelectorErrors),
     ...objectErrors(valueFrom, `${fieldPath}.secretKeyRef`, keySelectorErrors),
   ];
-  const count = Object.keys(valueFrom).length;
+  const sourceCount = Object.keys(valueFrom).length;
   return [
     ...referenceErrors,
-    ...(count === 0 ? [invalid(fieldPath, "", ONE_OF_MESSAGE)] : []),
-    ...(count > 0 && (textAt(variable, "value") ?? "") !== ""
+    ...(sourceCount === 0 ? [invalid(fieldPath, "", ONE_OF_MESSAGE)] : []),
+    ...(sourceCount > 0 && (textAt(variable, "value") ?? "") !== ""
       ? [invalid(fieldPath, "", "may not be specified when `value` is not empty")]
       : []),
-    ...(count > 1 ? [invalid(fieldPath, "", MORE_THAN_ONE_MESSAGE)] : []),
+    ...(sourceCount > 1 ? [invalid(fieldPath, "", MORE_THAN_ONE_MESSAGE)] : []),
   ];
 }
 
@@ -123,7 +123,7 @@ const KNOWN_FIELDS = new Set([
 ]);
 
 /** Matches a reference to one label or annotation, such as `metadata.labels['app']`. */
-const SUBSCRIPT = /^(?<path>metadata\.(?:annotations|labels))\['(?<key>.*)'\]$/;
+const SUBSCRIPTED_FIELD = /^(?<path>metadata\.(?:annotations|labels))\['(?<key>.*)'\]$/;
 
 const RESOURCES = [
   "limits.cpu",
@@ -147,7 +147,7 @@ export function fieldReferenceErrors(
   const path = textAt(reference, "fieldPath") ?? "";
   if ((textAt(reference, "apiVersion") ?? "") === "") return [required(`${fieldPath}.apiVersion`)];
   if (path === "") return [required(`${fieldPath}.fieldPath`)];
-  const subscript = SUBSCRIPT.exec(path)?.groups;
+  const subscript = SUBSCRIPTED_FIELD.exec(path)?.groups;
   if (subscript !== undefined) {
     const key = (subscript["key"] ?? "").toLowerCase();
     return labelKeyErrors(key).map((each) => invalid(fieldPath, key, each));

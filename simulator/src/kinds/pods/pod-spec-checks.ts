@@ -26,7 +26,11 @@ import {
   optionalStringErrors,
   stringListErrors,
 } from "../syntax/field-checks.ts";
-import { affinityErrors, spreadErrors, tolerationErrors } from "../syntax/scheduling-checks.ts";
+import {
+  affinityErrors,
+  topologySpreadErrors,
+  tolerationErrors,
+} from "../syntax/scheduling-checks.ts";
 import { isSelected, labelErrors } from "../syntax/selector.ts";
 import { containersErrors } from "./container-checks.ts";
 import { resourceErrors } from "./resource-checks.ts";
@@ -37,7 +41,7 @@ const RESTART_POLICIES = ["Always", "OnFailure", "Never"];
 
 const DNS_POLICIES = ["ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"];
 
-const SECONDS_MAX = 2_147_483_647;
+const ACTIVE_DEADLINE_SECONDS_MAX = 2_147_483_647;
 
 const NAMESERVERS_MAX = 3;
 
@@ -56,8 +60,8 @@ export function podSpecErrors(spec: JsonObject, fieldPath: string): readonly Fie
     ...podSecurityErrors(spec, `${fieldPath}.securityContext`),
     ...affinityErrors(spec, fieldPath),
     ...dnsErrors(spec, `${fieldPath}.dnsConfig`),
-    ...gateErrors(spec, fieldPath),
-    ...spreadErrors(spec, fieldPath),
+    ...readinessAndSchedulingGateErrors(spec, fieldPath),
+    ...topologySpreadErrors(spec, fieldPath),
     ...nameAndDeadlineErrors(spec, fieldPath),
     ...tolerationErrors(spec, fieldPath),
     ...itemErrors(spec, `${fieldPath}.hostAliases`, hostAliasErrors),
@@ -67,7 +71,8 @@ export function podSpecErrors(spec: JsonObject, fieldPath: string): readonly Fie
 
 function nameAndDeadlineErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const seconds = numberAt(spec, "activeDeadlineSeconds");
-  const isValidDeadline = seconds === undefined || (seconds >= 1 && seconds <= SECONDS_MAX);
+  const isValidDeadline =
+    seconds === undefined || (seconds >= 1 && seconds <= ACTIVE_DEADLINE_SECONDS_MAX);
   return [
     ...optionalStringErrors(spec, `${fieldPath}.serviceAccountName`, dnsSubdomainErrors),
     ...optionalStringErrors(spec, `${fieldPath}.nodeName`, dnsSubdomainErrors),
@@ -77,7 +82,7 @@ function nameAndDeadlineErrors(spec: JsonObject, fieldPath: string): readonly Fi
           invalid(
             `${fieldPath}.activeDeadlineSeconds`,
             seconds,
-            `must be between 1 and ${SECONDS_MAX}, inclusive`,
+            `must be between 1 and ${ACTIVE_DEADLINE_SECONDS_MAX}, inclusive`,
           ),
         ]),
     ...optionalStringErrors(spec, `${fieldPath}.hostname`, dnsLabelErrors),
@@ -103,14 +108,16 @@ function classAndRuntimeErrors(spec: JsonObject, fieldPath: string): readonly Fi
 
 function dnsErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const config = objectAt(spec, "dnsConfig");
-  const isNone = textAt(spec, "dnsPolicy") === "None";
+  const isDnsPolicyNone = textAt(spec, "dnsPolicy") === "None";
   if (config === undefined) {
-    return isNone ? [required(fieldPath, "must provide `dnsConfig` when `dnsPolicy` is None")] : [];
+    return isDnsPolicyNone
+      ? [required(fieldPath, "must provide `dnsConfig` when `dnsPolicy` is None")]
+      : [];
   }
   const servers = listAt(config, "nameservers");
   const field = `${fieldPath}.nameservers`;
   return [
-    ...(isNone && servers.length === 0
+    ...(isDnsPolicyNone && servers.length === 0
       ? [required(field, "must provide at least one DNS nameserver when `dnsPolicy` is None")]
       : []),
     ...(servers.length > NAMESERVERS_MAX
@@ -126,7 +133,10 @@ function dnsErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   ];
 }
 
-function gateErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
+function readinessAndSchedulingGateErrors(
+  spec: JsonObject,
+  fieldPath: string,
+): readonly FieldError[] {
   return [
     ...itemErrors(spec, `${fieldPath}.readinessGates`, (gate, path) =>
       qualifiedNameErrors(textAt(gate, "conditionType") ?? "", `${path}.conditionType`),

@@ -17,27 +17,34 @@ const IMMUTABLE_SPEC_MESSAGE =
 /** Validates a pod update. Almost all of the spec is immutable. */
 export function podUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
-  const previous = objectAt(live, "spec") ?? {};
-  const resizedLists = ["containers", "initContainers"].filter(
-    (field) => listAt(spec, field).length !== listAt(previous, field).length,
+  const liveSpec = objectAt(live, "spec") ?? {};
+  const listsWithChangedLength = ["containers", "initContainers"].filter(
+    (field) => listAt(spec, field).length !== listAt(liveSpec, field).length,
   );
-  if (resizedLists.length > 0) {
+  if (listsWithChangedLength.length > 0) {
     const detail = "pod updates may not add or remove containers";
-    return resizedLists.map((field) => forbidden(`spec.${field}`, detail));
+    return listsWithChangedLength.map((field) => forbidden(`spec.${field}`, detail));
   }
-  const images = [...imageErrors(spec, "containers"), ...imageErrors(spec, "initContainers")];
-  const deadline = deadlineErrors(spec, previous);
+  const missingImageErrors = [
+    ...imageErrors(spec, "containers"),
+    ...imageErrors(spec, "initContainers"),
+  ];
+  const deadlineChangeErrors = deadlineErrors(spec, liveSpec);
   // If the deadline was increased, the real server skips the remaining checks. Only that error has
   // a value.
-  if (deadline.some((error) => error.value !== undefined)) return [...images, ...deadline];
+  if (deadlineChangeErrors.some((error) => error.value !== undefined))
+    return [...missingImageErrors, ...deadlineChangeErrors];
   const errors = [
-    ...images,
-    ...deadline,
-    ...tolerationErrors(spec, previous),
-    ...gateErrors(spec, previous),
+    ...missingImageErrors,
+    ...deadlineChangeErrors,
+    ...tolerationErrors(spec, liveSpec),
+    ...schedulingGateErrors(spec, liveSpec),
   ];
-  const isGated = listAt(previous, "schedulingGates").length > 0;
-  const isUnchanged = isJsonEqual(immutablePart(spec, isGated), immutablePart(previous, isGated));
+  const hadSchedulingGates = listAt(liveSpec, "schedulingGates").length > 0;
+  const isUnchanged = isJsonEqual(
+    immutablePart(spec, hadSchedulingGates),
+    immutablePart(liveSpec, hadSchedulingGates),
+  );
   return isUnchanged ? errors : [...errors, forbidden("spec", IMMUTABLE_SPEC_MESSAGE)];
 }
 
@@ -54,7 +61,7 @@ function imageErrors(spec: JsonObject, listName: string): readonly FieldError[] 
  * The immutable part of the spec. A pod with scheduling gates may still change its node selector
  * and affinity.
  */
-function immutablePart(spec: JsonObject, isGated: boolean): JsonObject {
+function immutablePart(spec: JsonObject, hadSchedulingGates: boolean): JsonObject {
   const {
     activeDeadlineSeconds: _deadline,
     tolerations: _tolerations,
@@ -63,7 +70,7 @@ function immutablePart(spec: JsonObject, isGated: boolean): JsonObject {
   } = spec;
   const { nodeSelector: _selector, affinity: _affinity, ...withoutSchedulingFields } = otherFields;
   return {
-    ...(isGated ? withoutSchedulingFields : otherFields),
+    ...(hadSchedulingGates ? withoutSchedulingFields : otherFields),
     containers: listAt(spec, "containers").map(withoutImage),
     initContainers: listAt(spec, "initContainers").map(withoutImage),
   };
@@ -73,10 +80,10 @@ function withoutImage(container: Json): Json {
   return isJsonObject(container) ? { ...container, image: "" } : container;
 }
 
-function deadlineErrors(spec: JsonObject, previous: JsonObject): readonly FieldError[] {
+function deadlineErrors(spec: JsonObject, liveSpec: JsonObject): readonly FieldError[] {
   const field = "spec.activeDeadlineSeconds";
   const seconds = numberAt(spec, "activeDeadlineSeconds");
-  const oldSeconds = numberAt(previous, "activeDeadlineSeconds");
+  const oldSeconds = numberAt(liveSpec, "activeDeadlineSeconds");
   if (oldSeconds === undefined || seconds === oldSeconds) return [];
   if (seconds === undefined) {
     const detail = "must not update from a positive integer to nil value";
@@ -88,9 +95,9 @@ function deadlineErrors(spec: JsonObject, previous: JsonObject): readonly FieldE
 }
 
 /** Scheduling gates can only be removed. */
-function gateErrors(spec: JsonObject, previous: JsonObject): readonly FieldError[] {
+function schedulingGateErrors(spec: JsonObject, liveSpec: JsonObject): readonly FieldError[] {
   const oldGateNames = new Set(
-    listAt(previous, "schedulingGates").map((gate) => textAt(gate, "name")),
+    listAt(liveSpec, "schedulingGates").map((gate) => textAt(gate, "name")),
   );
   return listAt(spec, "schedulingGates").flatMap((gate, index) => {
     const name = textAt(gate, "name") ?? "";
@@ -100,9 +107,9 @@ function gateErrors(spec: JsonObject, previous: JsonObject): readonly FieldError
 }
 
 /** Tolerations can be added. An existing one may change only its `tolerationSeconds`. */
-function tolerationErrors(spec: JsonObject, previous: JsonObject): readonly FieldError[] {
+function tolerationErrors(spec: JsonObject, liveSpec: JsonObject): readonly FieldError[] {
   const newTolerations = listAt(spec, "tolerations").map(withoutTolerationSeconds);
-  const keepsAllTolerations = listAt(previous, "tolerations")
+  const keepsAllTolerations = listAt(liveSpec, "tolerations")
     .map(withoutTolerationSeconds)
     .every((each) => newTolerations.some((other) => isJsonEqual(each, other)));
   const detail = "existing toleration can not be modified except its tolerationSeconds";

@@ -63,12 +63,14 @@ export function resizeErrors(container: JsonObject, fieldPath: string): readonly
   const path = `${fieldPath}.resizePolicy`;
   return itemErrors(container, path, (policy) => {
     const name = textAt(policy, "resourceName") ?? "";
-    const restart = textAt(policy, "restartPolicy") ?? "";
+    const restartPolicy = textAt(policy, "restartPolicy") ?? "";
     return [
       ...(RESIZABLE_RESOURCES.includes(name)
         ? []
         : [notSupported(path, name, RESIZABLE_RESOURCES)]),
-      ...(RESIZE_POLICIES.includes(restart) ? [] : [notSupported(path, restart, RESIZE_POLICIES)]),
+      ...(RESIZE_POLICIES.includes(restartPolicy)
+        ? []
+        : [notSupported(path, restartPolicy, RESIZE_POLICIES)]),
     ];
   });
 }
@@ -81,7 +83,9 @@ function amountErrors(amounts: JsonObject, listPath: string, name: string): read
   return [
     ...resourceNameErrors(name, fieldPath),
     ...(nanos < 0n ? [invalid(fieldPath, amount, "must be greater than or equal to 0")] : []),
-    ...(isExtended(name) && !isInteger ? [invalid(fieldPath, amount, "must be an integer")] : []),
+    ...(isExtendedResource(name) && !isInteger
+      ? [invalid(fieldPath, amount, "must be an integer")]
+      : []),
     ...pageSizeErrors(amount, fieldPath, name),
   ];
 }
@@ -111,10 +115,12 @@ function overLimitErrors(
   const field = `${fieldPath}.requests`;
   if (limit === undefined) {
     const detail = "Limit must be set for non overcommitable resources";
-    return isExtended(name) || isHugePage(name) ? [required(`${fieldPath}.limits`, detail)] : [];
+    return isExtendedResource(name) || isHugePage(name)
+      ? [required(`${fieldPath}.limits`, detail)]
+      : [];
   }
   const difference = quantityNanos(request) - quantityNanos(limit);
-  const mustEqualLimit = isExtended(name) || isHugePage(name);
+  const mustEqualLimit = isExtendedResource(name) || isHugePage(name);
   if (mustEqualLimit && difference !== 0n) {
     return [invalid(field, request, `must be equal to ${name} limit of ${limit}`)];
   }
@@ -143,6 +149,6 @@ function isHugePage(name: string): boolean {
 }
 
 /** An extended resource is outside `kubernetes.io`, and cannot be overcommitted. */
-function isExtended(name: string): boolean {
+function isExtendedResource(name: string): boolean {
   return name.includes("/") && !name.includes("kubernetes.io/");
 }

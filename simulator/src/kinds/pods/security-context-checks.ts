@@ -7,7 +7,7 @@ import {
 import { type FieldError, invalid, required } from "../../base/field-error.ts";
 import { enumErrors, itemErrors } from "../syntax/field-checks.ts";
 
-const ID_MAX = 2_147_483_647;
+const USER_OR_GROUP_ID_MAX = 2_147_483_647;
 
 const SYSCTL = /^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$/;
 
@@ -20,11 +20,11 @@ const SECCOMP_TYPES = ["Localhost", "RuntimeDefault", "Unconfined"];
 export function podSecurityErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const securityContext = objectAt(spec, "securityContext") ?? {};
   return [
-    ...idErrors(`${fieldPath}.fsGroup`, securityContext["fsGroup"]),
-    ...idErrors(`${fieldPath}.runAsUser`, securityContext["runAsUser"]),
-    ...idErrors(`${fieldPath}.runAsGroup`, securityContext["runAsGroup"]),
+    ...userOrGroupIdErrors(`${fieldPath}.fsGroup`, securityContext["fsGroup"]),
+    ...userOrGroupIdErrors(`${fieldPath}.runAsUser`, securityContext["runAsUser"]),
+    ...userOrGroupIdErrors(`${fieldPath}.runAsGroup`, securityContext["runAsGroup"]),
     ...listAt(securityContext, "supplementalGroups").flatMap((each, index) =>
-      idErrors(`${fieldPath}.supplementalGroups[${index}]`, each),
+      userOrGroupIdErrors(`${fieldPath}.supplementalGroups[${index}]`, each),
     ),
     ...processNamespaceErrors(spec, fieldPath),
     ...itemErrors(securityContext, `${fieldPath}.sysctls`, (sysctl, path) => {
@@ -50,8 +50,8 @@ export function containerSecurityErrors(
   const isContradictory =
     securityContext["privileged"] === true && securityContext["allowPrivilegeEscalation"] === false;
   return [
-    ...idErrors(`${fieldPath}.runAsUser`, securityContext["runAsUser"]),
-    ...idErrors(`${fieldPath}.runAsGroup`, securityContext["runAsGroup"]),
+    ...userOrGroupIdErrors(`${fieldPath}.runAsUser`, securityContext["runAsUser"]),
+    ...userOrGroupIdErrors(`${fieldPath}.runAsGroup`, securityContext["runAsGroup"]),
     ...enumErrors(securityContext, `${fieldPath}.procMount`, ["Default", "Unmasked"]),
     ...seccompErrors(securityContext, `${fieldPath}.seccompProfile`),
     ...(isContradictory
@@ -66,9 +66,12 @@ export function containerSecurityErrors(
   ];
 }
 
-function idErrors(field: string, value: JsonObject[string] | undefined): readonly FieldError[] {
-  if (typeof value !== "number" || (value >= 0 && value <= ID_MAX)) return [];
-  return [invalid(field, value, `must be between 0 and ${ID_MAX}, inclusive`)];
+function userOrGroupIdErrors(
+  field: string,
+  value: JsonObject[string] | undefined,
+): readonly FieldError[] {
+  if (typeof value !== "number" || (value >= 0 && value <= USER_OR_GROUP_ID_MAX)) return [];
+  return [invalid(field, value, `must be between 0 and ${USER_OR_GROUP_ID_MAX}, inclusive`)];
 }
 
 function processNamespaceErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
@@ -81,10 +84,11 @@ function seccompErrors(securityContext: JsonObject, fieldPath: string): readonly
   const profile = objectAt(securityContext, "seccompProfile");
   if (profile === undefined) return [];
   const type = textAt(profile, "type") ?? "";
-  const isMissing = type === "Localhost" && (textAt(profile, "localhostProfile") ?? "") === "";
+  const lacksLocalhostProfile =
+    type === "Localhost" && (textAt(profile, "localhostProfile") ?? "") === "";
   return [
     ...enumErrors({ type }, `${fieldPath}.type`, SECCOMP_TYPES),
-    ...(isMissing
+    ...(lacksLocalhostProfile
       ? [required(`${fieldPath}.localhostProfile`, "must be set when seccomp type is Localhost")]
       : []),
   ];

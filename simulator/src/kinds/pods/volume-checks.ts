@@ -47,7 +47,7 @@ const MODE_MAX = 0o777;
 
 const MODE_MESSAGE = "must be a number between 0 and 0777 (octal), both inclusive";
 
-const POD_FIELDS = [
+const DOWNWARD_API_FIELDS = [
   "metadata.annotations",
   "metadata.labels",
   "metadata.name",
@@ -77,7 +77,7 @@ const VOLUME_SOURCE_CHECKS: ReadonlyMap<string, ObjectCheck> = new Map<string, O
   ["cinder", () => []],
   ["cephfs", () => []],
   ["quobyte", () => []],
-  ["downwardAPI", (source, fieldPath) => downwardErrors(source, fieldPath)],
+  ["downwardAPI", (source, fieldPath) => downwardApiErrors(source, fieldPath)],
   ["fc", () => []],
   ["flexVolume", () => []],
   ["configMap", configMapErrors],
@@ -185,29 +185,29 @@ function ephemeralErrors(source: JsonObject, fieldPath: string): readonly FieldE
 }
 
 /** Validates a downward API source. The real server reports its errors without the item's index. */
-function downwardErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
+function downwardApiErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
     ...fileModeErrors(source, `${fieldPath}.defaultMode`),
-    ...itemErrors(source, `${fieldPath}.items`, (file) => downwardFileErrors(file, fieldPath)),
+    ...itemErrors(source, `${fieldPath}.items`, (file) => downwardApiFileErrors(file, fieldPath)),
   ];
 }
 
-function downwardFileErrors(file: JsonObject, fieldPath: string): readonly FieldError[] {
+function downwardApiFileErrors(file: JsonObject, fieldPath: string): readonly FieldError[] {
   const path = textAt(file, "path") ?? "";
   const field = objectAt(file, "fieldRef");
-  const resource = objectAt(file, "resourceFieldRef");
+  const resourceFieldRef = objectAt(file, "resourceFieldRef");
   return [
     ...(path === "" ? [required(`${fieldPath}.path`)] : []),
     ...relativePathErrors(path).map((each) => invalid(`${fieldPath}.path`, path, each)),
     ...(field === undefined
       ? []
-      : fieldReferenceErrors(field, `${fieldPath}.fieldRef`, POD_FIELDS)),
-    ...(resource === undefined || field !== undefined
+      : fieldReferenceErrors(field, `${fieldPath}.fieldRef`, DOWNWARD_API_FIELDS)),
+    ...(resourceFieldRef === undefined || field !== undefined
       ? []
-      : resourceReferenceErrors(resource, `${fieldPath}.resourceFieldRef`, {
+      : resourceReferenceErrors(resourceFieldRef, `${fieldPath}.resourceFieldRef`, {
           requiresContainerName: true,
         })),
-    ...(field === undefined && resource === undefined
+    ...(field === undefined && resourceFieldRef === undefined
       ? [required(fieldPath, "one of fieldRef and resourceFieldRef is required")]
       : []),
     ...fileModeErrors(file, `${fieldPath}.mode`),
@@ -238,7 +238,7 @@ function projectionErrors(
   });
   return [
     ...keySourceErrors,
-    ...objectErrors(source, `${fieldPath}.downwardAPI`, downwardErrors),
+    ...objectErrors(source, `${fieldPath}.downwardAPI`, downwardApiErrors),
     ...tokenErrors(source, { fieldPath, projectedPath }),
   ];
 }

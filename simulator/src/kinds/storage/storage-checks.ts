@@ -49,13 +49,13 @@ function accessModeErrors(
   fieldPath: string,
 ): readonly FieldError[] {
   const names = listAt(modes).map((each) => (typeof each === "string" ? each : ""));
-  const isMixed = names.includes("ReadWriteOncePod") && names.length > 1;
+  const mixesReadWriteOncePod = names.includes("ReadWriteOncePod") && names.length > 1;
   const detail = "may not use ReadWriteOncePod with other access modes";
   return [
     ...names
       .filter((each) => !ACCESS_MODES.includes(each))
       .map((each) => notSupported(fieldPath, each, ACCESS_MODES)),
-    ...(isMixed ? [forbidden(fieldPath, detail)] : []),
+    ...(mixesReadWriteOncePod ? [forbidden(fieldPath, detail)] : []),
   ];
 }
 
@@ -71,16 +71,16 @@ const IMMUTABLE_SPEC_MESSAGE =
 /** A claim's spec is immutable, except that a bound claim may request more storage. */
 export function claimUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
-  const previous = objectAt(live, "spec") ?? {};
+  const liveSpec = objectAt(live, "spec") ?? {};
   const isBound = textAt(live, "status", "phase") === "Bound";
   const isUnchanged = isJsonEqual(
-    immutablePart(spec, previous, isBound),
-    immutablePart(previous, previous, isBound),
+    immutablePart(spec, liveSpec, isBound),
+    immutablePart(liveSpec, liveSpec, isBound),
   );
-  const isModeSame = isJsonEqual(spec["volumeMode"], previous["volumeMode"]);
+  const isModeSame = isJsonEqual(spec["volumeMode"], liveSpec["volumeMode"]);
   return [
     ...(isUnchanged ? [] : [forbidden("spec", IMMUTABLE_SPEC_MESSAGE)]),
-    ...(isUnchanged && isBound ? shrinkErrors(spec, previous) : []),
+    ...(isUnchanged && isBound ? shrinkErrors(spec, liveSpec) : []),
     ...(isModeSame
       ? []
       : [invalid("volumeMode", spec["volumeMode"] ?? null, "field is immutable")]),
@@ -88,11 +88,11 @@ export function claimUpdateErrors(next: JsonObject, live: JsonObject): readonly 
 }
 
 /** The immutable part of the spec. `volumeName` and `storageClassName` may each be set once. */
-function immutablePart(spec: JsonObject, previous: JsonObject, isBound: boolean): JsonObject {
+function immutablePart(spec: JsonObject, liveSpec: JsonObject, isBound: boolean): JsonObject {
   const resources = objectAt(spec, "resources") ?? {};
   const { requests: _, ...otherResources } = resources;
-  const hadVolumeName = previous["volumeName"] !== undefined;
-  const hadStorageClass = previous["storageClassName"] !== undefined;
+  const hadVolumeName = liveSpec["volumeName"] !== undefined;
+  const hadStorageClass = liveSpec["storageClassName"] !== undefined;
   return {
     ...spec,
     resources: isBound ? otherResources : resources,
@@ -102,8 +102,8 @@ function immutablePart(spec: JsonObject, previous: JsonObject, isBound: boolean)
   };
 }
 
-function shrinkErrors(spec: JsonObject, previous: JsonObject): readonly FieldError[] {
-  const [size, oldSize] = [spec, previous].map((each) =>
+function shrinkErrors(spec: JsonObject, liveSpec: JsonObject): readonly FieldError[] {
+  const [size, oldSize] = [spec, liveSpec].map((each) =>
     quantityNanos(textAt(each, "resources", "requests", "storage") ?? "0"),
   );
   if (size === undefined || oldSize === undefined || size >= oldSize) return [];
@@ -177,11 +177,11 @@ function capacityErrors(capacity: JsonObject | undefined): readonly FieldError[]
 function affinityErrors(spec: JsonObject): readonly FieldError[] {
   const affinity = objectAt(spec, "nodeAffinity");
   if (affinity === undefined) return [];
-  const requiredPart = objectAt(affinity, "required");
+  const requirements = objectAt(affinity, "required");
   const fieldPath = "spec.nodeAffinity.required";
-  return requiredPart === undefined
+  return requirements === undefined
     ? [required(fieldPath, "must specify required node constraints")]
-    : nodeSelectorErrors(requiredPart, fieldPath);
+    : nodeSelectorErrors(requirements, fieldPath);
 }
 
 function sourceErrors(spec: JsonObject): readonly FieldError[] {
@@ -193,9 +193,9 @@ function sourceErrors(spec: JsonObject): readonly FieldError[] {
 
 function sourceFieldErrors(spec: JsonObject, field: string): readonly FieldError[] {
   const source = objectAt(spec, field) ?? {};
-  const requiredPart = REQUIRED_SOURCE_FIELDS.get(field) ?? [];
+  const requirements = REQUIRED_SOURCE_FIELDS.get(field) ?? [];
   return [
-    ...requiredPart.flatMap((each) => requiredStringErrors(source, `spec.${field}.${each}`)),
+    ...requirements.flatMap((each) => requiredStringErrors(source, `spec.${field}.${each}`)),
     ...(field === "local" && spec["nodeAffinity"] === undefined
       ? [required("spec.nodeAffinity", "Local volume requires node affinity")]
       : []),
@@ -212,8 +212,8 @@ const REQUIRED_SOURCE_FIELDS: ReadonlyMap<string, readonly string[]> = new Map([
 
 function recycleErrors(spec: JsonObject): readonly FieldError[] {
   const field = "spec.persistentVolumeReclaimPolicy";
-  const isRoot = textAt(spec, "hostPath", "path") === "/";
-  return isRoot && textAt(spec, "persistentVolumeReclaimPolicy") === "Recycle"
+  const isRootHostPath = textAt(spec, "hostPath", "path") === "/";
+  return isRootHostPath && textAt(spec, "persistentVolumeReclaimPolicy") === "Recycle"
     ? [forbidden(field, "may not be 'recycle' for a hostPath mount of '/'")]
     : [];
 }

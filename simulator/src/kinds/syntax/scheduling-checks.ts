@@ -43,7 +43,7 @@ export function nodeSelectorErrors(selector: JsonObject, fieldPath: string): rea
       required(`${fieldPath}.nodeSelectorTerms`, "must have at least one node selector term"),
     ];
   }
-  return itemErrors(selector, `${fieldPath}.nodeSelectorTerms`, termErrors);
+  return itemErrors(selector, `${fieldPath}.nodeSelectorTerms`, nodeSelectorTermErrors);
 }
 
 /** @see https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/ */
@@ -74,8 +74,8 @@ export function tolerationErrors(spec: JsonObject, fieldPath: string): readonly 
 }
 
 /** @see https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/ */
-export function spreadErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
-  const seen: string[] = [];
+export function topologySpreadErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
+  const seenPairs: string[] = [];
   const pairs = listAt(spec, "topologySpreadConstraints").map(
     (each) => `{${textAt(each, "topologyKey") ?? ""}, ${textAt(each, "whenUnsatisfiable") ?? ""}}`,
   );
@@ -83,8 +83,8 @@ export function spreadErrors(spec: JsonObject, fieldPath: string): readonly Fiel
     const key = textAt(constraint, "topologyKey") ?? "";
     const minDomains = numberAt(constraint, "minDomains");
     const pair = pairs[index] ?? "";
-    const isRepeated = pairs.slice(index + 1).includes(pair) && !seen.includes(pair);
-    seen.push(pair);
+    const isRepeated = pairs.slice(index + 1).includes(pair) && !seenPairs.includes(pair);
+    seenPairs.push(pair);
     return [
       ...positiveErrors(constraint["maxSkew"] ?? 0, `${path}.maxSkew`),
       ...(key === "" ? [required(`${path}.topologyKey`, "can not be empty")] : []),
@@ -124,23 +124,23 @@ function tolerationOperatorErrors(
 
 function nodeAffinityErrors(affinity: JsonObject, fieldPath: string): readonly FieldError[] {
   const field = "requiredDuringSchedulingIgnoredDuringExecution";
-  const requiredPart = objectAt(affinity, field);
+  const requiredSelector = objectAt(affinity, field);
   return [
-    ...(requiredPart === undefined
+    ...(requiredSelector === undefined
       ? []
-      : nodeSelectorErrors(requiredPart, `${fieldPath}.${field}`)),
+      : nodeSelectorErrors(requiredSelector, `${fieldPath}.${field}`)),
     ...itemErrors(
       affinity,
       `${fieldPath}.preferredDuringSchedulingIgnoredDuringExecution`,
       (term, path) => [
         ...weightErrors(term, path),
-        ...termErrors(objectAt(term, "preference") ?? {}, `${path}.preference`),
+        ...nodeSelectorTermErrors(objectAt(term, "preference") ?? {}, `${path}.preference`),
       ],
     ),
   ];
 }
 
-function termErrors(term: JsonObject, fieldPath: string): readonly FieldError[] {
+function nodeSelectorTermErrors(term: JsonObject, fieldPath: string): readonly FieldError[] {
   return itemErrors(term, `${fieldPath}.matchExpressions`, (expression, path) => {
     const key = textAt(expression, "key") ?? "";
     return [

@@ -61,17 +61,17 @@ export function removeChangedFields(
   changes: Comparison,
   writerIdentity: string,
 ): Managers {
-  const touched = unionSets(unionSets(changes.added, changes.modified), changes.removed);
-  const remaining = new Map<string, Manager>();
+  const touchedFields = unionSets(unionSets(changes.added, changes.modified), changes.removed);
+  const remainingManagers = new Map<string, Manager>();
   for (const [identity, manager] of managers) {
     const isUntouched =
-      identity === writerIdentity || isEmptySet(intersectSets(touched, manager.fields));
-    const fields = isUntouched ? manager.fields : differenceSets(manager.fields, touched);
+      identity === writerIdentity || isEmptySet(intersectSets(touchedFields, manager.fields));
+    const fields = isUntouched ? manager.fields : differenceSets(manager.fields, touchedFields);
     if (!isEmptySet(fields)) {
-      remaining.set(identity, isUntouched ? manager : { ...manager, fields });
+      remainingManagers.set(identity, isUntouched ? manager : { ...manager, fields });
     }
   }
-  return remaining;
+  return remainingManagers;
 }
 
 const UPDATERS_MAX = 10;
@@ -115,12 +115,13 @@ function moveToBucket(
     apiVersion: manager.apiVersion,
     subresource: "",
   };
-  const bucket = managerIdentity(bucketIdentity);
-  const old = result.get(bucket) ?? result.get(first);
-  if (!result.has(bucket)) result.delete(first);
+  const bucketKey = managerIdentity(bucketIdentity);
+  const baseEntry = result.get(bucketKey) ?? result.get(first);
+  if (!result.has(bucketKey)) result.delete(first);
   result.delete(identity);
-  const fields = old === undefined ? manager.fields : unionSets(manager.fields, old.fields);
-  result.set(bucket, { ...manager, ...bucketIdentity, fields });
+  const fields =
+    baseEntry === undefined ? manager.fields : unionSets(manager.fields, baseEntry.fields);
+  result.set(bucketKey, { ...manager, ...bucketIdentity, fields });
 }
 
 function compareAge([a, first]: [string, Manager], [b, second]: [string, Manager]): number {
@@ -141,7 +142,7 @@ export interface Conflict {
 export function conflictError(conflicts: readonly Conflict[]): StatusError {
   const groups = conflicts.map(({ manager, fields }) => ({
     name: formatManager(manager),
-    paths: membersFirst(fields, []).map(formatFieldPath),
+    paths: pathsInServerOrder(fields, []).map(formatFieldPath),
   }));
   const causes = groups.flatMap(({ name, paths }) =>
     paths.map((field) => ({
@@ -180,10 +181,10 @@ function formatManager({ name, operation, subresource, apiVersion }: Manager): s
  * The paths of a set in the real server's order: all paths that end at one level, then the deeper
  * ones.
  */
-function membersFirst(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
+function pathsInServerOrder(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
   const nodes = sortedNodes(set);
   return [
     ...nodes.filter(({ isMember }) => isMember).map(({ element }) => [...prefix, element]),
-    ...nodes.flatMap(({ element, children }) => membersFirst(children, [...prefix, element])),
+    ...nodes.flatMap(({ element, children }) => pathsInServerOrder(children, [...prefix, element])),
   ];
 }

@@ -114,12 +114,12 @@ interface ItemGroup {
 function diffItems(before: TypedValue, after: TypedValue): readonly ChildDifference[] {
   const live = before.kind === "list" ? before.items : [];
   const next = after.kind === "list" ? after.items : [];
-  const list = schemaOf(before) ?? schemaOf(after);
-  if (list === undefined || isJsonEqual(live, next)) return [];
-  return [...groupItems({ live, next }, list)].map(([key, itemGroup]) => ({
+  const listSchema = schemaOf(before) ?? schemaOf(after);
+  if (listSchema === undefined || isJsonEqual(live, next)) return [];
+  return [...groupItems({ live, next }, listSchema)].map(([key, itemGroup]) => ({
     element: itemGroup.element,
     key,
-    difference: diffItemGroup(itemGroup, list.items),
+    difference: diffItemGroup(itemGroup, listSchema.items),
   }));
 }
 
@@ -130,26 +130,28 @@ function groupItems(
   const groups = new Map<string, ItemGroup>();
   for (const side of ["live", "next"] as const) {
     for (const item of lists[side]) {
-      const identified = itemElement(item, schema);
-      if (identified.kind === "invalid") continue;
-      const group = groups.get(identified.key) ?? {
-        element: identified.element,
+      const itemIdentity = itemElement(item, schema);
+      if (itemIdentity.kind === "invalid") continue;
+      const group = groups.get(itemIdentity.key) ?? {
+        element: itemIdentity.element,
         live: [],
         next: [],
       };
       group[side].push(item);
-      groups.set(identified.key, group);
+      groups.set(itemIdentity.key, group);
     }
   }
   return groups;
 }
 
-function diffItemGroup({ live, next }: ItemGroup, items: Schema | undefined): Difference {
-  if (live.length < 2 && next.length < 2) return diffValues(live[0], next[0], items);
+function diffItemGroup({ live, next }: ItemGroup, itemSchema: Schema | undefined): Difference {
+  if (live.length < 2 && next.length < 2) return diffValues(live[0], next[0], itemSchema);
   if (live.length > 1 && next.length > 1) return isJsonEqual(live, next) ? UNCHANGED : MODIFIED;
   // An item became duplicated or stopped being so. That counts as a removal plus an addition.
   const singleItemDifference =
-    live.length > 1 ? diffValues(undefined, next[0], items) : diffValues(live[0], undefined, items);
+    live.length > 1
+      ? diffValues(undefined, next[0], itemSchema)
+      : diffValues(live[0], undefined, itemSchema);
   return {
     ...singleItemDifference,
     selfChanges: [...singleItemDifference.selfChanges, live.length > 1 ? "removed" : "added"],
@@ -190,13 +192,13 @@ export function allPaths(value: Json, schema: Schema | undefined): FieldSet {
     return { nodes };
   }
   for (const item of typedValue.items) {
-    const identified = itemElement(item, typedValue.schema);
-    if (identified.kind === "invalid") continue;
+    const itemIdentity = itemElement(item, typedValue.schema);
+    if (itemIdentity.kind === "invalid") continue;
     // Duplicate items are ambiguous, so they have no child paths.
-    const children = nodes.has(identified.key)
+    const children = nodes.has(itemIdentity.key)
       ? EMPTY_SET
       : allPaths(item, typedValue.schema.items);
-    nodes.set(identified.key, { element: identified.element, isMember: true, children });
+    nodes.set(itemIdentity.key, { element: itemIdentity.element, isMember: true, children });
   }
   return { nodes };
 }

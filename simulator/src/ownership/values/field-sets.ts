@@ -15,7 +15,7 @@ import {
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
-import { classifyValue, fieldTypeOf, isDeduced, itemElement } from "./typed-value.ts";
+import { classifyValue, fieldTypeOf, isUntyped, itemElement } from "./typed-value.ts";
 
 /**
  * The paths that an applied configuration owns: leaves, list items, map keys, and empty maps or
@@ -27,13 +27,13 @@ export function toFieldSet(value: Json, schema: Schema | undefined): FieldSet {
     case "leaf":
       return EMPTY_SET;
     case "list":
-      return itemsSet(typedValue.items, typedValue.schema);
+      return fieldSetOfList(typedValue.items, typedValue.schema);
     case "map":
-      return fieldsSet(typedValue.fields, typedValue.schema);
+      return fieldSetOfMap(typedValue.fields, typedValue.schema);
   }
 }
 
-function fieldsSet(fields: JsonObject, schema: Schema): FieldSet {
+function fieldSetOfMap(fields: JsonObject, schema: Schema): FieldSet {
   const nodes = new Map<string, FieldNode>();
   for (const [name, value] of Object.entries(fields)) {
     const type = fieldTypeOf(schema, name);
@@ -48,13 +48,13 @@ function fieldsSet(fields: JsonObject, schema: Schema): FieldSet {
   return nodes.size === 0 ? EMPTY_SET : { nodes };
 }
 
-function itemsSet(items: readonly Json[], list: Schema): FieldSet {
+function fieldSetOfList(items: readonly Json[], listSchema: Schema): FieldSet {
   const nodes = new Map<string, FieldNode>();
   for (const item of items) {
-    const identified = itemElement(item, list);
-    if (identified.kind === "invalid") continue;
-    const children = nodes.has(identified.key) ? EMPTY_SET : toFieldSet(item, list.items);
-    nodes.set(identified.key, { element: identified.element, isMember: true, children });
+    const itemIdentity = itemElement(item, listSchema);
+    if (itemIdentity.kind === "invalid") continue;
+    const children = nodes.has(itemIdentity.key) ? EMPTY_SET : toFieldSet(item, listSchema.items);
+    nodes.set(itemIdentity.key, { element: itemIdentity.element, isMember: true, children });
   }
   return { nodes };
 }
@@ -91,7 +91,7 @@ function isAtomicType(schema: Schema): boolean {
 }
 
 function childSchema(schema: Schema, { element }: FieldNode): Schema | undefined {
-  if (isDeduced(schema)) return undefined;
+  if (isUntyped(schema)) return undefined;
   return element.kind === "field" ? fieldTypeOf(schema, element.name).schema : schema.items;
 }
 

@@ -24,10 +24,10 @@ function merge(live: Json, config: Json, schema: Schema | undefined): Json {
     return mergeFields(before.fields, after.fields, before.schema);
   }
   if (before.kind === "list" && after.kind === "list" && hasChildren(before)) {
-    const list = before.schema;
+    const listSchema = before.schema;
     return mergeLists(
       { live: before.items, config: after.items },
-      { list, mergeItem: (item, other) => merge(item, other, list.items) },
+      { listSchema, mergeItem: (item, other) => merge(item, other, listSchema.items) },
     );
   }
   return config;
@@ -39,14 +39,14 @@ function hasChildren(typedValue: TypedValue): boolean {
 }
 
 function mergeFields(live: JsonObject, config: JsonObject, schema: Schema): JsonObject {
-  const changed = Object.entries(config).map(([name, value]): readonly [string, Json] => {
+  const mergedEntries = Object.entries(config).map(([name, value]): readonly [string, Json] => {
     const liveValue = valueAt(live, name);
     return [
       name,
       liveValue === undefined ? value : merge(liveValue, value, fieldTypeOf(schema, name).schema),
     ];
   });
-  return { ...live, ...Object.fromEntries(changed) };
+  return { ...live, ...Object.fromEntries(mergedEntries) };
 }
 
 interface Lists {
@@ -55,7 +55,7 @@ interface Lists {
 }
 
 interface MergeOptions {
-  readonly list: Schema;
+  readonly listSchema: Schema;
   readonly mergeItem: (live: Json, config: Json) => Json;
 }
 
@@ -68,8 +68,8 @@ interface MergeOptions {
  * skipped until their turn. The rest of the configuration is appended.
  */
 function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Json[] {
-  const before = groupBy(live, (item) => itemKey(item, options.list));
-  const configItems = config.map((item) => ({ item, key: itemKey(item, options.list) }));
+  const before = groupBy(live, (item) => itemKey(item, options.listSchema));
+  const configItems = config.map((item) => ({ item, key: itemKey(item, options.listSchema) }));
   const configKeys = new Set(configItems.map(({ key }) => key));
   const sharedIndices = configItems.flatMap(({ key }, index) => (before.has(key) ? [index] : []));
   const merged: Json[] = [];
@@ -86,14 +86,15 @@ function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Js
     emittedCount = end;
   }
   for (const item of live) {
-    const key = itemKey(item, options.list);
-    const next = sharedIndices[0];
+    const key = itemKey(item, options.listSchema);
+    const nextSharedIndex = sharedIndices[0];
     if (!configKeys.has(key)) merged.push(item);
     // All shared items are merged, so this live item is a duplicate. The next configured item
     // replaces it.
-    else if (next === undefined) emitConfigUntil(Math.min(emittedCount + 1, configItems.length));
-    else if (configItems[next]?.key === key) {
-      emitConfigUntil(next + 1);
+    else if (nextSharedIndex === undefined)
+      emitConfigUntil(Math.min(emittedCount + 1, configItems.length));
+    else if (configItems[nextSharedIndex]?.key === key) {
+      emitConfigUntil(nextSharedIndex + 1);
       sharedIndices.shift();
     }
   }
@@ -102,7 +103,7 @@ function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Js
 }
 
 /** The key of a list item. All invalid items share the empty key. */
-function itemKey(item: Json, list: Schema): string {
-  const identified = itemElement(item, list);
-  return identified.kind === "element" ? identified.key : "";
+function itemKey(item: Json, listSchema: Schema): string {
+  const itemIdentity = itemElement(item, listSchema);
+  return itemIdentity.kind === "element" ? itemIdentity.key : "";
 }

@@ -38,13 +38,13 @@ export function pruneDroppedFields(
   schema: Schema,
 ): JsonObject {
   if (isEmptySet(differenceSets(previousFields, applierFields))) return merged;
-  const kept = otherFieldSets.reduce(unionSets, applierFields);
+  const keptFields = otherFieldSets.reduce(unionSets, applierFields);
   const allMembers = membersOf(merged, schema);
   const previousMembers = ensureNamedFieldsAreMembers(previousFields, schema);
   const membersAfterRemoval = membersOf(removePaths(merged, previousMembers, schema), schema);
   const unownedMembers = differenceSets(
     allMembers,
-    unionSets(membersAfterRemoval, ensureNamedFieldsAreMembers(kept, schema)),
+    unionSets(membersAfterRemoval, ensureNamedFieldsAreMembers(keptFields, schema)),
   );
   const survivingMembers = membersOf(removePaths(merged, unownedMembers, schema), schema);
   return removePaths(
@@ -98,8 +98,9 @@ function removeChildPaths(value: Json, set: FieldSet, schema: Schema | undefined
     case "list":
       return nullIfEmpty(
         typedValue.items.flatMap((item) => {
-          const identified = itemElement(item, typedValue.schema);
-          const node = identified.kind === "element" ? set.nodes.get(identified.key) : undefined;
+          const itemIdentity = itemElement(item, typedValue.schema);
+          const node =
+            itemIdentity.kind === "element" ? set.nodes.get(itemIdentity.key) : undefined;
           if (node === undefined) return [item];
           return node.isMember
             ? []
@@ -112,14 +113,16 @@ function removeChildPaths(value: Json, set: FieldSet, schema: Schema | undefined
 }
 
 function removeFields(fields: JsonObject, set: FieldSet, schema: Schema): Json {
-  const kept = Object.entries(fields).flatMap(([name, value]): (readonly [string, Json])[] => {
-    // `f:<name>` is the key of a named field, as in `fieldsV1`.
-    const node = set.nodes.get(`f:${name}`);
-    if (node === undefined) return [[name, value]];
-    if (node.isMember) return [];
-    return [[name, removeChildPaths(value, node.children, fieldTypeOf(schema, name).schema)]];
-  });
-  return kept.length === 0 ? null : Object.fromEntries(kept);
+  const keptFields = Object.entries(fields).flatMap(
+    ([name, value]): (readonly [string, Json])[] => {
+      // `f:<name>` is the key of a named field, as in `fieldsV1`.
+      const node = set.nodes.get(`f:${name}`);
+      if (node === undefined) return [[name, value]];
+      if (node.isMember) return [];
+      return [[name, removeChildPaths(value, node.children, fieldTypeOf(schema, name).schema)]];
+    },
+  );
+  return keptFields.length === 0 ? null : Object.fromEntries(keptFields);
 }
 
 /**

@@ -94,25 +94,25 @@ function checkItems(
 ): readonly string[] {
   const { schema, path } = node;
   const itemSchema = schema.items;
-  const seen = new Set<string>();
+  const seenKeys = new Set<string>();
   const errors: string[] = [];
   for (const [index, value] of items.entries()) {
-    const identified: ReturnType<typeof itemElement> =
+    const itemIdentity: ReturnType<typeof itemElement> =
       schema.listType === "atomic"
         ? { kind: "element", element: { kind: "index", index }, key: String(index) }
         : itemElement(value, schema);
-    if (identified.kind === "invalid") {
-      return [...errors, errorAt(node, `element ${index}: ${identified.message}`)];
+    if (itemIdentity.kind === "invalid") {
+      return [...errors, errorAt(node, `element ${index}: ${itemIdentity.message}`)];
     }
-    if (seen.has(identified.key) && !options.isLive) {
+    if (seenKeys.has(itemIdentity.key) && !options.isLive) {
       errors.push(
-        errorAt(node, `duplicate entries for key ${formatFieldPath([identified.element])}`),
+        errorAt(node, `duplicate entries for key ${formatFieldPath([itemIdentity.element])}`),
       );
     }
-    seen.add(identified.key);
+    seenKeys.add(itemIdentity.key);
     if (itemSchema === undefined) continue;
     errors.push(
-      ...checkValue({ value, schema: itemSchema, path: [...path, identified.element] }, options),
+      ...checkValue({ value, schema: itemSchema, path: [...path, itemIdentity.element] }, options),
     );
   }
   return errors;

@@ -26,9 +26,9 @@ interface FieldType {
 }
 
 /** The schema of untyped content. Its maps are owned by key, and its lists whole. */
-const DEDUCED: Schema = createSchema({ type: "any", preservesUnknownFields: true });
+const UNTYPED_SCHEMA: Schema = createSchema({ type: "any", preservesUnknownFields: true });
 const NO_FIELDS: JsonObject = {};
-const UNTYPED_KEY: FieldType = { schema: DEDUCED, isDeclared: false };
+const UNTYPED_KEY: FieldType = { schema: UNTYPED_SCHEMA, isDeclared: false };
 const UNKNOWN_FIELD: FieldType = { schema: undefined, isDeclared: false };
 
 /**
@@ -55,14 +55,14 @@ export function fieldTypeOf(schema: Schema, name: string): FieldType {
 }
 
 /** Whether the schema allows any type, so that the structure is deduced from the value. */
-export function isDeduced(schema: Schema): boolean {
+export function isUntyped(schema: Schema): boolean {
   // Untyped content is owned field by field in a CRD. In a built-in kind it has a type name, such
   // as `RawExtension`, and is owned as a whole.
   return schema.type === "any" && schema.typeName === "";
 }
 
 function isGranularMap(schema: Schema): boolean {
-  return schema.type === "object" ? !schema.isAtomic : isDeduced(schema);
+  return schema.type === "object" ? !schema.isAtomic : isUntyped(schema);
 }
 
 /** An object without declared properties accepts any key. */
@@ -82,30 +82,32 @@ type ItemElement =
  * Identifies an item of a set or keyed list. An omitted key takes its default, and an item needs at
  * least one key.
  */
-export function itemElement(item: Json, list: Schema): ItemElement {
-  return list.listType === "map" ? keyedElement(item, list) : setElement(item);
+export function itemElement(item: Json, listSchema: Schema): ItemElement {
+  return listSchema.listType === "map" ? keyedElement(item, listSchema) : setElement(item);
 }
 
-function keyedElement(item: Json, list: Schema): ItemElement {
+function keyedElement(item: Json, listSchema: Schema): ItemElement {
   if (item === null) return invalidItem("associative list with keys may not have a null element");
   if (!isJsonObject(item)) {
     return invalidItem("associative list with keys may not have non-map elements");
   }
   const keys = new Map<string, Json>();
-  for (const name of list.mapKeys.toSorted(compareText)) {
-    const value = keyOf(item, name, list);
+  for (const name of listSchema.mapKeys.toSorted(compareText)) {
+    const value = keyOf(item, name, listSchema);
     if (value !== undefined) keys.set(name, value);
   }
   if (keys.size > 0) return elementOf({ kind: "key", keys });
-  const names = list.mapKeys.map((name) => JSON.stringify(name)).join(" ");
+  const names = listSchema.mapKeys.map((name) => JSON.stringify(name)).join(" ");
   return invalidItem(
     `associative list with keys has an element that omits all key fields [${names}] (and doesn't have default values for any key fields)`,
   );
 }
 
-function keyOf(item: JsonObject, name: string, list: Schema): Json | undefined {
+function keyOf(item: JsonObject, name: string, listSchema: Schema): Json | undefined {
   const declared = Object.hasOwn(item, name) ? item[name] : undefined;
-  return declared ?? (declared === null ? null : list.items?.properties.get(name)?.defaultValue);
+  return (
+    declared ?? (declared === null ? null : listSchema.items?.properties.get(name)?.defaultValue)
+  );
 }
 
 function setElement(item: Json): ItemElement {

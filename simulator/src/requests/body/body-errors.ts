@@ -13,20 +13,20 @@ import type { BodyType } from "./body-type.ts";
 import { scanJson } from "./json-scan.ts";
 import { nonObjectType, objectOrEmpty } from "./parsed-body.ts";
 
-const VERSION_STRUCT = String.raw`struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }`;
+const GO_TYPE_META_STRUCT = String.raw`struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }`;
 
 /** The error if apiVersion and kind cannot be read, or `undefined`. */
 export function typeMetaDecodeError(value: Json): string | undefined {
   const jsonType = nonObjectType(value);
   if (jsonType !== undefined) {
     return typeMetaError(
-      `json: cannot unmarshal ${jsonType} into Go value of type ${VERSION_STRUCT}`,
+      `json: cannot unmarshal ${jsonType} into Go value of type ${GO_TYPE_META_STRUCT}`,
     );
   }
   for (const field of ["apiVersion", "kind"]) {
-    const declared = objectOrEmpty(value)[field];
-    if (declared === undefined || declared === null || typeof declared === "string") continue;
-    const actualType = isJsonObject(declared) ? "object" : (nonObjectType(declared) ?? "");
+    const sentValue = objectOrEmpty(value)[field];
+    if (sentValue === undefined || sentValue === null || typeof sentValue === "string") continue;
+    const actualType = isJsonObject(sentValue) ? "object" : (nonObjectType(sentValue) ?? "");
     return typeMetaError(
       `json: cannot unmarshal ${actualType} into Go struct field .${field} of type string`,
     );
@@ -44,25 +44,25 @@ export function typeMetaError(reason: string): string {
 
 /** The error if an object declares another type than the expected built-in one, or `undefined`. */
 export function typeMismatchError(
-  declared: JsonObject,
+  sentValue: JsonObject,
   { type, catalogue }: { type: BodyType; catalogue: Catalogue },
 ): string | undefined {
-  const { kind, apiVersion } = typeMetaOf(declared);
+  const { kind, apiVersion } = typeMetaOf(sentValue);
   if (kind === type.kind && apiVersion === apiVersionOf(type)) return undefined;
   const [version = "", group = ""] = apiVersion.split("/").toReversed();
   const unknown = `converting (${version}.${kind}) to (${internalName(type)}): unknown conversion`;
-  if (isList({ group, version, kind }, catalogue)) return unknown;
+  if (isListKind({ group, version, kind }, catalogue)) return unknown;
   const resource = catalogue.ofKind({ group, version, kind });
   if (resource === undefined || resource.isCustom) {
     return `no kind "${kind}" is registered for version "${apiVersion}" in scheme "pkg/runtime/scheme.go:110"`;
   }
   // The real server decodes it as its declared type before it notices the mismatch.
-  const { decodeError: error } = decodeObject(declared, resource.schema);
+  const { decodeError: error } = decodeObject(sentValue, resource.schema);
   return error ?? unknown;
 }
 
 /** Whether it is `List`, or the list kind of a built-in kind. */
-function isList(
+function isListKind(
   { group, version, kind }: { group: string; version: string; kind: string },
   catalogue: Catalogue,
 ): boolean {
@@ -101,7 +101,7 @@ function internalName({ group, kind }: BodyType): string {
 }
 
 /** The unknown and duplicate fields of a body. */
-interface StrictFindings {
+interface StrictViolations {
   /** The JSON body, for ordering the errors. Empty for YAML. */
   readonly body: string;
   readonly unknownFields: readonly string[];
@@ -111,18 +111,18 @@ interface StrictFindings {
 }
 
 /** `unknown field …` and `duplicate field …`, in the order in which the server finds them. */
-export function strictErrors(strictFindings: StrictFindings): readonly string[] {
-  const { unknownFields } = strictFindings;
-  const duplicates = strictFindings.isCustom
-    ? strictFindings.duplicates
-    : duplicatesInKnownFields(strictFindings);
+export function strictErrors(violations: StrictViolations): readonly string[] {
+  const { unknownFields } = violations;
+  const duplicates = violations.isCustom
+    ? violations.duplicates
+    : duplicatesInKnownFields(violations);
   const unknown = unknownFields.map((field) => `unknown field "${field}"`);
-  const duplicate = duplicateErrors(duplicates);
-  if (unknown.length === 0) return duplicate;
-  if (strictFindings.isCustom) return [...duplicate, ...unknown];
-  return duplicate.length + unknown.length === 1 || strictFindings.body === ""
-    ? [...unknown, ...duplicate]
-    : sortByPosition({ ...strictFindings, duplicates });
+  const duplicateMessages = duplicateErrors(duplicates);
+  if (unknown.length === 0) return duplicateMessages;
+  if (violations.isCustom) return [...duplicateMessages, ...unknown];
+  return duplicateMessages.length + unknown.length === 1 || violations.body === ""
+    ? [...unknown, ...duplicateMessages]
+    : sortByPosition({ ...violations, duplicates });
 }
 
 /** `duplicate field …` for each repeated key. */
@@ -137,7 +137,7 @@ export function duplicateErrors(duplicates: ReadonlyMap<string, number>): readon
 function duplicatesInKnownFields({
   unknownFields,
   duplicates,
-}: StrictFindings): ReadonlyMap<string, number> {
+}: StrictViolations): ReadonlyMap<string, number> {
   if (duplicates.size === 0) return duplicates;
   return new Map(
     [...duplicates].filter(
@@ -150,7 +150,7 @@ function duplicatesInKnownFields({
 }
 
 /** Sorts the errors by their position in the body. */
-function sortByPosition({ body, unknownFields, duplicates }: StrictFindings): readonly string[] {
+function sortByPosition({ body, unknownFields, duplicates }: StrictViolations): readonly string[] {
   const { offsets } = scanJson(body, { withOffsets: true });
   const errors = [
     ...unknownFields.map((field) => ({

@@ -92,9 +92,9 @@ export function decodeFields(
 }
 
 /** Repeated keys as the YAML decoder lists them in one error. */
-function yamlErrors(repeats: readonly string[]): readonly string[] {
-  if (repeats.length === 0) return [];
-  return [`yaml: unmarshal errors:\n${repeats.map((each) => `  ${each}`).join("\n")}`];
+function yamlErrors(duplicateKeyMessages: readonly string[]): readonly string[] {
+  if (duplicateKeyMessages.length === 0) return [];
+  return [`yaml: unmarshal errors:\n${duplicateKeyMessages.map((each) => `  ${each}`).join("\n")}`];
 }
 
 /** Parses a JSON or YAML body. @throws {StatusError} 415. */

@@ -71,9 +71,9 @@ export function ensureNamespaceMatches(object: JsonObject, call: ObjectCall): Js
  * @throws {StatusError} 400.
  */
 export function ensureIdentityMatches(object: JsonObject, call: ObjectCall): JsonObject {
-  const matched = ensureNamespaceMatches(object, call);
+  const withNamespace = ensureNamespaceMatches(object, call);
   const name = textAt(object, "metadata", "name") ?? "";
-  if (name === call.name) return matched;
+  if (name === call.name) return withNamespace;
   throw badRequest(
     name === ""
       ? `the name of the object (${call.name} based on URL) was undeterminable: name must be provided`

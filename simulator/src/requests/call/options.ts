@@ -25,7 +25,7 @@ type OptionsKind = "CreateOptions" | "UpdateOptions" | "PatchOptions";
 
 /** The maximum length of a field manager's name, in bytes. */
 const MANAGER_SIZE_MAX = 128;
-const VALIDATIONS = ["", "Ignore", "Strict", "Warn"];
+const FIELD_VALIDATION_VALUES = ["", "Ignore", "Strict", "Warn"];
 const APPLY_TYPES: ReadonlySet<string> = new Set([APPLY_PATCH, "application/apply-patch+cbor"]);
 
 /**
@@ -91,8 +91,8 @@ function isPrintable(character: string): boolean {
 }
 
 function fieldValidationErrors(value: string): readonly FieldError[] {
-  if (VALIDATIONS.includes(value)) return [];
-  return [notSupported("fieldValidation", value, VALIDATIONS)];
+  if (FIELD_VALIDATION_VALUES.includes(value)) return [];
+  return [notSupported("fieldValidation", value, FIELD_VALIDATION_VALUES)];
 }
 
 function validationOf(value: string | null): WriteOptions["fieldValidation"] {
@@ -102,8 +102,8 @@ function validationOf(value: string | null): WriteOptions["fieldValidation"] {
 function managerOf({ query, userAgent }: ObjectCall): string {
   const explicitName = query.get("fieldManager") ?? "";
   if (explicitName !== "") return explicitName;
-  const agent = userAgent.split("/", 1)[0] ?? "";
-  return Array.from(agent).filter(isPrintable).join("").slice(0, MANAGER_SIZE_MAX);
+  const clientName = userAgent.split("/", 1)[0] ?? "";
+  return Array.from(clientName).filter(isPrintable).join("").slice(0, MANAGER_SIZE_MAX);
 }
 
 /** Parses a boolean query parameter. Only `0` and `false` are false. */

@@ -39,7 +39,7 @@ interface DeletionContext {
   readonly now: number;
 }
 
-const FINALIZERS: Readonly<Record<Propagation, readonly string[]>> = {
+const FINALIZERS_BY_PROPAGATION: Readonly<Record<Propagation, readonly string[]>> = {
   Orphan: ["orphan"],
   Foreground: ["foregroundDeletion"],
   Background: [],
@@ -88,12 +88,12 @@ function markObject(live: JsonObject, deletion: DeletionContext): JsonObject {
  * the first delete.
  */
 function shortenGracePeriod(object: JsonObject, { options, now }: DeletionContext): JsonObject {
-  const previous = numberAt(object, "metadata", "deletionGracePeriodSeconds") ?? 0;
-  const requested = options.graceSeconds ?? previous;
+  const previousGraceSeconds = numberAt(object, "metadata", "deletionGracePeriodSeconds") ?? 0;
+  const requested = options.graceSeconds ?? previousGraceSeconds;
   const graceSeconds = requested < 0 ? 1 : requested;
-  if (graceSeconds >= previous) return object;
-  const end = textAt(object, "metadata", "deletionTimestamp") ?? "";
-  const nextEndMs = Date.parse(end) + (graceSeconds - previous) * 1_000;
+  if (graceSeconds >= previousGraceSeconds) return object;
+  const deletionTimestamp = textAt(object, "metadata", "deletionTimestamp") ?? "";
+  const nextEndMs = Date.parse(deletionTimestamp) + (graceSeconds - previousGraceSeconds) * 1_000;
   const isExpired = nextEndMs < now;
   return withMetadata(object, {
     deletionTimestamp: formatTimestamp(isExpired ? now : nextEndMs),
@@ -143,14 +143,17 @@ function setPropagationFinalizer(
   const propagation = options.propagation ?? defaultPropagation(resource);
   const current = textsAt(live, "metadata", "finalizers");
   const others = current.filter((each) => each !== "orphan" && each !== "foregroundDeletion");
-  const next = [...others, ...FINALIZERS[propagation]];
-  if (next.join() === current.join()) return live;
+  const nextFinalizers = [...others, ...FINALIZERS_BY_PROPAGATION[propagation]];
+  if (nextFinalizers.join() === current.join()) return live;
   const { finalizers: _, ...metadata } = objectAt(live, "metadata") ?? {};
-  return { ...live, metadata: next.length === 0 ? metadata : { ...metadata, finalizers: next } };
+  return {
+    ...live,
+    metadata: nextFinalizers.length === 0 ? metadata : { ...metadata, finalizers: nextFinalizers },
+  };
 }
 
 /** The kinds whose delete returns the object instead of a `Status`. */
-const RETURNS_OBJECT: ReadonlySet<string> = new Set([
+const KINDS_RETURNING_DELETED_OBJECT: ReadonlySet<string> = new Set([
   "Pod",
   "Service",
   "ServiceAccount",
@@ -171,7 +174,7 @@ const ORPHANED_PODS_WARNING =
   "child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning";
 
 export function returnsDeletedObject(resource: Resource): boolean {
-  return RETURNS_OBJECT.has(groupKind(resource));
+  return KINDS_RETURNING_DELETED_OBJECT.has(groupKind(resource));
 }
 
 function defaultPropagation(resource: Resource): Propagation {

@@ -116,8 +116,8 @@ export function removeObject(removal: Removal): { object: JsonObject; isRemoved:
   const lastState = isMarked ? marked : live;
   if (options.isDryRun) return { object: lastState, isRemoved };
   const stored = isMarked ? context.store.put(locationOf(call), marked) : live;
-  const removed = isRemoved ? (context.store.remove(locationOf(call)) ?? stored) : stored;
-  return { object: convertToVersion(removed, resource), isRemoved };
+  const finalObject = isRemoved ? (context.store.remove(locationOf(call)) ?? stored) : stored;
+  return { object: convertToVersion(finalObject, resource), isRemoved };
 }
 
 function checkPreconditions(removal: Removal): void {
@@ -167,7 +167,7 @@ const PROPAGATIONS: readonly Propagation[] = ["Foreground", "Background", "Orpha
  * not DeleteOptions.
  */
 export function readDeleteOptions(call: ObjectCall): DeleteOptions {
-  const rawOptions = call.body === "" ? fromQuery(call.query) : fromBody(call);
+  const rawOptions = call.body === "" ? rawOptionsFromQuery(call.query) : rawOptionsFromBody(call);
   const errors = deleteOptionErrors(rawOptions);
   if (errors.length > 0) {
     throw invalidObject({ group: "meta.k8s.io", kind: "DeleteOptions", name: "" }, errors);
@@ -191,7 +191,7 @@ function propagationOf(
   return PROPAGATIONS.find((each) => each === policy);
 }
 
-function fromQuery(query: URLSearchParams): JsonObject {
+function rawOptionsFromQuery(query: URLSearchParams): JsonObject {
   const seconds = query.get("gracePeriodSeconds");
   const orphanDependents = query.get("orphanDependents");
   const policy = query.get("propagationPolicy");
@@ -205,7 +205,7 @@ function fromQuery(query: URLSearchParams): JsonObject {
   };
 }
 
-function fromBody(call: ObjectCall): JsonObject {
+function rawOptionsFromBody(call: ObjectCall): JsonObject {
   const parsed = parseBody(call);
   if (!parsed.ok) throw unclassifiedError(parsed.error);
   const typeError = typeMetaDecodeError(parsed.value);

@@ -29,7 +29,7 @@ const STANDARD_FINALIZERS: ReadonlySet<string> = new Set([
 ]);
 
 /** The built-in groups that accept finalizers without a domain. */
-const ALLOWS_UNQUALIFIED_FINALIZERS: ReadonlySet<string> = new Set([
+const GROUPS_ALLOWING_UNQUALIFIED_FINALIZERS: ReadonlySet<string> = new Set([
   "admissionregistration.k8s.io",
   "apiextensions.k8s.io",
   "apiregistration.k8s.io",
@@ -42,7 +42,7 @@ export function checkMetadata(object: JsonObject, resource: Resource): readonly 
   const metadata = objectAt(object, "metadata") ?? {};
   return [
     ...nameErrors(metadata, nameRuleOf(resource)),
-    ...commonErrors(metadata),
+    ...labelAnnotationAndOwnerErrors(metadata),
     ...finalizerErrors(metadata),
     ...unqualifiedFinalizerErrors(metadata, resource),
   ];
@@ -64,7 +64,7 @@ export function nameErrors(metadata: JsonObject, rule: NameRule): readonly Field
 }
 
 /** Validates labels, annotations and owner references. */
-export function commonErrors(metadata: JsonObject): readonly FieldError[] {
+export function labelAnnotationAndOwnerErrors(metadata: JsonObject): readonly FieldError[] {
   return [
     ...labelErrors(objectAt(metadata, "labels") ?? {}, "metadata.labels"),
     ...annotationErrors(objectAt(metadata, "annotations") ?? {}),
@@ -98,7 +98,7 @@ export function unqualifiedFinalizerErrors(
   metadata: JsonObject,
   resource: Resource,
 ): readonly FieldError[] {
-  if (resource.isCustom || ALLOWS_UNQUALIFIED_FINALIZERS.has(resource.group)) return [];
+  if (resource.isCustom || GROUPS_ALLOWING_UNQUALIFIED_FINALIZERS.has(resource.group)) return [];
   return textsAt(metadata, "finalizers").flatMap((name, index) => {
     if (name.includes("/") || STANDARD_FINALIZERS.has(name)) return [];
     const field = `metadata.finalizers[${String(index)}]`;

@@ -13,7 +13,7 @@ import type { Resource } from "../../kinds/model/resource.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import {
   checkMetadata,
-  commonErrors,
+  labelAnnotationAndOwnerErrors,
   finalizerErrors,
   nameErrors,
   unqualifiedFinalizerErrors,
@@ -41,17 +41,18 @@ export function checkMetadataUpdate(
   const metadata = objectAt(next, "metadata") ?? {};
   const updateErrors = [
     ...changeErrors(metadata, objectAt(live, "metadata") ?? {}),
-    ...commonErrors(metadata),
+    ...labelAnnotationAndOwnerErrors(metadata),
   ];
   const genericErrors = [
     ...nameErrors(metadata, pathSegmentErrors),
-    ...commonErrors(metadata),
+    ...labelAnnotationAndOwnerErrors(metadata),
     ...finalizerErrors(metadata),
     ...updateErrors,
   ];
-  if (genericErrors.length === 0 && (resource.isCustom || isValid(next, resource))) return [];
+  if (genericErrors.length === 0 && (resource.isCustom || hasValidMetadata(next, resource)))
+    return [];
   const unqualifiedErrors = unqualifiedFinalizerErrors(metadata, resource);
-  const { updateCheckCount, createCheckCount } = metadataChecksOf(call);
+  const { updateCheckCount, createCheckCount } = metadataCheckCountsOf(call);
   const createErrors = checkMetadata(next, resource);
   return [
     ...genericErrors,
@@ -63,16 +64,16 @@ export function checkMetadataUpdate(
   ];
 }
 
-function isValid(object: JsonObject, resource: Resource): boolean {
+function hasValidMetadata(object: JsonObject, resource: Resource): boolean {
   return checkMetadata(object, resource).length === 0;
 }
 
-function changeErrors(metadata: JsonObject, previous: JsonObject): readonly FieldError[] {
+function changeErrors(metadata: JsonObject, liveMetadata: JsonObject): readonly FieldError[] {
   return [
-    ...newFinalizerErrors(metadata, previous),
+    ...newFinalizerErrors(metadata, liveMetadata),
     ...IMMUTABLE_FIELDS.flatMap((field): readonly FieldError[] => {
       const value: Json | undefined = metadata[field];
-      if (isJsonEqual(value, previous[field])) return [];
+      if (isJsonEqual(value, liveMetadata[field])) return [];
       return [
         {
           kind: "immutable",
@@ -86,9 +87,9 @@ function changeErrors(metadata: JsonObject, previous: JsonObject): readonly Fiel
 }
 
 /** A terminating object cannot get new finalizers. */
-function newFinalizerErrors(metadata: JsonObject, previous: JsonObject): readonly FieldError[] {
-  if (previous["deletionTimestamp"] === undefined) return [];
-  const existingFinalizers = textsAt(previous, "finalizers");
+function newFinalizerErrors(metadata: JsonObject, liveMetadata: JsonObject): readonly FieldError[] {
+  if (liveMetadata["deletionTimestamp"] === undefined) return [];
+  const existingFinalizers = textsAt(liveMetadata, "finalizers");
   const added = textsAt(metadata, "finalizers").filter(
     (each) => !existingFinalizers.includes(each),
   );
@@ -142,19 +143,24 @@ const CREATE_CHECK_COUNTS: ReadonlyMap<string, number> = new Map([
 ]);
 
 /** The kinds that do not validate metadata themselves. */
-const SKIPS_METADATA: ReadonlySet<string> = new Set(["Event", "PodDisruptionBudget.policy"]);
+const KINDS_WITHOUT_METADATA_CHECK: ReadonlySet<string> = new Set([
+  "Event",
+  "PodDisruptionBudget.policy",
+]);
 
 /** The kinds that do not validate metadata in a status update. */
-const SKIPS_METADATA_ON_STATUS: ReadonlySet<string> = new Set(["CronJob.batch"]);
+const KINDS_WITHOUT_METADATA_CHECK_ON_STATUS: ReadonlySet<string> = new Set(["CronJob.batch"]);
 
 /**
  * How often kube-apiserver 1.34 validates the metadata of a write, counted from the causes in its
  * errors.
  */
-function metadataChecksOf({ resource, subresource }: ObjectCall): MetadataCheckCounts {
+function metadataCheckCountsOf({ resource, subresource }: ObjectCall): MetadataCheckCounts {
   const kind = groupKind(resource);
   const isStatus = subresource === "status";
-  const isUnchecked = SKIPS_METADATA.has(kind) || (isStatus && SKIPS_METADATA_ON_STATUS.has(kind));
+  const isUnchecked =
+    KINDS_WITHOUT_METADATA_CHECK.has(kind) ||
+    (isStatus && KINDS_WITHOUT_METADATA_CHECK_ON_STATUS.has(kind));
   return {
     updateCheckCount: isUnchecked ? 0 : 1,
     createCheckCount: isStatus || resource.isCustom ? 0 : (CREATE_CHECK_COUNTS.get(kind) ?? 0),

@@ -33,12 +33,12 @@ export function runJsonPatch(
   }
   const patched = applyOperations(live, operations);
   if (!isJsonObject(patched)) throw inapplicablePatchError();
-  return { object: patched, strictFindings: strictFindingsOf(parsed, body) };
+  return { object: patched, strictFindings: strictDecodingErrorsOf(parsed, body) };
 }
 
 function applyOperations(live: JsonObject, operations: readonly PatchOperation[]): Json {
   try {
-    return jsonPatch(live, operations);
+    return applyJsonPatch(live, operations);
   } catch (error) {
     if (error instanceof PatchFailure) throw inapplicablePatchError();
     throw error;
@@ -65,7 +65,7 @@ function operationsOf(value: Json): readonly PatchOperation[] {
 }
 
 /** Reports unknown and duplicate fields in the operations. */
-function strictFindingsOf(
+function strictDecodingErrorsOf(
   { value, duplicates }: { value: Json; duplicates: ReadonlyMap<string, number> },
   body: string,
 ): readonly string[] {
@@ -121,7 +121,7 @@ const SEGMENTS_MAX = 1_000;
  * @throws {PatchFailure} if an operation fails, or the patch exceeds the work limit.
  * @see https://www.rfc-editor.org/rfc/rfc6902
  */
-export function jsonPatch(document: Json, operations: readonly PatchOperation[]): Json {
+export function applyJsonPatch(document: Json, operations: readonly PatchOperation[]): Json {
   const patched = new PatchDocument(document);
   for (const operation of operations) {
     const apply = OPERATIONS.get(operation.op);

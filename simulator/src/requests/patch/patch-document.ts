@@ -44,10 +44,10 @@ export class PatchDocument {
    * @throws {PatchFailure} if it is nested so deeply that recursive code would overflow the stack.
    */
   get value(): Json {
-    let level: readonly Json[] = [this.#root];
-    for (let depth = 0; level.length > 0; depth += 1) {
+    let valuesAtDepth: readonly Json[] = [this.#root];
+    for (let depth = 0; valuesAtDepth.length > 0; depth += 1) {
       if (depth > DEPTH_MAX) throw new PatchFailure();
-      level = level.flatMap(childrenOf);
+      valuesAtDepth = valuesAtDepth.flatMap(childrenOf);
     }
     return this.#root;
   }

@@ -76,15 +76,15 @@ export function runPatch(
   } = patchHandlerOf(patchContext)(live, patchContext);
   const object = type.isCustom ? patched : withTypeMeta(patched, type);
   const typeError = type.isCustom
-    ? kindError(object, live)
+    ? missingKindError(object, live)
     : typeMismatchError(object, { type, catalogue: context.catalogue });
   const decoded = decodeFields(object, type.schema);
   const reason =
     typeError ??
     (call.contentType === STRATEGIC_PATCH ? decoded.patchDecodeError : decoded.decodeError);
   if (reason !== undefined) throw toError(reason);
-  const unknown = decoded.unknownFields.map((field) => `unknown field "${field}"`);
-  const strictMessages = [...strictFindings, ...unknown];
+  const unknownFieldMessages = decoded.unknownFields.map((field) => `unknown field "${field}"`);
+  const strictMessages = [...strictFindings, ...unknownFieldMessages];
   if (validation === "Strict" && strictMessages.length > 0) {
     throw toError(`strict decoding error: ${strictMessages.join(", ")}`);
   }
@@ -142,7 +142,7 @@ function notMapMessage(jsonType: string): string {
   return `json: cannot unmarshal ${jsonType} into Go value of type map[string]interface {}`;
 }
 
-function kindError(object: JsonObject, live: JsonObject): string | undefined {
+function missingKindError(object: JsonObject, live: JsonObject): string | undefined {
   if (typeMetaOf(object).kind !== "") return undefined;
   return missingKindMessage(JSON.stringify(sortChangedKeys(object, live)));
 }

@@ -25,7 +25,9 @@ import { runPatch } from "./patch-formats.ts";
 
 /** Handles any `PATCH` of an object or its status. @throws {StatusError} */
 export function handlePatch(call: ObjectCall, context: ClusterContext): CallResult {
-  return call.contentType === APPLY_PATCH ? applyPatch(call, context) : patchObject(call, context);
+  return call.contentType === APPLY_PATCH
+    ? handleServerSideApply(call, context)
+    : patchObject(call, context);
 }
 
 /** Handles a JSON, merge or strategic merge patch. @throws {StatusError} */
@@ -56,7 +58,7 @@ function patchObject(call: ObjectCall, context: ClusterContext): CallResult {
  * @throws {StatusError} 409 for conflicts with other managers.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/
  */
-function applyPatch(call: ObjectCall, context: ClusterContext): CallResult {
+function handleServerSideApply(call: ObjectCall, context: ClusterContext): CallResult {
   const options = parseWriteOptions(call, "PatchOptions");
   const { config, warnings } = parseApplyBody(call, {
     apiVersion: apiVersionOf(call.resource),
@@ -79,10 +81,10 @@ function createByApply(config: JsonObject, request: WriteRequest): CallResult {
   const mayCreate =
     subresource === "" || (subresource === "status" && allowsCreateOnUpdate(resource));
   if (!mayCreate) throw notFound(resource, call.name);
-  const tracked = trackWithinLimits(config, () =>
+  const objectWithManagedFields = trackWithinLimits(config, () =>
     trackApply({ ...writerOf(request), live: undefined, config }),
   );
-  const next = ensureIdentityMatches(withoutResourceVersion(tracked), call);
+  const next = ensureIdentityMatches(withoutResourceVersion(objectWithManagedFields), call);
   const uid = textAt(config, "metadata", "uid") ?? "";
   if (uid !== "") throw uidMismatchError(call, uid);
   const created = insertObject(resource.strategy.setDefaults(wipeSystemFields(next)), request);
@@ -91,11 +93,11 @@ function createByApply(config: JsonObject, request: WriteRequest): CallResult {
 
 function updateByApply(config: JsonObject, live: JsonObject, request: WriteRequest): CallResult {
   const { call } = request;
-  const tracked = trackWithinLimits(config, () =>
+  const objectWithManagedFields = trackWithinLimits(config, () =>
     trackApply({ ...writerOf(request), live, config }),
   );
   const { object: next, warnings } = dedupeOwners(
-    ensureIdentityMatches(withoutSelfLink(tracked), call),
+    ensureIdentityMatches(withoutSelfLink(objectWithManagedFields), call),
   );
   checkResourceVersion({ ...request, live, next });
   const defaulted = call.resource.strategy.setDefaults(next);

@@ -134,9 +134,9 @@ export function parseSelectors(
   query: URLSearchParams,
   resource: Resource,
 ): (object: JsonObject) => boolean {
-  const labels = parseLabelSelector(query.get("labelSelector") ?? "");
-  const fields = parseFieldSelector(query.get("fieldSelector") ?? "", resource);
-  return (object) => matchesLabels(labels, object) && matchesFields(fields, object);
+  const labelSelector = parseLabelSelector(query.get("labelSelector") ?? "");
+  const fieldSelector = parseFieldSelector(query.get("fieldSelector") ?? "", resource);
+  return (object) => matchesLabels(labelSelector, object) && matchesFields(fieldSelector, object);
 }
 
 interface ListOptions {
@@ -150,7 +150,7 @@ interface ListOptions {
   readonly expiredError: StatusError;
 }
 
-const MATCHES = ["Exact", "NotOlderThan", ""];
+const RESOURCE_VERSION_MATCH_VALUES = ["Exact", "NotOlderThan", ""];
 
 /**
  * The options of a list, from its query.
@@ -167,7 +167,7 @@ function readListOptions({ query }: ObjectCall, context: ClusterContext): ListOp
     throw invalidObject({ group: "meta.k8s.io", kind: "ListOptions", name: "" }, errors);
   }
   const version = query.get("resourceVersion") ?? "";
-  const continueFrom = positionOf(query.get("continue") ?? "", version);
+  const continueFrom = continuePositionOf(query.get("continue") ?? "", version);
   checkVersion(version);
   checkNotInFuture(version, context);
   return {
@@ -182,7 +182,7 @@ function readListOptions({ query }: ObjectCall, context: ClusterContext): ListOp
   };
 }
 
-function positionOf(token: string, version: string): ListPosition | undefined {
+function continuePositionOf(token: string, version: string): ListPosition | undefined {
   if (token === "") return undefined;
   const position = decodeContinueToken(token);
   if (version === "" || version === "0") return position;
@@ -227,7 +227,8 @@ function resourceVersionMatchErrors(match: string, query: URLSearchParams): read
   const errors = rules.flatMap(([applies, detail]): FieldError[] =>
     applies ? [forbidden(field, detail)] : [],
   );
-  if (!MATCHES.includes(match)) return [...errors, notSupported(field, match, MATCHES)];
+  if (!RESOURCE_VERSION_MATCH_VALUES.includes(match))
+    return [...errors, notSupported(field, match, RESOURCE_VERSION_MATCH_VALUES)];
   if (match !== "Exact" || version !== "0") return errors;
   const detail = 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"';
   return [...errors, forbidden(field, detail)];

@@ -112,8 +112,8 @@ function scaleResult({ object, warnings }: WriteResult, { resource }: ObjectCall
 /** An object's `Scale`. `spec.replicas` is omitted when it is 0. */
 function scaleOf(object: JsonObject, resource: Resource): JsonObject {
   const paths = resource.scale;
-  const desired = valueAt(object, ...(paths?.specReplicas ?? [])) ?? 0;
-  const actual = valueAt(object, ...(paths?.statusReplicas ?? [])) ?? 0;
+  const specReplicaCount = valueAt(object, ...(paths?.specReplicas ?? [])) ?? 0;
+  const statusReplicaCount = valueAt(object, ...(paths?.statusReplicas ?? [])) ?? 0;
   const selector = selectorOf(object, resource);
   const metadata = objectAt(object, "metadata") ?? {};
   const fields = ["name", "namespace", "uid", "resourceVersion", "creationTimestamp"];
@@ -121,8 +121,8 @@ function scaleOf(object: JsonObject, resource: Resource): JsonObject {
     kind: "Scale",
     apiVersion: "autoscaling/v1",
     metadata: pickFields(metadata, fields),
-    spec: desired === 0 ? {} : { replicas: desired },
-    status: { replicas: actual, ...(selector === "" ? {} : { selector }) },
+    spec: specReplicaCount === 0 ? {} : { replicas: specReplicaCount },
+    status: { replicas: statusReplicaCount, ...(selector === "" ? {} : { selector }) },
   };
 }
 
@@ -178,9 +178,9 @@ function applyToScale(config: JsonObject, scaleRequest: ScaleRequest): WriteResu
     kind: resource.kind,
     metadata: config["metadata"] ?? {},
   };
-  const applied =
+  const replicasConfig =
     replicas === undefined ? identityFields : withReplicas(identityFields, resource, replicas);
-  const next = trackApply({ ...writerOf(scaleRequest), live, config: applied });
+  const next = trackApply({ ...writerOf(scaleRequest), live, config: replicasConfig });
   return storeReplacement({ ...scaleRequest, next });
 }
 

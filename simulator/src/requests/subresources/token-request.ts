@@ -15,9 +15,9 @@ import type { CallResult, ObjectCall } from "../call/object-call.ts";
 
 const TOKEN_REQUEST = { group: "authentication.k8s.io", version: "v1", kind: "TokenRequest" };
 const DEFAULT_AUDIENCE = "https://kubernetes.default.svc";
-const SECONDS_MIN = 600;
-const SECONDS_MAX = 2 ** 32;
-const DEFAULT_SECONDS = 3_600;
+const EXPIRATION_SECONDS_MIN = 600;
+const EXPIRATION_SECONDS_MAX = 2 ** 32;
+const DEFAULT_EXPIRATION_SECONDS = 3_600;
 
 /**
  * Handles a `POST` to a service account's `token`. The token is a dummy that authenticates nothing.
@@ -26,7 +26,7 @@ const DEFAULT_SECONDS = 3_600;
 export function requestToken(call: ObjectCall, context: ClusterContext): CallResult {
   const { object, warnings } = decodeWriteRequest(call, bodyTypeOf(TOKEN_REQUEST), context);
   const account = requireLive(call, context);
-  const seconds = numberAt(object, "spec", "expirationSeconds") ?? DEFAULT_SECONDS;
+  const seconds = numberAt(object, "spec", "expirationSeconds") ?? DEFAULT_EXPIRATION_SECONDS;
   checkExpiration(seconds);
   const audiences = listAt(object, "spec", "audiences");
   const body: JsonObject = {
@@ -52,8 +52,9 @@ export function requestToken(call: ObjectCall, context: ClusterContext): CallRes
 }
 
 function checkExpiration(seconds: number): void {
-  if (seconds >= SECONDS_MIN && seconds <= SECONDS_MAX) return;
-  const limit = seconds < SECONDS_MIN ? "less than 10 minutes" : "larger than 2^32 seconds";
+  if (seconds >= EXPIRATION_SECONDS_MIN && seconds <= EXPIRATION_SECONDS_MAX) return;
+  const limit =
+    seconds < EXPIRATION_SECONDS_MIN ? "less than 10 minutes" : "larger than 2^32 seconds";
   throw invalidObject({ ...TOKEN_REQUEST, name: "" }, [
     invalid("spec.expirationSeconds", seconds, `may not specify a duration ${limit}`),
   ]);

@@ -30,39 +30,46 @@ export function createObject(call: ObjectCall, context: ClusterContext): CallRes
 function createDecoded(object: JsonObject, request: WriteRequest): CallResult {
   const { call, context } = request;
   const { resource } = call;
-  const matched = ensureNamespaceMatches(object, call);
-  const next = resource.strategy.setDefaults(wipeSystemFields(matched));
-  const tracked = trackWithinLimits(next, () =>
+  const withNamespace = ensureNamespaceMatches(object, call);
+  const next = resource.strategy.setDefaults(wipeSystemFields(withNamespace));
+  const objectWithManagedFields = trackWithinLimits(next, () =>
     trackUpdate({ ...writerOf(request), live: undefined, next }),
   );
   if (resource.handleReview !== undefined) {
-    return { code: 201, body: resource.handleReview(tracked, context), warnings: [] };
+    return {
+      code: 201,
+      body: resource.handleReview(objectWithManagedFields, context),
+      warnings: [],
+    };
   }
-  const created = insertObject(tracked, request);
+  const created = insertObject(objectWithManagedFields, request);
   return { code: 201, body: created.object, warnings: created.warnings };
 }
 
 /** The length of a generated name's random suffix. */
 const SUFFIX_LENGTH = 5;
 /** The prefix is truncated, so that the name stays a valid DNS label. */
-const PREFIX_MAX = 63 - SUFFIX_LENGTH;
+const PREFIX_LENGTH_MAX = 63 - SUFFIX_LENGTH;
 /** The number of attempts to generate an unused name. */
 const NAME_ATTEMPTS_MAX = 8;
 
 /**
  * Sets the system fields of a new object, then admits, validates and stores it.
  *
- * @param tracked Already has defaults and managedFields.
+ * @param objectWithManagedFields Already has defaults and managedFields.
  * @throws {StatusError} 404 if its namespace is missing, 422 if it is invalid, 409 if it exists.
  */
 export function insertObject(
-  tracked: JsonObject,
+  objectWithManagedFields: JsonObject,
   { call, context, options }: WriteRequest,
 ): WriteResult {
   const { resource } = call;
   const { strategy } = resource;
-  checkNamespace(call, { name: textAt(tracked, "metadata", "name") ?? "", context });
-  const { object, warnings: ownerWarnings } = dedupeOwners(tracked);
+  checkNamespace(call, {
+    name: textAt(objectWithManagedFields, "metadata", "name") ?? "",
+    context,
+  });
+  const { object, warnings: ownerWarnings } = dedupeOwners(objectWithManagedFields);
   const initialized = withSystemFields(object, call, context);
   const prepared = withGeneration(strategy.prepareCreate(initialized, context), resource);
   const next = strategy.setDefaults(prepared);
@@ -127,7 +134,7 @@ function generatedName(
   const location = locationOf(call);
   let name = "";
   for (let attempt = 0; attempt < NAME_ATTEMPTS_MAX; attempt += 1) {
-    name = prefix.slice(0, PREFIX_MAX) + context.randomString(SUFFIX_LENGTH);
+    name = prefix.slice(0, PREFIX_LENGTH_MAX) + context.randomString(SUFFIX_LENGTH);
     if (context.store.get({ ...location, name }) === undefined) break;
   }
   return { name };

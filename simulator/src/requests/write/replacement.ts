@@ -51,11 +51,11 @@ export function replaceObject(replacement: Replacement): WriteResult {
   checkResourceVersion(replacement);
   const { object, warnings } = dedupeOwners(replacement.next);
   const defaulted = keepManagedFieldsReset(resource.strategy.setDefaults(object), object);
-  const next = resetFields(defaulted, live, call);
-  const tracked = trackWithinLimits(next, () =>
+  const next = restoreProtectedFields(defaulted, live, call);
+  const objectWithManagedFields = trackWithinLimits(next, () =>
     trackUpdate({ ...writerOf(replacement), live, next }),
   );
-  const result = storeReplacement({ ...replacement, next: tracked });
+  const result = storeReplacement({ ...replacement, next: objectWithManagedFields });
   return { object: result.object, warnings: [...warnings, ...result.warnings] };
 }
 
@@ -68,10 +68,12 @@ export function storeReplacement(replacement: Replacement): WriteResult {
   const { resource } = call;
   const { strategy } = resource;
   const isCustomStatus = resource.isCustom && call.subresource === "status";
-  const writable = resetFields(replacement.next, live, call);
-  const reset = isCustomStatus ? resetStatusMetadata(writable, live) : writable;
+  const writableObject = restoreProtectedFields(replacement.next, live, call);
+  const withProtectedFieldsRestored = isCustomStatus
+    ? restoreLiveMetadata(writableObject, live)
+    : writableObject;
   const prepare = replacement.prepare ?? strategy.prepareUpdate;
-  const withLiveMetadata = withSystemFields(reset, live);
+  const withLiveMetadata = withSystemFields(withProtectedFieldsRestored, live);
   const prepared = prepare(withLiveMetadata, live, context);
   const redefaulted =
     prepared === withLiveMetadata ? withLiveMetadata : strategy.setDefaults(prepared);
@@ -139,16 +141,19 @@ export function checkResourceVersion({ call, live, next }: Replacement): void {
  * Keeps the metadata that the server manages. Validation later rejects changes to immutable fields.
  */
 function withSystemFields(next: JsonObject, live: JsonObject): JsonObject {
-  const previous = objectAt(live, "metadata") ?? {};
+  const liveMetadata = objectAt(live, "metadata") ?? {};
   const metadata = objectAt(next, "metadata") ?? {};
   const preservedFields = ["uid", "namespace", "deletionGracePeriodSeconds"].filter(
-    (field) => Object.hasOwn(previous, field) && isAbsent(metadata[field]),
+    (field) => Object.hasOwn(liveMetadata, field) && isAbsent(metadata[field]),
   );
   const serverFields = ["creationTimestamp", "deletionTimestamp", "generation", "resourceVersion"];
   const { generation: _generation, ...otherFields } = metadata;
   return {
     ...next,
-    metadata: { ...otherFields, ...pickFields(previous, [...preservedFields, ...serverFields]) },
+    metadata: {
+      ...otherFields,
+      ...pickFields(liveMetadata, [...preservedFields, ...serverFields]),
+    },
   };
 }
 
@@ -169,7 +174,7 @@ const MUTABLE_METADATA = ["labels", "annotations", "finalizers", "ownerReference
  * Resets what this endpoint cannot write to its live value: `status` for the main resource, and
  * everything else for `status`.
  */
-function resetFields(next: JsonObject, live: JsonObject, call: ObjectCall): JsonObject {
+function restoreProtectedFields(next: JsonObject, live: JsonObject, call: ObjectCall): JsonObject {
   const { resource, subresource } = call;
   if (subresource === "status") {
     const metadata = statusMetadata(next, live, call);
@@ -181,12 +186,12 @@ function resetFields(next: JsonObject, live: JsonObject, call: ObjectCall): Json
 
 /** The request's metadata, with the live value of each field that a status update cannot change. */
 function statusMetadata(next: JsonObject, live: JsonObject, { resource }: ObjectCall): JsonObject {
-  const previous = objectAt(live, "metadata") ?? {};
+  const liveMetadata = objectAt(live, "metadata") ?? {};
   const preservedFields = resource.isCustom
     ? []
     : (STATUS_RESET_METADATA.get(groupKind(resource)) ?? []);
   return preservedFields.reduce<JsonObject>(
-    (metadata, field) => withField(metadata, field, previous[field]),
+    (metadata, field) => withField(metadata, field, liveMetadata[field]),
     objectAt(next, "metadata") ?? {},
   );
 }
@@ -195,10 +200,10 @@ function statusMetadata(next: JsonObject, live: JsonObject, { resource }: Object
  * Restores the live metadata in a custom resource's status update, where changes count for
  * managedFields but are not stored.
  */
-function resetStatusMetadata(next: JsonObject, live: JsonObject): JsonObject {
-  const previous = objectAt(live, "metadata") ?? {};
+function restoreLiveMetadata(next: JsonObject, live: JsonObject): JsonObject {
+  const liveMetadata = objectAt(live, "metadata") ?? {};
   const metadata = MUTABLE_METADATA.reduce<JsonObject>(
-    (partial, field) => withField(partial, field, previous[field]),
+    (partial, field) => withField(partial, field, liveMetadata[field]),
     objectAt(next, "metadata") ?? {},
   );
   return { ...next, metadata };

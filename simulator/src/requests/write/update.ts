@@ -50,10 +50,10 @@ function createByUpdate(next: JsonObject, request: WriteRequest): WriteResult {
   const uid = textAt(next, "metadata", "uid") ?? "";
   if (uid !== "") throw uidMismatchError(call, uid);
   const defaulted = resource.strategy.setDefaults(wipeSystemFields(withoutResourceVersion(next)));
-  const tracked = trackWithinLimits(defaulted, () =>
+  const objectWithManagedFields = trackWithinLimits(defaulted, () =>
     trackUpdate({ ...writerOf(request), live: undefined, next: defaulted }),
   );
-  return insertObject(tracked, request);
+  return insertObject(objectWithManagedFields, request);
 }
 
 /**

@@ -22,7 +22,7 @@ export interface WriteResult {
 }
 
 /** The kinds that a `PUT` creates if the object does not exist. */
-const CREATED_BY_UPDATE: ReadonlySet<string> = new Set([
+const KINDS_CREATED_BY_UPDATE: ReadonlySet<string> = new Set([
   "Endpoints",
   "Event",
   "Event.events.k8s.io",
@@ -37,7 +37,7 @@ const CREATED_BY_UPDATE: ReadonlySet<string> = new Set([
 ]);
 
 /** The built-in kinds whose updates require a resourceVersion, as all custom resources do. */
-const REQUIRES_RESOURCE_VERSION: ReadonlySet<string> = new Set([
+const KINDS_REQUIRING_RESOURCE_VERSION: ReadonlySet<string> = new Set([
   "APIService.apiregistration.k8s.io",
   "CustomResourceDefinition.apiextensions.k8s.io",
   "Lease.coordination.k8s.io",
@@ -47,12 +47,12 @@ const REQUIRES_RESOURCE_VERSION: ReadonlySet<string> = new Set([
 
 /** Whether a `PUT` of an object that does not exist creates it. */
 export function allowsCreateOnUpdate(resource: Resource): boolean {
-  return CREATED_BY_UPDATE.has(groupKind(resource));
+  return KINDS_CREATED_BY_UPDATE.has(groupKind(resource));
 }
 
 /** Whether an update may omit the resourceVersion. */
 export function allowsUnconditionalUpdate(resource: Resource): boolean {
-  return !resource.isCustom && !REQUIRES_RESOURCE_VERSION.has(groupKind(resource));
+  return !resource.isCustom && !KINDS_REQUIRING_RESOURCE_VERSION.has(groupKind(resource));
 }
 
 /** Drops duplicate owner references, with the real server's warning. */

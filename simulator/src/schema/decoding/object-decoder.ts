@@ -16,15 +16,15 @@ export function decodeObject(object: JsonObject, schema: Schema): DecodedObject 
   return schema.go === undefined ? decodeCustom(object, schema) : decodeTyped(object, schema);
 }
 
-const TYPE_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind"]);
+const TYPE_META_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind"]);
 
 /** Collects unknown fields and errors during the walk. */
 interface DecodeFindings {
   readonly prunedFields: string[];
   /** Unknown fields of the object's own `metadata`, reported first. */
-  readonly metadata: string[];
+  readonly unknownMetadataFields: string[];
   /** Unknown metadata fields of embedded objects, reported last. */
-  readonly embedded: string[];
+  readonly unknownEmbeddedMetadataFields: string[];
   readonly errors: string[];
 }
 
@@ -36,12 +36,21 @@ interface DecodeFindings {
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#field-pruning
  */
 export function decodeCustom(object: JsonObject, schema: Schema): DecodedObject {
-  const findings: DecodeFindings = { prunedFields: [], metadata: [], embedded: [], errors: [] };
+  const findings: DecodeFindings = {
+    prunedFields: [],
+    unknownMetadataFields: [],
+    unknownEmbeddedMetadataFields: [],
+    errors: [],
+  };
   const decoded = pruneObject(object, { schema, path: "", isResource: true, findings });
-  const { metadata, prunedFields, embedded } = findings;
+  const { unknownMetadataFields, prunedFields, unknownEmbeddedMetadataFields } = findings;
   return {
     object: decoded,
-    unknownFields: [...metadata, ...prunedFields.toSorted(), ...embedded],
+    unknownFields: [
+      ...unknownMetadataFields,
+      ...prunedFields.toSorted(),
+      ...unknownEmbeddedMetadataFields,
+    ],
     decodeError: findings.errors[0],
     patchDecodeError: undefined,
   };
@@ -64,7 +73,7 @@ function pruneField(name: string, value: Json, walk: WalkContext): Json | undefi
   const { schema, findings, isResource } = walk;
   const path = childPath(walk.path, name);
   if (isResource && name === "metadata") return decodeMetadata(value, walk);
-  if (isResource && TYPE_FIELDS.has(name)) return checkTypeField(value, path, findings);
+  if (isResource && TYPE_META_FIELDS.has(name)) return checkTypeField(value, path, findings);
   const fieldSchema = schema.properties.get(name) ?? schema.values;
   if (fieldSchema !== undefined) {
     const isPruned = isPrunableNull(value, fieldSchema) && fieldSchema.defaultValue === undefined;
@@ -89,11 +98,11 @@ function pruneValue(value: Json, walk: WalkContext): Json {
 }
 
 function decodeMetadata(value: Json, { schema, path, findings }: WalkContext): Json | undefined {
-  const type = schema.properties.get("metadata");
-  if (type === undefined || value === null) return undefined;
+  const metadataSchema = schema.properties.get("metadata");
+  if (metadataSchema === undefined || value === null) return undefined;
   const metadataPath = childPath(path, "metadata");
   const { object, unknownFields, decodeError } = isJsonObject(value)
-    ? decodeTyped(value, type, metadataPath)
+    ? decodeTyped(value, metadataSchema, metadataPath)
     : {
         object: {},
         unknownFields: [],
@@ -103,7 +112,9 @@ function decodeMetadata(value: Json, { schema, path, findings }: WalkContext): J
           path,
         }),
       };
-  (path === "" ? findings.metadata : findings.embedded).push(...unknownFields);
+  (path === "" ? findings.unknownMetadataFields : findings.unknownEmbeddedMetadataFields).push(
+    ...unknownFields,
+  );
   if (decodeError !== undefined) {
     findings.errors.push(
       path === ""

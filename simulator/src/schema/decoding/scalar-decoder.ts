@@ -181,13 +181,13 @@ function findPaddingError(
   bytes: string,
   { offsets, stop }: { readonly offsets: readonly number[]; readonly stop: number },
 ): number | undefined {
-  const inGroup = stop % BASE64_GROUP_LENGTH;
-  if (bytes[offsets[stop] ?? -1] !== "=" || inGroup < 2) return offsets[stop];
-  const end = stop - inGroup + BASE64_GROUP_LENGTH;
-  if (inGroup === 2) {
-    const second = offsets[stop + 1];
-    if (second === undefined) return bytes.length;
-    if (bytes[second] !== "=") return second;
+  const indexInGroup = stop % BASE64_GROUP_LENGTH;
+  if (bytes[offsets[stop] ?? -1] !== "=" || indexInGroup < 2) return offsets[stop];
+  const end = stop - indexInGroup + BASE64_GROUP_LENGTH;
+  if (indexInGroup === 2) {
+    const secondPaddingOffset = offsets[stop + 1];
+    if (secondPaddingOffset === undefined) return bytes.length;
+    if (bytes[secondPaddingOffset] !== "=") return secondPaddingOffset;
   }
   return offsets[end];
 }

@@ -71,7 +71,7 @@ function decodeValue(value: Json, walk: WalkContext): Json | undefined {
   const { schema, position, findings } = walk;
   if (value === null) return undefined;
   if (schema.type === "any") return decodeAny(value, walk);
-  if (schema.type === "object") return decodeMapping(value, walk);
+  if (schema.type === "object") return decodeStructOrMap(value, walk);
   if (schema.type === "array") return decodeList(value, walk);
   const result = decodeScalar(value, schema, position);
   if (result.kind === "decoded") return result.value;
@@ -80,7 +80,7 @@ function decodeValue(value: Json, walk: WalkContext): Json | undefined {
 }
 
 function decodeAny(value: Json, { schema, position, findings }: WalkContext): Json | undefined {
-  const result = decodeSchemaProps(value, schema, (props, propsSchema) =>
+  const result = decodeSchemaUnion(value, schema, (props, propsSchema) =>
     decodeTyped(props, propsSchema),
   );
   if (result.formatError === undefined) return result.value;
@@ -88,7 +88,7 @@ function decodeAny(value: Json, { schema, position, findings }: WalkContext): Js
   return undefined;
 }
 
-function decodeMapping(value: Json, walk: WalkContext): Json | undefined {
+function decodeStructOrMap(value: Json, walk: WalkContext): Json | undefined {
   const { schema, position, findings } = walk;
   if (!isJsonObject(value)) {
     findings.errors.push(typeError(value, schema, position));
@@ -137,26 +137,28 @@ const SCHEMA_PROPS_TYPE =
  * As on the real server, unknown fields inside them are dropped silently. Other values are returned
  * unchanged.
  */
-function decodeSchemaProps(value: Json, schema: Schema, decode: Decode): UnionResult {
+function decodeSchemaUnion(value: Json, schema: Schema, decode: Decode): UnionResult {
   switch (schema.typeName) {
     case `${SCHEMA_PROPS_TYPE}OrBool`:
       if (typeof value === "boolean") return { value, formatError: undefined };
       return isJsonObject(value)
-        ? decodeProps(value, decode)
+        ? decodeNestedSchema(value, decode)
         : unionError("boolean or JSON schema expected");
     case `${SCHEMA_PROPS_TYPE}OrArray`:
       if (isJsonList(value)) return { value, formatError: undefined };
       return isJsonObject(value)
-        ? decodeProps(value, decode)
+        ? decodeNestedSchema(value, decode)
         : { value: undefined, formatError: undefined };
     case `${SCHEMA_PROPS_TYPE}OrStringArray`:
-      return isJsonObject(value) ? decodeProps(value, decode) : { value, formatError: undefined };
+      return isJsonObject(value)
+        ? decodeNestedSchema(value, decode)
+        : { value, formatError: undefined };
     default:
       return { value, formatError: undefined };
   }
 }
 
-function decodeProps(value: JsonObject, decode: Decode): UnionResult {
+function decodeNestedSchema(value: JsonObject, decode: Decode): UnionResult {
   const type = loadKubernetesTypes().byName(SCHEMA_PROPS_TYPE);
   if (type === undefined) return { value, formatError: undefined };
   const { object, decodeError } = decode(value, type);

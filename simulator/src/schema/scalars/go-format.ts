@@ -7,8 +7,8 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 
 /** Go prints a float without an exponent from 1e-4 up to, but not including, 1e6. */
-const EXPONENT_MIN = 6;
-const FRACTION_EXPONENT_MIN = -4;
+const PLAIN_EXPONENT_LIMIT = 6;
+const PLAIN_EXPONENT_MIN = -4;
 
 /** Formats a value like Go's `%v`, which the real server's errors use: `map[a:1 b:[x y]]`. */
 export function formatGoValue(value: Json): string {
@@ -58,7 +58,7 @@ function sortedEntries(value: JsonObject): readonly [string, Json][] {
 function formatNumber(number: number): string {
   if (isInteger(number)) return String(number);
   const exponent = Math.floor(Math.log10(Math.abs(number)));
-  const isPlain = exponent >= FRACTION_EXPONENT_MIN && exponent < EXPONENT_MIN;
+  const isPlain = exponent >= PLAIN_EXPONENT_MIN && exponent < PLAIN_EXPONENT_LIMIT;
   return isPlain ? String(number) : number.toExponential().replace(/e([+-])(\d)$/, "e$10$2");
 }
 

@@ -20,8 +20,11 @@ export function parseQuantity(raw: string): ParsedQuantity {
   if (parts.kind === "invalid") return parts;
   const { digits, suffix, isNegative } = parts;
   if (looksCanonical(digits, suffix)) return { kind: "parsed", text: raw.trim() };
-  const size = nanosOf(digits, suffix);
-  return { kind: "parsed", text: formatQuantity(isNegative ? -size : size, suffix.notation) };
+  const absoluteNanos = nanosOf(digits, suffix);
+  return {
+    kind: "parsed",
+    text: formatQuantity(isNegative ? -absoluteNanos : absoluteNanos, suffix.notation),
+  };
 }
 
 /**
@@ -34,17 +37,20 @@ function looksCanonical({ whole, fraction }: Digits, { notation, exponent }: Suf
     const digitsMax = KEPT_BINARY_DIGITS_MAX - Math.trunc((exponent * 3) / 10) - 1;
     return fraction === "" && length <= digitsMax && BigInt(whole) % 8n !== 0n;
   }
-  const shifted = (whole === "" ? "0" : whole) + fraction;
+  const allDigits = (whole === "" ? "0" : whole) + fraction;
   const scale = exponent - fraction.length;
   const isShort = length <= KEPT_DIGITS_MAX && scale >= NANO_EXPONENT;
-  return isShort && scale % 3 === 0 && !shifted.endsWith("000") && !shifted.startsWith("0");
+  return isShort && scale % 3 === 0 && !allDigits.endsWith("000") && !allDigits.startsWith("0");
 }
 
 function formatQuantity(nanos: bigint, notation: Notation): string {
   if (nanos === 0n) return "0";
-  const size = nanos < 0n ? -nanos : nanos;
-  const isBinary = notation === "binary" && size >= 1024n * NANOS && size % NANOS === 0n;
-  if (isBinary) return formatBinary(nanos / NANOS);
+  const absoluteNanos = nanos < 0n ? -nanos : nanos;
+  const isBinary =
+    notation === "binary" &&
+    absoluteNanos >= 1024n * NANOS_PER_UNIT &&
+    absoluteNanos % NANOS_PER_UNIT === 0n;
+  if (isBinary) return formatBinary(nanos / NANOS_PER_UNIT);
   return formatDecimal(nanos, notation === "exponent");
 }
 
@@ -102,7 +108,7 @@ const LENGTH_MAX = 1_000;
 const DECIMAL_SUFFIXES = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
 const BINARY_SUFFIXES = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 const NANO_EXPONENT = -9;
-const NANOS = 10n ** 9n;
+const NANOS_PER_UNIT = 10n ** 9n;
 const BINARY_MAX = 2n ** 63n - 1n;
 /** Splits a quantity such as `500m` or `1Gi` into sign, digits and suffix. */
 export function splitQuantity(raw: string): QuantityParts {
@@ -116,10 +122,11 @@ export function splitQuantity(raw: string): QuantityParts {
 }
 
 function readSuffix(text: string): Suffix | undefined {
-  const decimal = DECIMAL_SUFFIXES.indexOf(text);
-  if (decimal !== -1) return { notation: "decimal", exponent: NANO_EXPONENT + 3 * decimal };
-  const binary = BINARY_SUFFIXES.indexOf(text);
-  if (binary !== -1) return { notation: "binary", exponent: 10 * binary };
+  const decimalIndex = DECIMAL_SUFFIXES.indexOf(text);
+  if (decimalIndex !== -1)
+    return { notation: "decimal", exponent: NANO_EXPONENT + 3 * decimalIndex };
+  const binaryIndex = BINARY_SUFFIXES.indexOf(text);
+  if (binaryIndex !== -1) return { notation: "binary", exponent: 10 * binaryIndex };
   const exponent = Number(EXPONENT.exec(text)?.[1] ?? Number.NaN);
   return Math.abs(exponent) <= EXPONENT_MAX ? { notation: "exponent", exponent } : undefined;
 }
@@ -134,9 +141,9 @@ interface Digits {
 export function nanosOf({ whole, fraction }: Digits, suffix: Suffix): bigint {
   const value = BigInt(whole + fraction);
   if (suffix.notation === "binary") {
-    const scaled = value * 2n ** BigInt(suffix.exponent) * NANOS;
+    const scaled = value * 2n ** BigInt(suffix.exponent) * NANOS_PER_UNIT;
     const nanos = divideRoundingUp(scaled, 10n ** BigInt(fraction.length));
-    const max = BINARY_MAX * NANOS;
+    const max = BINARY_MAX * NANOS_PER_UNIT;
     return nanos > max ? max : nanos;
   }
   const exponent = suffix.exponent - fraction.length - NANO_EXPONENT;

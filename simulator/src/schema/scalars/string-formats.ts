@@ -6,7 +6,7 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=|[A
 const HOSTNAME =
   /^(?:[\p{L}\p{S}\d](?:[-\p{L}\p{S}\d]{0,62}[\p{L}\p{S}\d])?|(?:[\p{L}\p{S}\d](?:[-\p{L}\p{S}\d]{0,61}[\p{L}\p{S}\d])?\.)+[A-Za-z\p{L}]{2,63})$/u;
 const DURATION = /^[+-]?(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/;
-const LONG_DURATION =
+const DURATION_WITH_UNIT_WORD =
   /^\d+ *(?:n|ns|nano|u|us|µ|µs|micro|ms|milli|s|sec|m|min|h|hr|hour|d|day|w|wk|week)s?$/;
 const EMAIL = /^(?:[^<>]*<)?[^\s@<>]+@[^\s@<>]+>?$/;
 const URI = /^(?:\/|[A-Za-z][-+.A-Za-z0-9]*:)[^\s]*$/;
@@ -19,7 +19,10 @@ const FORMAT_CHECKS: ReadonlyMap<string, (text: string) => boolean> = new Map([
   ["date-time", isDateTime],
   ["datetime", isDateTime],
   ["date", (text: string) => DATE.test(text) && isDateTime(`${text}T00:00:00Z`)],
-  ["duration", (text: string) => text === "0" || DURATION.test(text) || LONG_DURATION.test(text)],
+  [
+    "duration",
+    (text: string) => text === "0" || DURATION.test(text) || DURATION_WITH_UNIT_WORD.test(text),
+  ],
   ["byte", (text: string) => BASE64.test(text)],
   ["email", (text: string) => EMAIL.test(text)],
   ["hostname", (text: string) => HOSTNAME.test(text)],

@@ -112,13 +112,13 @@ function trailingErrorOf(parts: readonly string[], remaining: string): string | 
   if (zoneHours > ZONE_HOURS_MAX) return "time zone offset hour out of range";
   if (zoneMinutes >= MINUTES_PER_HOUR) return "time zone offset minute out of range";
   if (remaining !== "") return `extra text: ${JSON.stringify(remaining)}`;
-  return isDayOfMonth(parts) ? undefined : "day out of range";
+  return isValidDayOfMonth(parts) ? undefined : "day out of range";
 }
 
-function isDayOfMonth(parts: readonly string[]): boolean {
-  const day = numberAt(parts, 4);
+function isValidDayOfMonth(parts: readonly string[]): boolean {
+  const day = partAsNumber(parts, 4);
   const lastDayOfMonth = new Date(0);
-  lastDayOfMonth.setUTCFullYear(numberAt(parts, 0), numberAt(parts, 2), 0);
+  lastDayOfMonth.setUTCFullYear(partAsNumber(parts, 0), partAsNumber(parts, 2), 0);
   return day >= 1 && day <= lastDayOfMonth.getUTCDate();
 }
 
@@ -131,8 +131,8 @@ function formatUtc(parts: readonly string[], precision: TimePrecision): string {
   const [hours = 0, minutes = 0] = zoneOf(parts);
   const sign = parts.at(-1)?.startsWith("-") === true ? -1 : 1;
   const time = new Date(0);
-  time.setUTCFullYear(numberAt(parts, 0), numberAt(parts, 2) - 1, numberAt(parts, 4));
-  time.setUTCHours(numberAt(parts, 6), numberAt(parts, 8), numberAt(parts, 10), 0);
+  time.setUTCFullYear(partAsNumber(parts, 0), partAsNumber(parts, 2) - 1, partAsNumber(parts, 4));
+  time.setUTCHours(partAsNumber(parts, 6), partAsNumber(parts, 8), partAsNumber(parts, 10), 0);
   const offsetMs = sign * (hours * MINUTES_PER_HOUR + minutes) * MS_PER_MINUTE;
   const [wholeSeconds = ""] = new Date(time.getTime() - offsetMs).toISOString().split(".");
   const micros = (parts.at(-2) ?? "").slice(0, MICROS_LENGTH);
@@ -143,6 +143,6 @@ function formatUtc(parts: readonly string[], precision: TimePrecision): string {
  * A parsed part as a number: 0 is the year, 2 the month, 4 the day, 6 the hour, 8 the minute and 10
  * the second. Odd indices are separators.
  */
-function numberAt(parts: readonly string[], index: number): number {
+function partAsNumber(parts: readonly string[], index: number): number {
   return Number(parts[index] ?? 0);
 }

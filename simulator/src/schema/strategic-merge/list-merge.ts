@@ -25,9 +25,9 @@ export function mergeItems(
   checkTypes(live, patch);
   const objects = patch.filter(isJsonObject);
   if (!isJsonObject(live[0] ?? patch[0])) {
-    const all = [...live, ...patch];
+    const allItems = [...live, ...patch];
     const seenKeys = new Set<string>();
-    const merged = all.filter((item) => {
+    const merged = allItems.filter((item) => {
       const { size } = seenKeys;
       return seenKeys.add(canonicalText(item)).size > size;
     });
@@ -186,7 +186,7 @@ function interleave(
   patchItems: readonly IndexedItem[],
   serverIndex: ItemIndex,
 ): readonly Json[] {
-  const all: Json[] = [];
+  const allItems: Json[] = [];
   let serverPosition = 0;
   for (const { item } of patchItems) {
     const index = serverIndex.indexOf(item);
@@ -195,12 +195,12 @@ function interleave(
       next !== undefined && next.index >= 0 && next.index < index;
       next = serverItems[serverPosition]
     ) {
-      all.push(next.item);
+      allItems.push(next.item);
       serverPosition += 1;
     }
-    all.push(item);
+    allItems.push(item);
   }
-  return [...all, ...serverItems.slice(serverPosition).map(({ item }) => item)];
+  return [...allItems, ...serverItems.slice(serverPosition).map(({ item }) => item)];
 }
 
 /**
@@ -214,16 +214,16 @@ function sortByIndex(items: readonly IndexedItem[]): readonly IndexedItem[] {
   }
   const result: IndexedItem[] = [];
   for (const item of items) {
-    let at = result.length;
-    while (at > 0 && sortsBefore(item, result[at - 1])) at -= 1;
-    result.splice(at, 0, item);
+    let insertIndex = result.length;
+    while (insertIndex > 0 && sortsBefore(item, result[insertIndex - 1])) insertIndex -= 1;
+    result.splice(insertIndex, 0, item);
   }
   return result;
 }
 
 function sortsBefore({ index }: IndexedItem, other: IndexedItem | undefined): boolean {
-  const before = other?.index ?? -1;
-  return index < 0 || before < 0 || index < before;
+  const otherIndex = other?.index ?? -1;
+  return index < 0 || otherIndex < 0 || index < otherIndex;
 }
 
 /** Indexes a list's items by key. */

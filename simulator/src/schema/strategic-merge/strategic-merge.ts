@@ -56,7 +56,7 @@ function retainKeys(live: JsonObject, patch: JsonObject): JsonObject {
   if (keys === undefined) return live;
   if (!isJsonList(keys)) throw badDirectiveError("retainKeys");
   const retainedKeys = new Set(keys);
-  const isUnlisted = Object.entries(patch).some(
+  const setsUnlistedKey = Object.entries(patch).some(
     ([key, value]) =>
       value !== null &&
       key !== RETAIN_KEYS &&
@@ -64,7 +64,7 @@ function retainKeys(live: JsonObject, patch: JsonObject): JsonObject {
       !key.startsWith(SET_ELEMENT_ORDER) &&
       !retainedKeys.has(key),
   );
-  if (isUnlisted) throw badDirectiveError("retainKeys");
+  if (setsUnlistedKey) throw badDirectiveError("retainKeys");
   return Object.fromEntries(Object.entries(live).filter(([key]) => retainedKeys.has(key)));
 }
 
@@ -85,10 +85,10 @@ function orderLists(
   for (const [directive, elementOrder] of Object.entries(patch)) {
     if (!directive.startsWith(SET_ELEMENT_ORDER)) continue;
     if (!isJsonList(elementOrder)) throw badTypeError("[]interface {}", elementOrder);
-    const key = fieldOf(directive, SET_ELEMENT_ORDER, "setElementOrder list");
+    const key = fieldNameOfDirective(directive, SET_ELEMENT_ORDER, "setElementOrder list");
     const merged = orderList(expectList(fields.get(key)), expectList(patch[key]), {
       elementOrder,
-      field: findField(schema, key),
+      field: fieldSchemaOf(schema, key),
     });
     if (merged === undefined) continue;
     fields.set(key, merged);
@@ -138,7 +138,7 @@ function mergedList(
  * ignored.
  */
 function deleteItems(fields: Map<string, Json>, { key, value }: FieldPatch): void {
-  const name = fieldOf(key, DELETE_FROM_LIST, "primitive list");
+  const name = fieldNameOfDirective(key, DELETE_FROM_LIST, "primitive list");
   const list = fields.get(name);
   if (value === null) fields.delete(name);
   if (!isJsonList(list) || !isJsonList(value)) return;
@@ -150,7 +150,7 @@ function deleteItems(fields: Map<string, Json>, { key, value }: FieldPatch): voi
 }
 
 /** Returns `containers` for the directive `$setElementOrder/containers`. */
-function fieldOf(directive: string, prefix: string, directiveName: string): string {
+function fieldNameOfDirective(directive: string, prefix: string, directiveName: string): string {
   if (!directive.startsWith(`${prefix}/`)) throw badDirectiveError(directiveName);
   return directive.slice(prefix.length + 1);
 }
@@ -164,11 +164,11 @@ function mergeField(fields: Map<string, Json>, { key, value, schema }: FieldPatc
 
 function mergedValue(live: Json | undefined, { key, value, schema }: FieldPatch): Json | undefined {
   if (isJsonObject(live) && isJsonObject(value)) {
-    const field = findField(schema, key);
+    const field = fieldSchemaOf(schema, key);
     return strategyOf(field) === "replace" ? value : strategicMerge(live, value, field);
   }
   if (isJsonList(live) && isJsonList(value)) {
-    return mergeList(live, value, findField(schema, key));
+    return mergeList(live, value, fieldSchemaOf(schema, key));
   }
   return stripDirectives(value);
 }
@@ -188,7 +188,7 @@ function strategyOf({ patchStrategies }: Schema): string | undefined {
 }
 
 /** The type of a field as the server looks it up for a strategic merge patch. @throws {StatusError} 500 when there is none. */
-function findField(schema: Schema, name: string): Schema {
+function fieldSchemaOf(schema: Schema, name: string): Schema {
   if (schema.values !== undefined) {
     throw patchError("merging an object in json but data type is not struct, instead is: map");
   }

@@ -21,7 +21,7 @@ const BLOCKING_ERROR_KINDS: ReadonlySet<FieldError["kind"]> = new Set<FieldError
   "type-invalid",
 ]);
 
-const NOT_CHECKED: FieldError = {
+const CEL_RULES_SKIPPED_ERROR: FieldError = {
   kind: "invalid",
   field: "<nil>",
   value: null,
@@ -45,7 +45,7 @@ export function validateCustomResource(object: JsonObject, schema: Schema): read
   ];
   const isBlocked =
     errors.some((error) => BLOCKING_ERROR_KINDS.has(error.kind)) && hasCelRules(schema);
-  return isBlocked ? [...errors, NOT_CHECKED] : errors;
+  return isBlocked ? [...errors, CEL_RULES_SKIPPED_ERROR] : errors;
 }
 
 /**
@@ -62,7 +62,7 @@ function hasCelRules(schema: Schema): boolean {
 /** A DNS-1035 label. */
 const KIND = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
 const KIND_LENGTH_MAX = 63;
-const KIND_DETAIL =
+const INVALID_KIND_MESSAGE =
   "may have mixed case, but should otherwise match: a DNS-1035 label must consist of lower case alphanumeric characters or '-', " +
   "start with an alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', regex used for validation is '[a-z]([-a-z0-9]*[a-z0-9])?')";
 
@@ -81,18 +81,18 @@ function checkTypeFields(object: JsonObject, path: string): readonly FieldError[
     ...missing.map((name): FieldError => required(`${path}.${name}`)),
     ...fields.flatMap((name) => {
       const value = object[name];
-      const detail = typeof value === "string" ? detailOf(name, value) : undefined;
+      const detail = typeof value === "string" ? typeMetaErrorDetail(name, value) : undefined;
       const field = `${path}.${name}`;
       return value === undefined || detail === undefined ? [] : [invalid(field, value, detail)];
     }),
   ];
 }
 
-function detailOf(name: "apiVersion" | "kind", value: string): string | undefined {
+function typeMetaErrorDetail(name: "apiVersion" | "kind", value: string): string | undefined {
   if (value === "") return "must not be empty";
   if (name === "kind") {
     const isValid = KIND.test(value.toLowerCase()) && value.length <= KIND_LENGTH_MAX;
-    return isValid ? undefined : KIND_DETAIL;
+    return isValid ? undefined : INVALID_KIND_MESSAGE;
   }
   return value.split("/").length > 2 ? `unexpected GroupVersion string: ${value}` : undefined;
 }

@@ -106,8 +106,8 @@ function checkMultipleOf(
 /** Checks a string. Returns the first length or pattern error, and any format error. */
 export function checkString(text: string, schema: Schema, path: string): readonly FieldError[] {
   const isNumber = schema.type === "integer" || schema.type === "number";
-  const format = isNumber || matchesFormat(text, schema.format) ? [] : [wrongFormatError()];
-  return [...checkLengthAndPattern(text, schema, path), ...format];
+  const formatErrors = isNumber || matchesFormat(text, schema.format) ? [] : [wrongFormatError()];
+  return [...checkLengthAndPattern(text, schema, path), ...formatErrors];
 
   function wrongFormatError(): FieldError {
     const detail = `${path} in body must be of type ${schema.format}: ${JSON.stringify(text)}`;

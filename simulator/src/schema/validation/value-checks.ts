@@ -15,9 +15,9 @@ import { checkNumber, checkString, checkType } from "./scalar-checks.ts";
 
 /** Validates a value recursively. `path` looks like `spec.ports[0]`, and is empty at the root. */
 export function checkValue(value: Json, schema: Schema, path: string): CheckResult {
-  const type = checkType(value, schema, path);
+  const typeErrors = checkType(value, schema, path);
   const enumErrors = checkEnum(value, schema, path);
-  if (value === null) return { errors: [...type, ...enumErrors], matchCount: 1 };
+  if (value === null) return { errors: [...typeErrors, ...enumErrors], checkCount: 1 };
   const branches = checkBranches(schema.rules, path, (branch) =>
     checkValue(value, fromOpenApiSchema(branch), path),
   );
@@ -25,14 +25,14 @@ export function checkValue(value: Json, schema: Schema, path: string): CheckResu
   const typeMatchCount = schema.type === "any" ? 0 : 1;
   return {
     errors: [
-      ...type,
+      ...typeErrors,
       ...branches.errors,
       ...(isJsonObject(value) ? [] : inner.errors),
       ...enumErrors,
       ...(isJsonObject(value) ? inner.errors : []),
     ],
-    matchCount:
-      typeMatchCount + (type.length === 0 ? 1 : 0) + branches.matchCount + inner.matchCount,
+    checkCount:
+      typeMatchCount + (typeErrors.length === 0 ? 1 : 0) + branches.checkCount + inner.checkCount,
   };
 }
 
@@ -44,20 +44,20 @@ function checkEnum(value: Json, { rules }: Schema, path: string): readonly Field
 }
 
 function checkByType(value: Json, schema: Schema, path: string): CheckResult {
-  if (typeof value === "string") return { errors: checkString(value, schema, path), matchCount: 0 };
-  if (typeof value === "number") return { errors: checkNumber(value, schema, path), matchCount: 0 };
+  if (typeof value === "string") return { errors: checkString(value, schema, path), checkCount: 0 };
+  if (typeof value === "number") return { errors: checkNumber(value, schema, path), checkCount: 0 };
   if (isJsonList(value)) return checkList(value, schema, path);
-  return isJsonObject(value) ? checkObject(value, schema, path) : { errors: [], matchCount: 0 };
+  return isJsonObject(value) ? checkObject(value, schema, path) : { errors: [], checkCount: 0 };
 }
 
 function checkList(list: readonly Json[], { items, rules }: Schema, path: string): CheckResult {
-  const checked = list.map((item, index) =>
+  const itemResults = list.map((item, index) =>
     items === undefined ? NOTHING_CHECKED : checkValue(item, items, `${path}[${index}]`),
   );
   const min = numberAt(rules, "minItems") ?? 0;
   const max = numberAt(rules, "maxItems") ?? Number.POSITIVE_INFINITY;
   return mergeResults([
-    ...checked,
+    ...itemResults,
     tooFew(list.length < min, { path, size: list.length, min, noun: "items" }),
     tooMany(list.length > max, { path, size: list.length, max }),
   ]);
@@ -83,7 +83,7 @@ function checkObject(object: JsonObject, schema: Schema, path: string): CheckRes
         ? NOTHING_CHECKED
         : checkProperty(value, field, childPath(path, name));
     }),
-    { errors: missing.map((name) => required(childPath(path, name))), matchCount: 0 },
+    { errors: missing.map((name) => required(childPath(path, name))), checkCount: 0 },
   ]);
 }
 
@@ -108,7 +108,7 @@ function checkProperty(value: Json, field: Schema, path: string): CheckResult {
 function mergeResults(parts: readonly CheckResult[]): CheckResult {
   return {
     errors: parts.flatMap((part) => part.errors),
-    matchCount: parts.reduce((sum, part) => sum + part.matchCount, 0),
+    checkCount: parts.reduce((sum, part) => sum + part.checkCount, 0),
   };
 }
 
@@ -117,7 +117,7 @@ function tooFew(
   { path, size, min, noun }: { path: string; size: number; min: number; noun: string },
 ): CheckResult {
   const detail = `${path} in body should have at least ${min} ${noun}`;
-  return isViolated ? { errors: [invalid(path, size, detail)], matchCount: 0 } : NOTHING_CHECKED;
+  return isViolated ? { errors: [invalid(path, size, detail)], checkCount: 0 } : NOTHING_CHECKED;
 }
 
 function tooMany(
@@ -126,7 +126,7 @@ function tooMany(
 ): CheckResult {
   const detail = `must have at most ${max} items`;
   return isViolated
-    ? { errors: [{ kind: "too-many", field: path, value: size, detail }], matchCount: 0 }
+    ? { errors: [{ kind: "too-many", field: path, value: size, detail }], checkCount: 0 }
     : NOTHING_CHECKED;
 }
 
@@ -136,10 +136,10 @@ interface CheckResult {
    * The number of checks that ran. If all branches fail, the real server reports the branch with
    * the most.
    */
-  readonly matchCount: number;
+  readonly checkCount: number;
 }
 
-const NOTHING_CHECKED: CheckResult = { errors: [], matchCount: 0 };
+const NOTHING_CHECKED: CheckResult = { errors: [], checkCount: 0 };
 
 /**
  * Checks `anyOf`, `oneOf`, `allOf` and `not`, in this order. `check` validates the value against
@@ -162,7 +162,7 @@ function checkBranches(
       ...parts.flatMap((part) => part.errors),
       ...(violatesNot ? [schemaError(path, "must not validate the schema (not)")] : []),
     ],
-    matchCount: parts.reduce((sum, part) => sum + part.matchCount, 0),
+    checkCount: parts.reduce((sum, part) => sum + part.checkCount, 0),
   };
 }
 
@@ -171,24 +171,24 @@ function branchesOf(rules: JsonObject, keyword: string): readonly JsonObject[] {
 }
 
 function checkAnyOf(branches: readonly CheckResult[], path: string): CheckResult {
-  const passed = branches.find(isPassed);
+  const passed = branches.find(hasPassed);
   if (branches.length === 0 || passed !== undefined) return passed ?? NOTHING_CHECKED;
   return withBestBranch(branches, schemaError(path, "must validate at least one schema (anyOf)"));
 }
 
 function checkOneOf(branches: readonly CheckResult[], path: string): CheckResult {
-  const passed = branches.filter(isPassed);
+  const passed = branches.filter(hasPassed);
   if (branches.length === 0 || passed.length === 1) return passed[0] ?? NOTHING_CHECKED;
   const text = "must validate one and only one schema (oneOf).";
   if (passed.length === 0) {
     return withBestBranch(branches, schemaError(path, `${text} Found none valid`));
   }
   const detail = `${text} Found ${passed.length} valid alternatives`;
-  return { errors: [schemaError(path, detail)], matchCount: 0 };
+  return { errors: [schemaError(path, detail)], checkCount: 0 };
 }
 
 function checkAllOf(branches: readonly CheckResult[], path: string): CheckResult {
-  const passed = branches.filter(isPassed);
+  const passed = branches.filter(hasPassed);
   const noneSuffix = passed.length === 0 ? ". None validated" : "";
   const detail = `must validate all the schemas (allOf)${noneSuffix}`;
   const allPassed = passed.length === branches.length;
@@ -197,19 +197,19 @@ function checkAllOf(branches: readonly CheckResult[], path: string): CheckResult
       ...branches.flatMap((branch) => branch.errors),
       ...(allPassed ? [] : [schemaError(path, detail)]),
     ],
-    matchCount: branches.reduce((sum, branch) => sum + branch.matchCount, 0),
+    checkCount: branches.reduce((sum, branch) => sum + branch.checkCount, 0),
   };
 }
 
 /** Adds the errors of the branch with the most checks. The first wins a tie. */
 function withBestBranch(branches: readonly CheckResult[], first: FieldError): CheckResult {
   const best = branches.reduce((bestSoFar, branch) =>
-    branch.matchCount > bestSoFar.matchCount ? branch : bestSoFar,
+    branch.checkCount > bestSoFar.checkCount ? branch : bestSoFar,
   );
-  return { errors: [first, ...best.errors], matchCount: best.matchCount };
+  return { errors: [first, ...best.errors], checkCount: best.checkCount };
 }
 
-function isPassed(branch: CheckResult): boolean {
+function hasPassed(branch: CheckResult): boolean {
   return branch.errors.length === 0;
 }
 

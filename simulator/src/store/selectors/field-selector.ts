@@ -106,7 +106,7 @@ const POD_FIELDS: Readonly<Record<string, ReadField>> = {
   "spec.serviceAccountName": stringField("spec", "serviceAccountName"),
   "spec.hostNetwork": booleanField("spec", "hostNetwork"),
   "status.phase": stringField("status", "phase"),
-  "status.podIP": podAddress,
+  "status.podIP": podIp,
   // The real server accepts this field but never sets it.
   "status.podIPs": () => "",
   "status.nominatedNodeName": stringField("status", "nominatedNodeName"),
@@ -217,7 +217,7 @@ function formatScalar(value: Json | undefined): string {
   return typeof value === "number" || typeof value === "boolean" ? String(value) : "";
 }
 
-function podAddress(object: JsonObject): string {
+function podIp(object: JsonObject): string {
   const [first] = listAt(object, "status", "podIPs");
   return textAt(first, "ip") ?? textAt(object, "status", "podIP") ?? "";
 }

@@ -136,7 +136,7 @@ function readRequirement(reader: TokenReader): LabelRequirement {
   if (!isIdentifier(word)) throw parseError(unexpectedToken(word, ", expected: identifier"));
   const key = word.text;
   const errors = labelKeyErrors(key);
-  if (errors.length > 0) throw parseError(invalid("<nil>", key, errors));
+  if (errors.length > 0) throw parseError(invalidValueMessage("<nil>", key, errors));
   if (isAbsent) return { key, operator: "absent", values: [] };
   if (["end", ","].includes(reader.next.kind)) return { key, operator: "exists", values: [] };
   return readComparison(reader, key);
@@ -188,9 +188,15 @@ function validateRequirement(requirement: LabelRequirement): LabelRequirement {
     const valueErrors = labelValueErrors(value);
     return [
       ...(isNotInteger
-        ? [invalid(field, value, ["for 'Gt', 'Lt' operators, the value must be an integer"])]
+        ? [
+            invalidValueMessage(field, value, [
+              "for 'Gt', 'Lt' operators, the value must be an integer",
+            ]),
+          ]
         : []),
-      ...(valueErrors.length > 0 ? [invalid(`${field}[${key}]`, value, valueErrors)] : []),
+      ...(valueErrors.length > 0
+        ? [invalidValueMessage(`${field}[${key}]`, value, valueErrors)]
+        : []),
     ];
   });
   const [firstError = ""] = errors;
@@ -204,7 +210,7 @@ function unexpectedToken({ text }: LabelToken, expected: string): StatusError {
   return badRequest(`found '${text}'${expected}`);
 }
 
-function invalid(field: string, value: string, errors: readonly string[]): string {
+function invalidValueMessage(field: string, value: string, errors: readonly string[]): string {
   return `${field}: Invalid value: ${JSON.stringify(value)}: ${errors.join("; ")}`;
 }
 

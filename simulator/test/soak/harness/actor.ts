@@ -172,12 +172,12 @@ export class Actor {
    * Polls until the server responds with 200, without recording. A real server needs a moment for
    * some changes.
    */
-  async until(path: string): Promise<void> {
+  async untilServed(path: string): Promise<void> {
     await this.#pollUntil({ method: "GET", path }, ({ status }) => status === 200);
   }
 
   /** Polls until the response contains the text, without recording. */
-  async untilBody(path: string, text: string): Promise<void> {
+  async untilBodyContains(path: string, text: string): Promise<void> {
     await this.#pollUntil({ method: "GET", path }, ({ body }) => body.includes(text));
   }
 
@@ -206,7 +206,7 @@ export class Actor {
   }
 
   /** Sends a request that is not recorded. @returns the body. */
-  async read(path: string, accept?: string): Promise<Json> {
+  async getUnrecorded(path: string, accept?: string): Promise<Json> {
     const response = await this.#request({ method: "GET", path, accept });
     return parse(await response.body.text());
   }
@@ -247,10 +247,10 @@ function agentOf({ url, ca }: KubeAddress): Agent {
   return agent;
 }
 
-function queryString({ as, ...extraFields }: Query): string {
+function queryString({ as, ...parameters }: Query): string {
   const query = new URLSearchParams();
   if (as !== undefined) query.set("fieldManager", as);
-  for (const [key, value] of Object.entries(extraFields)) {
+  for (const [key, value] of Object.entries(parameters)) {
     if (value !== undefined) query.set(key, value);
   }
   const text = query.toString();

@@ -37,7 +37,7 @@ const YAML_ERROR = /(yaml: line \d+: )[^()\n]+(?=$| \()/g;
 /** The diff of Go structs that the real server prints for a forbidden update of a pod's spec. */
 const STRUCT_DIFF = /\n@@ -\d+(?:,\d+)? \+\d+(?:,\d+)? @@(?:\n[ +@-][^\n]*|\n(?=\n[ +@-]))*\n?/g;
 /** A location in the Kubernetes source, which depends on how the server was built. */
-const SCHEME = /pkg\/[\w/]+\/scheme\.go:\d+/g;
+const SOURCE_LOCATION = /pkg\/[\w/]+\/scheme\.go:\d+/g;
 /** An object in a message; the real server shows its own structs, whose fields have other names. */
 const INLINE_OBJECT = /(?<=Invalid value: )\{.*?\}(?=: )/g;
 
@@ -74,7 +74,7 @@ export function normalizeTranscript(exchanges: readonly Exchange[]): readonly Ex
       normalize(each.body, {
         placeholders,
         field: "",
-        owner: "",
+        objectUid: "",
         responseIndex: index,
         isPersisted: !each.request.includes("dryRun="),
       }),
@@ -89,7 +89,7 @@ interface NormalizeContext {
   /** The field that holds the value. */
   readonly field: string;
   /** The uid of the enclosing object. */
-  readonly owner: string;
+  readonly objectUid: string;
   /** The index of the response. */
   readonly responseIndex: number;
   /** False in a dry run, whose values are not really allocated. */
@@ -108,11 +108,11 @@ function normalize(value: Json, context: NormalizeContext): Json {
     const entries = Object.entries(withoutListVersion(value)).toSorted(([a], [b]) =>
       a < b ? -1 : 1,
     );
-    const owner = textAt(value, "metadata", "uid") ?? context.owner;
+    const objectUid = textAt(value, "metadata", "uid") ?? context.objectUid;
     return Object.fromEntries(
       entries.map(([key, item]) => [
         normalizeText(key, placeholders),
-        normalize(item, { ...context, field: key, owner }),
+        normalize(item, { ...context, field: key, objectUid }),
       ]),
     );
   }
@@ -129,7 +129,7 @@ function placeholderFor(category: string, value: string, context: NormalizeConte
   const { placeholders, responseIndex, isPersisted } = context;
   if (!PER_OBJECT_CATEGORIES.includes(category)) return placeholders.forValue(category, value);
   return placeholders.forAllocatedValue(category, value, {
-    owner: isPersisted ? context.owner : `dry run ${responseIndex}`,
+    objectUid: isPersisted ? context.objectUid : `dry run ${responseIndex}`,
     responseIndex,
   });
 }
@@ -156,7 +156,7 @@ function normalizeText(text: string, placeholders: Placeholders): string {
   result = result.replaceAll(QUOTED_OBJECT, (quoted) => quotedKeysInOrder(quoted, placeholders));
   return result
     .replaceAll(STRUCT_DIFF, "")
-    .replaceAll(SCHEME, "<scheme>")
+    .replaceAll(SOURCE_LOCATION, "<scheme>")
     .replaceAll(INLINE_OBJECT, "<object>")
     .replace(AGE, "<age>")
     .replaceAll(TIME, "<time>")
@@ -171,7 +171,7 @@ function quotedKeysInOrder(quoted: string, placeholders: Placeholders): string {
       normalize(object, {
         placeholders,
         field: "",
-        owner: "",
+        objectUid: "",
         responseIndex: -1,
         isPersisted: true,
       }),

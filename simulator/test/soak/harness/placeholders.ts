@@ -1,7 +1,7 @@
 /** Where a server-assigned value appeared. */
 interface Occurrence {
   /** The uid of the object. */
-  readonly owner: string;
+  readonly objectUid: string;
   /** The index of the response that contains the value. */
   readonly responseIndex: number;
 }
@@ -13,10 +13,7 @@ export class Placeholders {
   /** The index of the last response that contained a value, by category, object and value. */
   readonly #lastResponseByValue = new Map<string, number>();
   /** The indexes of the last two responses that contained an object, by its uid. */
-  readonly #responsesByOwner = new Map<
-    string,
-    { readonly last: number; readonly before: number }
-  >();
+  readonly #responsesByUid = new Map<string, { readonly last: number; readonly before: number }>();
 
   /** Returns the placeholder for a value, which is the same on every call. */
   forValue(category: string, value: string): string {
@@ -28,14 +25,18 @@ export class Placeholders {
    * Returns the placeholder for a value allocated to an object, such as a node port. A value that
    * was released and allocated again by chance gets a new placeholder.
    */
-  forAllocatedValue(category: string, value: string, { owner, responseIndex }: Occurrence): string {
-    const key = `${category} ${owner} ${value}`;
-    const responses = this.#responsesByOwner.get(owner) ?? {
+  forAllocatedValue(
+    category: string,
+    value: string,
+    { objectUid, responseIndex }: Occurrence,
+  ): string {
+    const key = `${category} ${objectUid} ${value}`;
+    const responses = this.#responsesByUid.get(objectUid) ?? {
       last: responseIndex,
       before: responseIndex,
     };
     const before = responses.last === responseIndex ? responses.before : responses.last;
-    this.#responsesByOwner.set(owner, { last: responseIndex, before });
+    this.#responsesByUid.set(objectUid, { last: responseIndex, before });
     const isStillAllocated = (this.#lastResponseByValue.get(key) ?? -1) >= before;
     this.#lastResponseByValue.set(key, responseIndex);
     const existing = isStillAllocated ? this.#placeholders.get(key) : undefined;

@@ -3,7 +3,7 @@ import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts
 import type { KindContent } from "../objects/kind-content.ts";
 import type { Verb, Write } from "./history.ts";
 
-const WRITES = 20;
+const WRITE_COUNT = 20;
 /**
  * The replica counts of scale writes. The range is wide to avoid repeats: whether the real server
  * stores a repeated write depends on the current second.
@@ -38,7 +38,7 @@ export function historyOf(kind: KindContent): fc.Arbitrary<readonly Write[]> {
     operations: fc.array(operationOf(kind), { minLength: 1, maxLength: 2 }),
     replicas: fc.integer(REPLICAS),
   });
-  return fc.array(write, { minLength: WRITES, maxLength: WRITES });
+  return fc.array(write, { minLength: WRITE_COUNT, maxLength: WRITE_COUNT });
 }
 
 function verbsOf(kind: KindContent): fc.Arbitrary<Verb> {

@@ -6,5 +6,5 @@ export const WIDGETS = "/apis/$ns.example.com/v1/namespaces/$ns/widgets";
 /** Registers the CRD and waits until it is served. Only the response to the create is recorded. */
 export async function serveWidgets(actor: Actor, crd: JsonObject): Promise<void> {
   await actor.create(crd);
-  await actor.until(WIDGETS);
+  await actor.untilServed(WIDGETS);
 }

@@ -166,10 +166,10 @@ compareScenarios("changes", [
     );
   }),
   scenario("changes to a StorageClass and an IngressClass", async (actor) => {
-    const storage = clusterScopedObject("storage.k8s.io/v1", "StorageClass", {
+    const storageClass = clusterScopedObject("storage.k8s.io/v1", "StorageClass", {
       provisioner: "a.b/c",
     });
-    await actor.create(storage);
+    await actor.create(storageClass);
     await forEachInOrder<JsonObject>(
       [
         { provisioner: "d.e/f" },
@@ -178,12 +178,12 @@ compareScenarios("changes", [
         { allowVolumeExpansion: true },
         { parameters: { a: "b" } },
       ],
-      async (merge) => actor.patch(storage, { merge }),
+      async (merge) => actor.patch(storageClass, { merge }),
     );
-    const ingress = clusterScopedObject("networking.k8s.io/v1", "IngressClass", {
+    const ingressClass = clusterScopedObject("networking.k8s.io/v1", "IngressClass", {
       spec: { controller: "example.com/c" },
     });
-    await actor.create(ingress);
-    await actor.patch(ingress, { merge: { spec: { controller: "example.com/d" } } });
+    await actor.create(ingressClass);
+    await actor.patch(ingressClass, { merge: { spec: { controller: "example.com/d" } } });
   }),
 ]);

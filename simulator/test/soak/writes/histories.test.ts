@@ -58,9 +58,9 @@ function historiesOf(
  * consequences.
  */
 function lengthToFirstDifference(real: readonly Exchange[], embedded: readonly Exchange[]): number {
-  const texts = embedded.map((each) => JSON.stringify(withoutWarnings(each)));
+  const serializedExchanges = embedded.map((each) => JSON.stringify(withoutWarnings(each)));
   const first = real.findIndex(
-    (each, index) => JSON.stringify(withoutWarnings(each)) !== texts[index],
+    (each, index) => JSON.stringify(withoutWarnings(each)) !== serializedExchanges[index],
   );
   return first === -1 ? real.length : first + 1;
 }
@@ -87,5 +87,5 @@ async function defineWidgets(address: KubeAddress): Promise<void> {
   const actor = new Actor(address, "histories");
   const status = objectOf({ a: STRING, b: STRING });
   await actor.create(widgetCrd(RICH_SPEC, { status, version: { subresources: { status: {} } } }));
-  await actor.until("/apis/histories.example.com/v1/widgets");
+  await actor.untilServed("/apis/histories.example.com/v1/widgets");
 }

@@ -10,7 +10,7 @@ import { configMap } from "../objects/objects.ts";
 const UID = "01234567-89ab-cdef-0123-456789abcdef";
 const OWNER = { apiVersion: "v1", kind: "ConfigMap", name: "owner", uid: UID };
 
-function owned(...ownerReferences: readonly JsonObject[]): JsonObject {
+function configMapOwnedBy(...ownerReferences: readonly JsonObject[]): JsonObject {
   return configMap({}, { ownerReferences });
 }
 
@@ -19,29 +19,32 @@ compareScenarios("owner references, finalizers and generated names", [
     const { uid: _uid, ...withoutUid } = OWNER;
     await forEachInOrder(
       [
-        owned({ ...OWNER, uid: "" }),
-        owned(withoutUid),
-        owned({ ...OWNER, name: "" }),
-        owned({ ...OWNER, kind: "" }),
-        owned({ ...OWNER, apiVersion: "" }),
-        owned({ ...OWNER, apiVersion: "a/b/c" }),
-        owned({ ...OWNER, kind: "Event" }),
-        owned({ ...OWNER, controller: true }, { ...OWNER, uid: `${UID}2`, controller: true }),
-        owned({ ...OWNER, controller: "yes" }),
-        owned({ ...OWNER, notAField: 1 }),
+        configMapOwnedBy({ ...OWNER, uid: "" }),
+        configMapOwnedBy(withoutUid),
+        configMapOwnedBy({ ...OWNER, name: "" }),
+        configMapOwnedBy({ ...OWNER, kind: "" }),
+        configMapOwnedBy({ ...OWNER, apiVersion: "" }),
+        configMapOwnedBy({ ...OWNER, apiVersion: "a/b/c" }),
+        configMapOwnedBy({ ...OWNER, kind: "Event" }),
+        configMapOwnedBy(
+          { ...OWNER, controller: true },
+          { ...OWNER, uid: `${UID}2`, controller: true },
+        ),
+        configMapOwnedBy({ ...OWNER, controller: "yes" }),
+        configMapOwnedBy({ ...OWNER, notAField: 1 }),
       ],
       async (object) => actor.create(object, { dryRun: "All" }),
     );
   }),
   scenario("the same reference twice", async (actor) => {
-    await actor.create(owned(OWNER, OWNER));
-    await actor.update(owned(OWNER, { ...OWNER, controller: true }), { as: "bob" });
-    await actor.apply(owned(OWNER, OWNER), { as: "carol" });
+    await actor.create(configMapOwnedBy(OWNER, OWNER));
+    await actor.update(configMapOwnedBy(OWNER, { ...OWNER, controller: true }), { as: "bob" });
+    await actor.apply(configMapOwnedBy(OWNER, OWNER), { as: "carol" });
   }),
   scenario("references by merge and strategic patch", async (actor) => {
     const owner = await actor.create(configMap({}, { name: "owner" }));
     const reference = { ...OWNER, uid: uidOf(owner) };
-    await actor.create(owned(reference));
+    await actor.create(configMapOwnedBy(reference));
     const other = { ...OWNER, uid: UID };
     await actor.patch(configMap({}), { strategic: { metadata: { ownerReferences: [other] } } });
     await actor.patch(configMap({}), {
@@ -51,7 +54,7 @@ compareScenarios("owner references, finalizers and generated names", [
     await actor.patch(configMap({}), { merge: { metadata: { ownerReferences: null } } });
   }),
   scenario("a reference with blockOwnerDeletion", async (actor) => {
-    await actor.create(owned({ ...OWNER, blockOwnerDeletion: true, controller: true }));
+    await actor.create(configMapOwnedBy({ ...OWNER, blockOwnerDeletion: true, controller: true }));
     await actor.get(configMap({}));
   }),
   scenario("finalizers", async (actor) => {

@@ -44,10 +44,10 @@ const OBJECTS: readonly JsonObject[] = [
 /**
  * A scenario that sends PUTs to a missing object, and to an existing one without a resourceVersion.
  */
-function put(object: JsonObject): Scenario {
+function putScenario(object: JsonObject): Scenario {
   return scenario(`a PUT of a ${textAt(object, "kind") ?? ""}`, async (actor) => {
-    const old = { ...object, metadata: { name: "x", resourceVersion: "7" } };
-    await actor.update(old, { as: "alice" });
+    const withStaleVersion = { ...object, metadata: { name: "x", resourceVersion: "7" } };
+    await actor.update(withStaleVersion, { as: "alice" });
     await actor.update({ ...object, metadata: { name: "x", uid: OTHER_UID } }, { as: "alice" });
     await actor.update(object, { as: "alice", dryRun: "All" });
     await actor.update(object, { as: "alice" });
@@ -57,7 +57,7 @@ function put(object: JsonObject): Scenario {
 }
 
 compareScenarios("puts", [
-  ...OBJECTS.map(put),
+  ...OBJECTS.map(putScenario),
   scenario("a PUT with a missing or different name", async (actor) => {
     const path = "/api/v1/namespaces/$ns/endpoints/x";
     await forEachInOrder<JsonObject>(

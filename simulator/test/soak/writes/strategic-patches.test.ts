@@ -10,20 +10,20 @@ const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })],
   spec: { replicas: 2 },
 });
 
-function containersOf(...containers: readonly JsonObject[]): { readonly strategic: JsonObject } {
+function containersPatch(...containers: readonly JsonObject[]): { readonly strategic: JsonObject } {
   return { strategic: { spec: { template: { spec: { containers } } } } };
 }
 
 compareScenarios("strategic merge patches", [
   scenario("a strategic patch merges containers by name", async (actor) => {
     await actor.create(WEB, { as: "alice" });
-    await actor.patch(WEB, containersOf({ name: "web", image: "web:2.0.0" }), { as: "bob" });
-    await actor.patch(WEB, containersOf(container("side")), { as: "bob" });
-    await actor.patch(WEB, containersOf({ name: "side", $patch: "delete" }), { as: "bob" });
+    await actor.patch(WEB, containersPatch({ name: "web", image: "web:2.0.0" }), { as: "bob" });
+    await actor.patch(WEB, containersPatch(container("side")), { as: "bob" });
+    await actor.patch(WEB, containersPatch({ name: "side", $patch: "delete" }), { as: "bob" });
   }),
   scenario("a strategic patch replaces with $patch", async (actor) => {
     await actor.create(WEB, { as: "alice" });
-    await actor.patch(WEB, containersOf({ $patch: "replace" }, container("new")), { as: "bob" });
+    await actor.patch(WEB, containersPatch({ $patch: "replace" }, container("new")), { as: "bob" });
     await actor.patch(
       WEB,
       { strategic: { metadata: { labels: { $patch: "replace", a: "1" } } } },
@@ -106,12 +106,12 @@ compareScenarios("strategic merge patches", [
       },
       { as: "bob" },
     );
-    await actor.patch(WEB, containersOf({ name: "web", env: null }), { as: "bob" });
+    await actor.patch(WEB, containersPatch({ name: "web", env: null }), { as: "bob" });
   }),
   scenario("a strategic patch without a merge key", async (actor) => {
     await actor.create(WEB);
-    await actor.patch(WEB, containersOf({ image: "web:2.0.0" }));
-    await actor.patch(WEB, containersOf({ $patch: "bogus", name: "web" }));
+    await actor.patch(WEB, containersPatch({ image: "web:2.0.0" }));
+    await actor.patch(WEB, containersPatch({ $patch: "bogus", name: "web" }));
     await actor.patch(WEB, { strategic: [] });
     await actor.patch(WEB, { strategic: "x" });
   }),

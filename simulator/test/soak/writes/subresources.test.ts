@@ -35,7 +35,7 @@ function scaleOf(replicas: number): JsonObject {
   };
 }
 
-const SCALE = "/apis/apps/v1/namespaces/$ns/deployments/x/scale";
+const SCALE_PATH = "/apis/apps/v1/namespaces/$ns/deployments/x/scale";
 
 compareScenarios("subresources and generation", [
   scenario("a status is ignored on create", async (actor) => {
@@ -130,11 +130,15 @@ compareScenarios("subresources and generation", [
   }),
   scenario("the scale of a Deployment", async (actor) => {
     await actor.create(WEB, { as: "alice" });
-    await actor.send({ method: "GET", path: SCALE });
-    await actor.send({ method: "PUT", path: `${SCALE}?fieldManager=scaler`, body: scaleOf(5) });
+    await actor.send({ method: "GET", path: SCALE_PATH });
+    await actor.send({
+      method: "PUT",
+      path: `${SCALE_PATH}?fieldManager=scaler`,
+      body: scaleOf(5),
+    });
     await actor.send({
       method: "PATCH",
-      path: `${SCALE}?fieldManager=scaler`,
+      path: `${SCALE_PATH}?fieldManager=scaler`,
       body: { spec: { replicas: 6 } },
       contentType: "application/merge-patch+json",
     });
@@ -147,23 +151,23 @@ compareScenarios("subresources and generation", [
       ...scaleOf(5),
       metadata: { name: "x", namespace: "$ns", resourceVersion: resourceVersionOf(created) },
     };
-    await actor.send({ method: "PUT", path: SCALE, body });
+    await actor.send({ method: "PUT", path: SCALE_PATH, body });
   }),
   scenario("a negative scale", async (actor) => {
     await actor.create(WEB, { as: "alice" });
-    await actor.send({ method: "PUT", path: SCALE, body: scaleOf(-1) });
+    await actor.send({ method: "PUT", path: SCALE_PATH, body: scaleOf(-1) });
   }),
   scenario("scale by apply", async (actor) => {
     await actor.apply(WEB, { as: "alice" });
     await actor.send({
       method: "PATCH",
-      path: `${SCALE}?fieldManager=scaler`,
+      path: `${SCALE_PATH}?fieldManager=scaler`,
       body: scaleOf(5),
       contentType: "application/apply-patch+yaml",
     });
     await actor.send({
       method: "PATCH",
-      path: `${SCALE}?fieldManager=scaler&force=true`,
+      path: `${SCALE_PATH}?fieldManager=scaler&force=true`,
       body: scaleOf(5),
       contentType: "application/apply-patch+yaml",
     });

@@ -7,7 +7,7 @@ import { configMap } from "../objects/objects.ts";
 
 const CONFIG_MAP = configMap({});
 
-function entriesOf(entry: JsonObject): { readonly merge: JsonObject } {
+function managedFieldsPatch(entry: JsonObject): { readonly merge: JsonObject } {
   return { merge: { metadata: { managedFields: [entry] } } };
 }
 
@@ -46,7 +46,7 @@ compareScenarios("managedFields that a client writes", [
     await actor.apply(configMap({ a: "1" }), { as: "alice" });
     await actor.patch(
       CONFIG_MAP,
-      entriesOf({
+      managedFieldsPatch({
         manager: "x",
         operation: "Other",
         apiVersion: "v1",
@@ -57,7 +57,7 @@ compareScenarios("managedFields that a client writes", [
     );
     await actor.patch(
       CONFIG_MAP,
-      entriesOf({
+      managedFieldsPatch({
         manager: "x",
         operation: "Update",
         apiVersion: "v1",
@@ -68,7 +68,7 @@ compareScenarios("managedFields that a client writes", [
     );
     await actor.patch(
       CONFIG_MAP,
-      entriesOf({
+      managedFieldsPatch({
         manager: "x",
         operation: "Update",
         apiVersion: "v1",
@@ -79,7 +79,7 @@ compareScenarios("managedFields that a client writes", [
     );
     await actor.patch(
       CONFIG_MAP,
-      entriesOf({
+      managedFieldsPatch({
         manager: "x",
         operation: "Update",
         apiVersion: "v1",

@@ -21,8 +21,8 @@ test.each<[string, string, string]>([
   ["patch built-in", "application/apply-patch+yaml", "accepted"],
   ["patch built-in", "application/json", "rejected"],
   ["patch built-in", "", "rejected"],
-])("%s, with a body of type '%s': %s", (what, contentType, expected) => {
-  const [name = "", kind] = what.split(" ");
+])("%s, with a body of type '%s': %s", (verbAndKind, contentType, expected) => {
+  const [name = "", kind] = verbAndKind.split(" ");
   const verb = VERBS.find((each) => each === name) ?? "get";
   const request = { verb, isCustom: kind === "custom", contentType, hasBody: true };
   expect(outcome(request)).toBe(expected);

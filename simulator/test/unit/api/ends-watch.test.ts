@@ -6,11 +6,11 @@ import type { Resource } from "../../../src/kinds/model/resource.ts";
 import type { Change } from "../../../src/store/object-store.ts";
 import { openClusterContext } from "../requests/cluster-context.ts";
 
-const SERVED = { versions: [{ name: "v1", served: true }] };
+const SERVED_SPEC = { versions: [{ name: "v1", served: true }] };
 const NAMES = { plural: "widgets", kind: "Widget" };
 
-function definition(more: JsonObject = {}): JsonObject {
-  return { metadata: {}, spec: SERVED, status: { acceptedNames: NAMES }, ...more };
+function widgetCrd(overrides: JsonObject = {}): JsonObject {
+  return { metadata: {}, spec: SERVED_SPEC, status: { acceptedNames: NAMES }, ...overrides };
 }
 
 function crdChange(kind: Change["kind"], object: JsonObject, name: string): Change {
@@ -19,12 +19,12 @@ function crdChange(kind: Change["kind"], object: JsonObject, name: string): Chan
     kind,
     location,
     object,
-    before: kind === "added" ? undefined : definition(),
+    before: kind === "added" ? undefined : widgetCrd(),
     revision: 2,
   };
 }
 
-function widgets(isCustom: boolean): Resource {
+function widgetResource(isCustom: boolean): Resource {
   const configMaps = openClusterContext().catalogue.find({
     group: "",
     version: "v1",
@@ -37,7 +37,7 @@ function widgets(isCustom: boolean): Resource {
 interface Case {
   readonly what: string;
   readonly kind: Change["kind"];
-  readonly more?: JsonObject;
+  readonly overrides?: JsonObject;
   readonly ends: boolean;
 }
 
@@ -48,19 +48,24 @@ const TERMINATING = {
 test.each<Case>([
   { what: "is deleted", kind: "deleted", ends: true },
   { what: "is recreated", kind: "added", ends: true },
-  { what: "changes its versions", kind: "modified", more: { spec: { versions: [] } }, ends: true },
+  {
+    what: "changes its versions",
+    kind: "modified",
+    overrides: { spec: { versions: [] } },
+    ends: true,
+  },
   {
     what: "gets other names",
     kind: "modified",
-    more: { status: { acceptedNames: {} } },
+    overrides: { status: { acceptedNames: {} } },
     ends: true,
   },
-  { what: "gets a label", kind: "modified", more: { metadata: { labels: {} } }, ends: false },
-  { what: "gets a condition", kind: "modified", more: TERMINATING, ends: false },
-])("when the CRD $what, the watch is closed: $ends", ({ kind, more, ends }) => {
-  const change = crdChange(kind, definition(more), "widgets.example.com");
-  expect(crdChangeStopsWatch(change, widgets(true))).toBe(ends);
-  expect(crdChangeStopsWatch(change, widgets(false))).toBe(false);
-  const other = crdChange(kind, definition(more), "gadgets.example.com");
-  expect(crdChangeStopsWatch(other, widgets(true))).toBe(false);
+  { what: "gets a label", kind: "modified", overrides: { metadata: { labels: {} } }, ends: false },
+  { what: "gets a condition", kind: "modified", overrides: TERMINATING, ends: false },
+])("when the CRD $what, the watch is closed: $ends", ({ kind, overrides, ends }) => {
+  const change = crdChange(kind, widgetCrd(overrides), "widgets.example.com");
+  expect(crdChangeStopsWatch(change, widgetResource(true))).toBe(ends);
+  expect(crdChangeStopsWatch(change, widgetResource(false))).toBe(false);
+  const other = crdChange(kind, widgetCrd(overrides), "gadgets.example.com");
+  expect(crdChangeStopsWatch(other, widgetResource(true))).toBe(false);
 });

@@ -28,20 +28,22 @@ function versionsOf(response: JsonObject, innerPath: readonly (string | number)[
 }
 
 test.each(["v1", "v1beta1"] as const)("a table of %s has rows of that version", (version) => {
-  const row = ["rows", 0, "object"];
+  const rowObjectPath = ["rows", 0, "object"];
   const options = formatOptionsOf(version, "table");
   const expected = `meta.k8s.io/${version} containing meta.k8s.io/${version}`;
-  expect(versionsOf(formatResult(LIST, options), row)).toBe(expected);
-  expect(versionsOf(formatEvent(SHOP, { ...options, isFirst: false }) ?? {}, row)).toBe(expected);
+  expect(versionsOf(formatResult(LIST, options), rowObjectPath)).toBe(expected);
+  expect(versionsOf(formatEvent(SHOP, { ...options, isFirst: false }) ?? {}, rowObjectPath)).toBe(
+    expected,
+  );
 });
 
 test("only the first event of a watch describes the columns", () => {
   const options = formatOptionsOf("v1", "table");
-  const columns = [true, false].map(
+  const columnCounts = [true, false].map(
     (isFirst) =>
       listAt(formatEvent(SHOP, { ...options, isFirst }) ?? {}, "columnDefinitions").length,
   );
-  expect(columns).toEqual([3, 0]);
+  expect(columnCounts).toEqual([3, 0]);
 });
 
 test("a request for a metadata list rejects a single object", () => {

@@ -10,7 +10,7 @@ const MIB = 1024 * 1024;
 
 interface FakeResponse extends SlowResponse {
   bufferedBytes: number;
-  isCut: boolean;
+  isDisconnected: boolean;
 }
 
 function addResponse(
@@ -22,9 +22,9 @@ function addResponse(
     bufferedBytes: bytes,
     unreadBytes: bytes,
     isEvictable,
-    isCut: false,
+    isDisconnected: false,
     disconnect() {
-      fake.isCut = true;
+      fake.isDisconnected = true;
       budget.remove(fake);
     },
   };
@@ -65,7 +65,12 @@ test("the largest evictable responses are disconnected when the limit is exceede
     addResponse(budget, { unreadMib, isEvictable: true }),
   );
   expect(budget.evictToFit()).toBe(true);
-  expect(slowResponses.map(({ isCut }) => isCut)).toEqual([false, true, false, false]);
+  expect(slowResponses.map(({ isDisconnected }) => isDisconnected)).toEqual([
+    false,
+    true,
+    false,
+    false,
+  ]);
 });
 
 test("only evictable responses are disconnected, and only when needed", () => {
@@ -77,7 +82,7 @@ test("only evictable responses are disconnected, and only when needed", () => {
   expect(budget.evictToFit()).toBe(true);
   responses.push(addResponse(budget, { unreadMib: 20 }));
   expect(budget.evictToFit()).toBe(false);
-  expect(responses.map(({ isCut }) => isCut)).toEqual([false, true, false]);
+  expect(responses.map(({ isDisconnected }) => isDisconnected)).toEqual([false, true, false]);
 });
 
 test("a shared buffer is counted once, until its last holder releases it", () => {

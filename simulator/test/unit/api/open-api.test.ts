@@ -60,11 +60,11 @@ test("the patch operation advertises field validation and dry runs", () => {
 test("a document stays the same until a CRD of its group changes", () => {
   const before = openApi.v3Document("apis/apps/v1");
   expect(openApi.v3Document("apis/example.com/v1")).toBeUndefined();
-  const whole = openApi.v2Document();
+  const v2Before = openApi.v2Document();
   const definitions = { group: "apiextensions.k8s.io", plural: "customresourcedefinitions" };
   store.put({ ...definitions, namespace: "", name: "widgets.example.com" }, widgetDefinition());
   expect(openApi.v3Document("apis/apps/v1")).toBe(before);
-  expect(openApi.v2Document()).not.toBe(whole);
+  expect(openApi.v2Document()).not.toBe(v2Before);
   const widgets = parseObject(openApi.v3Document("apis/example.com/v1")?.text ?? "{}");
   const type = valueAt(widgets, ...SCHEMAS, "com.example.v1.Widget", "properties", "spec");
   expect(valueAt(type, "description")).toBe("What it is.");

@@ -38,7 +38,7 @@ test.each([
     metadata: { name: "web", namespace: "shop" },
     spec: { ...bounds, scaleTargetRef },
   });
-  cluster.timers.pass(6_000);
+  cluster.timers.advance(6_000);
   expect(cluster.list(PODS)).toHaveLength(podCount);
   const autoscaler = cluster.get({
     apiVersion: "autoscaling/v2",
@@ -78,7 +78,7 @@ test.each([
     metadata: { name: "web", namespace: "shop" },
     spec: { ...spec, selector: { matchLabels: { app: "web" } } },
   });
-  cluster.timers.pass(5_000);
+  cluster.timers.advance(5_000);
   const budget = cluster.get({ apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: "web" });
   const [healthy, expected, wanted, allowed] = [
     "currentHealthy",

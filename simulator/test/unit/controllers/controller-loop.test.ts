@@ -9,7 +9,7 @@ import {
 } from "../../../../test/support/embedded/controller-fixture.ts";
 import {
   template,
-  withTag,
+  imageTagPatch,
   workload,
 } from "../../../../test/support/manifests/workload-manifests.ts";
 import type { Controller, ReconcileResult } from "../../../src/controllers/runtime/controller.ts";
@@ -26,7 +26,7 @@ import { handleCall } from "../../../src/requests/dispatch.ts";
 
 // Pods are listed by image tag: `+` ready, `.` not ready, `!` stuck, `†` terminating.
 
-const ONE = { apiVersion: "v1", kind: "ConfigMap", name: "one" };
+const WATCHED_CONFIG_MAP = { apiVersion: "v1", kind: "ConfigMap", name: "one" };
 
 function configMap(name: string): JsonObject {
   return { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace: "shop" } };
@@ -49,9 +49,9 @@ function runTestController(
     userAgent: "test",
     affectedObjects: ({ location }) =>
       isInCollection(location, CONFIG_MAPS) && location.name === "one" ? [location] : [],
-    reconcile: (place, view) => {
+    reconcile: (location, view) => {
       reconcileTimesMs.push(view.now - start);
-      const live = view.get(place);
+      const live = view.get(location);
       return live === undefined ? { writes: [] } : decide(live, reconcileTimesMs.length);
     },
   };
@@ -68,15 +68,15 @@ test("reconciles existing objects at startup, and coalesces later changes", () =
   const cluster = openControllerFixture();
   cluster.create(configMap("one"));
   const run = runTestController(cluster, () => ({ writes: [] }));
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(run.reconcileTimesMs).toEqual([0]);
-  cluster.patch(ONE, { data: { a: "1" } });
-  cluster.patch(ONE, { data: { a: "2" } });
-  cluster.timers.pass(1_000);
+  cluster.patch(WATCHED_CONFIG_MAP, { data: { a: "1" } });
+  cluster.patch(WATCHED_CONFIG_MAP, { data: { a: "2" } });
+  cluster.timers.advance(1_000);
   expect(run.reconcileTimesMs).toEqual([0, 1_000]);
   run.stop();
-  cluster.patch(ONE, { data: { a: "3" } });
-  cluster.timers.pass(1_000);
+  cluster.patch(WATCHED_CONFIG_MAP, { data: { a: "3" } });
+  cluster.timers.advance(1_000);
   expect(run.reconcileTimesMs).toEqual([0, 1_000]);
 });
 
@@ -86,7 +86,7 @@ test("requeues an object after the requested delay", () => {
   const run = runTestController(cluster, (_, attempt) =>
     attempt < 3 ? { writes: [], requeueAfterMs: 500 } : { writes: [] },
   );
-  cluster.timers.pass(5_000);
+  cluster.timers.advance(5_000);
   expect(run.reconcileTimesMs).toEqual([0, 500, 1_000]);
 });
 
@@ -96,7 +96,7 @@ test("retries a rejected write with exponential backoff", () => {
   const run = runTestController(cluster, (live) => ({
     writes: [mergePatch(live, { metadata: { resourceVersion: "1" } })],
   }));
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(run.reconcileTimesMs).toEqual([0, 20, 60, 140, 300, 620]);
   expect(run.internalErrors).toEqual([]);
 });
@@ -109,7 +109,7 @@ test("reports an exception and retries, without stopping other controllers", () 
     return { writes: [] };
   });
   cluster.create(workload("ReplicaSet", "web", { replicas: 1 }));
-  cluster.timers.pass(2_000);
+  cluster.timers.advance(2_000);
   expect(run.reconcileTimesMs).toHaveLength(3);
   expect(run.internalErrors).toHaveLength(2);
   expect(summarizePods(cluster, "web")).toBe("1 +");
@@ -121,7 +121,7 @@ test("rate limits a controller that changes its object in every reconcile", () =
   const run = runTestController(cluster, (live, attempt) => ({
     writes: [mergePatch(live, { data: { snapshot: `${attempt}` } })],
   }));
-  cluster.timers.pass(1_500);
+  cluster.timers.advance(1_500);
   expect(run.reconcileTimesMs.length).toBeLessThan(500);
   expect(run.reconcileTimesMs.length).toBeGreaterThan(200);
 });
@@ -133,7 +133,7 @@ test("merges identical Events into one with a count", () => {
     writes: [normalEvent(live, "Tried", attempt % 2 === 0 ? "even" : "odd")],
     ...(attempt < 5 ? { requeueAfterMs: 1_000 } : {}),
   }));
-  cluster.timers.pass(10_000);
+  cluster.timers.advance(10_000);
   const events = cluster
     .list(EVENTS)
     .map((each) => `${textAt(each, "message")} ${numberAt(each, "count")}`);
@@ -148,11 +148,11 @@ test("Events are removed after an hour", () => {
       normalEvent(live, "Tested", `${attempt} ${index}`),
     ),
   }));
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(cluster.list(EVENTS)).toHaveLength(60);
-  cluster.timers.pass(3_600_000);
-  cluster.patch(ONE, { data: { a: "1" } });
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(3_600_000);
+  cluster.patch(WATCHED_CONFIG_MAP, { data: { a: "1" } });
+  cluster.timers.advance(1_000);
   const events = cluster.list(EVENTS).map((each) => textAt(each, "message")?.split(" ")[0]);
   expect(events).toEqual(Array.from({ length: 60 }, () => "2"));
 });
@@ -162,7 +162,7 @@ test("records Events of cluster-scoped objects in the default namespace", () => 
   cluster.create(configMap("one"));
   const [node = {}] = cluster.list(NODES);
   runTestController(cluster, () => ({ writes: [normalEvent(node, "Tested", "about a node")] }));
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(cluster.list(EVENTS).map((each) => textAt(each, "metadata", "namespace"))).toEqual([
     "default",
   ]);
@@ -172,13 +172,13 @@ test("resumes a rollout after a restart", () => {
   const cluster = openControllerFixture();
   const web = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
   cluster.create(workload("Deployment", "web", { replicas: 3 }));
-  cluster.timers.pass(5_000);
-  cluster.patch(web, withTag("web", "2"));
-  cluster.timers.pass(1_500);
+  cluster.timers.advance(5_000);
+  cluster.patch(web, imageTagPatch("web", "2"));
+  cluster.timers.advance(1_500);
   expect(summarizePods(cluster, "web")).toBe("1 ++† 2 +.");
   cluster.restart();
   expect(summarizePods(cluster, "web")).toBe("1 ++† 2 +.");
-  cluster.timers.pass(6_000);
+  cluster.timers.advance(6_000);
   expect(summarizePods(cluster, "web")).toBe("2 +++");
   expect(cluster.internalErrors).toEqual([]);
 });
@@ -189,9 +189,9 @@ test("pods of different owners do not wait for each other", () => {
     workload("ReplicaSet", "web", { replicas: 2 }),
     workload("ReplicaSet", "api", { replicas: 2 }),
   );
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect([summarizePods(cluster, "web"), summarizePods(cluster, "api")]).toEqual(["1 +.", "1 +."]);
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect([summarizePods(cluster, "web"), summarizePods(cluster, "api")]).toEqual(["1 ++", "1 ++"]);
 });
 
@@ -200,14 +200,14 @@ test("reports rejected pod creations in the status, and creates the pods once th
   const web = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
   const spec = { replicas: 1, template: template("web", "1", { serviceAccountName: "robot" }) };
   cluster.create(workload("Deployment", "web", spec));
-  cluster.timers.pass(2_000);
+  cluster.timers.advance(2_000);
   expect(summarizePods(cluster, "web")).toBe("none");
   expect(summarizeConditions(cluster.get(web))).toBe(
     "Progressing=True NewReplicaSetCreated, Available=False MinimumReplicasUnavailable, ReplicaFailure=True FailedCreate",
   );
   const metadata = { name: "robot", namespace: "shop" };
   cluster.create({ apiVersion: "v1", kind: "ServiceAccount", metadata });
-  cluster.timers.pass(10_000);
+  cluster.timers.advance(10_000);
   expect(summarizePods(cluster, "web")).toBe("1 +");
   expect(summarizeConditions(cluster.get(web))).toBe(
     "Available=True MinimumReplicasAvailable, Progressing=True NewReplicaSetAvailable",
@@ -219,7 +219,7 @@ test("creates pods beyond the burst limit later, and truncates long names", () =
   const name = "a-name-that-is-much-too-long-for-a-host-name-and-yet-a-valid-one";
   const spec = { replicas: 51, selector: { matchLabels: { app: "web" } } };
   cluster.create(workload("ReplicaSet", name, { ...spec, template: template("web", "1") }));
-  cluster.timers.pass(500);
+  cluster.timers.advance(500);
   const names = namesOf(cluster.list(PODS));
   expect(names).toHaveLength(51);
   expect(names.every((each) => each.length === 63)).toBe(true);

@@ -7,7 +7,7 @@ import {
   summarizeConditions,
   summarizePods,
 } from "../../../../test/support/embedded/controller-fixture.ts";
-import { withTag, workload } from "../../../../test/support/manifests/workload-manifests.ts";
+import { imageTagPatch, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { EVENTS, PODS, REPLICA_SETS } from "../../../src/kinds/model/collections.ts";
 
 // Pods are listed by image tag: `+` ready, `.` not ready, `!` stuck, `†` terminating.
@@ -15,17 +15,17 @@ import { EVENTS, PODS, REPLICA_SETS } from "../../../src/kinds/model/collections
 const WEB = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
 
 /** Advances the clock second by second. Returns the time and the pods after each change. */
-function watchSeconds(cluster: ControllerFixture, seconds: number): readonly string[] {
+function podChangesOver(cluster: ControllerFixture, seconds: number): readonly string[] {
   const samples: string[] = [];
   for (let second = 1; second <= seconds; second += 1) {
-    cluster.timers.pass(1_000);
+    cluster.timers.advance(1_000);
     const line = summarizePods(cluster, "web");
     if (samples.at(-1)?.slice(4) !== line) samples.push(`${String(second).padStart(2)}s ${line}`);
   }
   return samples;
 }
 
-function stateLine(cluster: ControllerFixture): string {
+function summarizeDeployment(cluster: ControllerFixture): string {
   const web = cluster.get(WEB);
   const counts = ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"]
     .map((key) => `${key.replace("Replicas", "")} ${numberAt(web, "status", key) ?? 0}`)
@@ -40,42 +40,42 @@ test("a Deployment is rolled out, stalls, is rolled back, scaled and deleted", (
   const cluster = openControllerFixture();
 
   cluster.create(workload("Deployment", "web", { replicas: 3 }));
-  expect(watchSeconds(cluster, 5)).toEqual([" 1s 1 +..", " 2s 1 ++.", " 3s 1 +++"]);
-  expect(stateLine(cluster)).toBe(
+  expect(podChangesOver(cluster, 5)).toEqual([" 1s 1 +..", " 2s 1 ++.", " 3s 1 +++"]);
+  expect(summarizeDeployment(cluster)).toBe(
     "revision 1, observed, replicas 3 updated 3 ready 3 available 3, Available=True MinimumReplicasAvailable, Progressing=True NewReplicaSetAvailable",
   );
 
-  cluster.patch(WEB, withTag("web", "2"));
-  expect(watchSeconds(cluster, 6)).toEqual([
+  cluster.patch(WEB, imageTagPatch("web", "2"));
+  expect(podChangesOver(cluster, 6)).toEqual([
     " 1s 1 ++† 2 +.",
     " 2s 1 +† 2 ++.",
     " 3s 1 † 2 +++",
     " 4s 2 +++",
   ]);
 
-  cluster.patch(WEB, withTag("web", "broken-3"));
-  expect(watchSeconds(cluster, 3)).toEqual([" 1s 2 +++ broken-3 !"]);
-  expect(stateLine(cluster)).toBe(
+  cluster.patch(WEB, imageTagPatch("web", "broken-3"));
+  expect(podChangesOver(cluster, 3)).toEqual([" 1s 2 +++ broken-3 !"]);
+  expect(summarizeDeployment(cluster)).toBe(
     "revision 3, observed, replicas 4 updated 1 ready 3 available 3, Available=True MinimumReplicasAvailable, Progressing=True ReplicaSetUpdated",
   );
-  cluster.timers.pass(601_000);
-  expect(stateLine(cluster)).toBe(
+  cluster.timers.advance(601_000);
+  expect(summarizeDeployment(cluster)).toBe(
     "revision 3, observed, replicas 4 updated 1 ready 3 available 3, Available=True MinimumReplicasAvailable, Progressing=False ProgressDeadlineExceeded",
   );
 
-  cluster.patch(WEB, withTag("web", "2"));
-  expect(watchSeconds(cluster, 3)).toEqual([" 1s 2 +++"]);
-  expect(stateLine(cluster)).toBe(
+  cluster.patch(WEB, imageTagPatch("web", "2"));
+  expect(podChangesOver(cluster, 3)).toEqual([" 1s 2 +++"]);
+  expect(summarizeDeployment(cluster)).toBe(
     "revision 4, observed, replicas 3 updated 3 ready 3 available 3, Available=True MinimumReplicasAvailable, Progressing=True NewReplicaSetAvailable",
   );
 
   cluster.scale(WEB, 5);
-  expect(watchSeconds(cluster, 3)).toEqual([" 1s 2 ++++.", " 2s 2 +++++"]);
+  expect(podChangesOver(cluster, 3)).toEqual([" 1s 2 ++++.", " 2s 2 +++++"]);
   cluster.scale(WEB, 1);
-  expect(watchSeconds(cluster, 3)).toEqual([" 1s 2 +"]);
+  expect(podChangesOver(cluster, 3)).toEqual([" 1s 2 +"]);
 
   cluster.remove(WEB);
-  expect(watchSeconds(cluster, 3)).toEqual([" 1s none"]);
+  expect(podChangesOver(cluster, 3)).toEqual([" 1s none"]);
   expect(cluster.list(REPLICA_SETS)).toEqual([]);
   expect(cluster.list(PODS)).toEqual([]);
   expect(cluster.internalErrors).toEqual([]);
@@ -84,16 +84,16 @@ test("a Deployment is rolled out, stalls, is rolled back, scaled and deleted", (
 test("a rollout resumes after a restart, and downtime does not count towards its deadline", () => {
   const cluster = openControllerFixture();
   cluster.create(workload("Deployment", "web", { replicas: 1 }));
-  cluster.timers.pass(10_000);
-  cluster.patch(WEB, withTag("web", "broken-2"));
-  cluster.timers.pass(300_000);
+  cluster.timers.advance(10_000);
+  cluster.patch(WEB, imageTagPatch("web", "broken-2"));
+  cluster.timers.advance(300_000);
   cluster.stop();
-  cluster.timers.pass(3_600_000);
+  cluster.timers.advance(3_600_000);
   cluster.restart();
-  cluster.timers.pass(590_000);
-  expect(stateLine(cluster)).toContain("Progressing=True ReplicaSetUpdated");
-  cluster.timers.pass(15_000);
-  expect(stateLine(cluster)).toContain("Progressing=False ProgressDeadlineExceeded");
+  cluster.timers.advance(590_000);
+  expect(summarizeDeployment(cluster)).toContain("Progressing=True ReplicaSetUpdated");
+  cluster.timers.advance(15_000);
+  expect(summarizeDeployment(cluster)).toContain("Progressing=False ProgressDeadlineExceeded");
 });
 
 test.each([
@@ -115,35 +115,35 @@ test.each([
 ])("rolling out: $name", ({ spec, history }) => {
   const cluster = openControllerFixture();
   cluster.create(workload("Deployment", "web", spec));
-  cluster.timers.pass(10_000);
-  cluster.patch(WEB, withTag("web", "2"));
-  expect(watchSeconds(cluster, 8)).toEqual(history);
+  cluster.timers.advance(10_000);
+  cluster.patch(WEB, imageTagPatch("web", "2"));
+  expect(podChangesOver(cluster, 8)).toEqual(history);
 });
 
 test("a paused Deployment creates no ReplicaSet, and reports the pause in its status", () => {
   const cluster = openControllerFixture();
   cluster.create(workload("Deployment", "web", { replicas: 1 }));
-  cluster.timers.pass(2_000);
+  cluster.timers.advance(2_000);
   cluster.patch(WEB, { spec: { paused: true } });
-  cluster.patch(WEB, withTag("web", "2"));
-  expect(watchSeconds(cluster, 2)).toEqual([" 1s 1 +"]);
+  cluster.patch(WEB, imageTagPatch("web", "2"));
+  expect(podChangesOver(cluster, 2)).toEqual([" 1s 1 +"]);
   expect(summarizeConditions(cluster.get(WEB))).toBe(
     "Available=True MinimumReplicasAvailable, Progressing=Unknown DeploymentPaused",
   );
   cluster.scale(WEB, 2);
-  expect(watchSeconds(cluster, 2)).toEqual([" 1s 1 ++"]);
+  expect(podChangesOver(cluster, 2)).toEqual([" 1s 1 ++"]);
   cluster.patch(WEB, { spec: { paused: false } });
-  expect(watchSeconds(cluster, 4).at(-1)).toBe(" 3s 2 ++");
+  expect(podChangesOver(cluster, 4).at(-1)).toBe(" 3s 2 ++");
 });
 
 test("keeps as many old ReplicaSets as revisionHistoryLimit allows", () => {
   const cluster = openControllerFixture();
   cluster.create(workload("Deployment", "web", { replicas: 1, revisionHistoryLimit: 1 }));
   for (const tag of ["2", "3", "4"]) {
-    cluster.timers.pass(5_000);
-    cluster.patch(WEB, withTag("web", tag));
+    cluster.timers.advance(5_000);
+    cluster.patch(WEB, imageTagPatch("web", tag));
   }
-  cluster.timers.pass(5_000);
+  cluster.timers.advance(5_000);
   const revisions = cluster
     .list(REPLICA_SETS)
     .map((each) => annotationOf(each, "deployment.kubernetes.io/revision"));
@@ -153,11 +153,11 @@ test("keeps as many old ReplicaSets as revisionHistoryLimit allows", () => {
 test("a rollback reuses the old ReplicaSet with a new revision", () => {
   const cluster = openControllerFixture();
   cluster.create(workload("Deployment", "web", { replicas: 1 }));
-  cluster.timers.pass(3_000);
-  cluster.patch(WEB, withTag("web", "2"));
-  cluster.timers.pass(5_000);
-  cluster.patch(WEB, withTag("web", "1"));
-  cluster.timers.pass(5_000);
+  cluster.timers.advance(3_000);
+  cluster.patch(WEB, imageTagPatch("web", "2"));
+  cluster.timers.advance(5_000);
+  cluster.patch(WEB, imageTagPatch("web", "1"));
+  cluster.timers.advance(5_000);
   const annotations = cluster
     .list(REPLICA_SETS)
     .map((each) =>
@@ -172,14 +172,14 @@ test("a rollback reuses the old ReplicaSet with a new revision", () => {
 test("a new Deployment adopts the pods left by an orphaning delete", () => {
   const cluster = openControllerFixture();
   cluster.create(workload("Deployment", "web", { replicas: 2 }));
-  cluster.timers.pass(3_000);
+  cluster.timers.advance(3_000);
   const before = cluster.list(PODS);
   cluster.remove(WEB, { propagationPolicy: "Orphan" });
-  cluster.timers.pass(2_000);
+  cluster.timers.advance(2_000);
   expect(cluster.get(WEB)).toBeUndefined();
   expect(summarizePods(cluster, "web")).toBe("1 ++");
   cluster.create(workload("Deployment", "web", { replicas: 2 }));
-  cluster.timers.pass(3_000);
+  cluster.timers.advance(3_000);
   expect(cluster.list(PODS).map((each) => numberAt(each, "metadata", "generation"))).toEqual(
     before.map((each) => numberAt(each, "metadata", "generation")),
   );
@@ -189,9 +189,9 @@ test("a new Deployment adopts the pods left by an orphaning delete", () => {
 test("a rollout records Events", () => {
   const cluster = openControllerFixture();
   cluster.create(workload("Deployment", "web", { replicas: 1 }));
-  cluster.timers.pass(2_000);
-  cluster.patch(WEB, withTag("web", "broken-2"));
-  cluster.timers.pass(4_000);
+  cluster.timers.advance(2_000);
+  cluster.patch(WEB, imageTagPatch("web", "broken-2"));
+  cluster.timers.advance(4_000);
   const events = cluster
     .list(EVENTS)
     .map((each) => `${textAt(each, "type")} ${textAt(each, "reason")}`);

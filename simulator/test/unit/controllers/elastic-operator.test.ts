@@ -5,7 +5,7 @@ import {
   namesOf,
   openControllerFixture,
 } from "../../../../test/support/embedded/controller-fixture.ts";
-import { withTag } from "../../../../test/support/manifests/workload-manifests.ts";
+import { imageTagPatch } from "../../../../test/support/manifests/workload-manifests.ts";
 import { PODS } from "../../../src/kinds/model/collections.ts";
 
 function elastic(kind: string, group: string, spec: JsonObject): JsonObject {
@@ -17,17 +17,17 @@ function elastic(kind: string, group: string, spec: JsonObject): JsonObject {
   };
 }
 
-const MAIN = {
+const ELASTICSEARCH = {
   apiVersion: "elasticsearch.k8s.elastic.co/v1",
   kind: "Elasticsearch",
   name: "main",
 };
 
-function elasticLine(cluster: ControllerFixture): string {
+function summarizeElasticsearch(cluster: ControllerFixture): string {
   const status = ["phase", "health", "version"].map((key) =>
-    textAt(cluster.get(MAIN), "status", key),
+    textAt(cluster.get(ELASTICSEARCH), "status", key),
   );
-  const nodes = numberAt(cluster.get(MAIN), "status", "availableNodes");
+  const nodes = numberAt(cluster.get(ELASTICSEARCH), "status", "availableNodes");
   return `${nodes} nodes, ${status.join(" ")}`;
 }
 
@@ -40,24 +40,24 @@ test("Elasticsearch reports a new version once all pods run it, and Kibana waits
     elastic("ApmServer", "apm", { count: 1, elasticsearchRef }),
   );
   const samples: string[] = [];
-  function watch(seconds: number): void {
+  function sampleStatusFor(seconds: number): void {
     for (let second = 0; second < seconds; second += 1) {
-      cluster.timers.pass(1_000);
-      const line = elasticLine(cluster);
+      cluster.timers.advance(1_000);
+      const line = summarizeElasticsearch(cluster);
       if (samples.at(-1) !== line) samples.push(line);
     }
   }
-  watch(1);
+  sampleStatusFor(1);
   expect(namesOf(cluster.list(PODS))).toEqual(["main-es-default-0", "main-es-default-1"]);
-  watch(5);
+  sampleStatusFor(5);
   expect(namesOf(cluster.list(PODS)).map((each) => each.slice(0, 8))).toEqual([
     "main-apm",
     "main-es-",
     "main-es-",
     "main-kb-",
   ]);
-  cluster.patch(MAIN, { spec: { version: "8.19.3" } });
-  watch(8);
+  cluster.patch(ELASTICSEARCH, { spec: { version: "8.19.3" } });
+  sampleStatusFor(8);
   expect(samples).toEqual([
     "1 nodes, ApplyingChanges yellow ",
     "2 nodes, Ready green 8.19.2",
@@ -66,12 +66,12 @@ test("Elasticsearch reports a new version once all pods run it, and Kibana waits
     "1 nodes, ApplyingChanges yellow 8.19.2",
     "2 nodes, Ready green 8.19.3",
   ]);
-  cluster.patch(MAIN, { spec: { nodeSets: [{ name: "other", count: 1 }] } });
-  cluster.timers.pass(5_000);
+  cluster.patch(ELASTICSEARCH, { spec: { nodeSets: [{ name: "other", count: 1 }] } });
+  cluster.timers.advance(5_000);
   expect(namesOf(cluster.list(PODS))).toContain("main-es-other-0");
   expect(namesOf(cluster.list(PODS))).not.toContain("main-es-default-0");
-  cluster.remove(MAIN);
-  cluster.timers.pass(3_000);
+  cluster.remove(ELASTICSEARCH);
+  cluster.timers.advance(3_000);
   expect(cluster.list(PODS)).toHaveLength(2);
   expect(cluster.internalErrors).toEqual([]);
 });
@@ -79,10 +79,10 @@ test("Elasticsearch reports a new version once all pods run it, and Kibana waits
 test("the Elastic operator reverts changes to its Deployment", () => {
   const cluster = openControllerFixture();
   cluster.create(elastic("Kibana", "kibana", { count: 1 }));
-  cluster.timers.pass(3_000);
+  cluster.timers.advance(3_000);
   const deployment = { apiVersion: "apps/v1", kind: "Deployment", name: "main-kb" };
-  cluster.patch(deployment, withTag("kibana", "9"));
-  cluster.timers.pass(1_000);
+  cluster.patch(deployment, imageTagPatch("kibana", "9"));
+  cluster.timers.advance(1_000);
   expect(
     textAt(cluster.get(deployment), "spec", "template", "spec", "containers", 0, "image"),
   ).toBe("docker.elastic.co/kibana/kibana:8.19.2");

@@ -65,10 +65,10 @@ test.each([
   cluster.create(
     configMap("grandchild", [reference(cluster, "child", { blockOwnerDeletion: true })]),
   );
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(summarizeConfigMaps(cluster)).toBe("child<owner grandchild<child owner");
   cluster.remove(target("owner"), options);
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(summarizeConfigMaps(cluster)).toBe(outcome);
   expect(cluster.internalErrors).toEqual([]);
 });
@@ -79,10 +79,10 @@ test("foreground: the owner waits for a dependent that a finalizer holds", () =>
   cluster.create(configMap("child", [reference(cluster, "owner", { blockOwnerDeletion: true })]));
   cluster.patch(target("child"), { metadata: { finalizers: ["example.org/hold"] } });
   cluster.remove(target("owner"), { propagationPolicy: "Foreground" });
-  cluster.timers.pass(2_000);
+  cluster.timers.advance(2_000);
   expect(summarizeConfigMaps(cluster)).toBe("child†<owner owner†");
   cluster.patch(target("child"), { metadata: { finalizers: null } });
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(summarizeConfigMaps(cluster)).toBe("");
 });
 
@@ -99,7 +99,7 @@ test.each([
       owners.map((each) => reference(cluster, each)),
     ),
   );
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(summarizeConfigMaps(cluster)).toBe(outcome);
 });
 
@@ -107,7 +107,7 @@ test("an owner with the same name but another uid counts as missing", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("a"));
   cluster.create(configMap("child", [{ ...reference(cluster, "a"), uid: "of-an-earlier-one" }]));
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(summarizeConfigMaps(cluster)).toBe("a");
 });
 
@@ -115,7 +115,7 @@ test("an owner in another namespace counts as missing", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("a"));
   cluster.create(configMap("child", [reference(cluster, "a")], "default"));
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(cluster.get({ ...target("child"), namespace: "default" })).toBeUndefined();
 });
 
@@ -124,7 +124,7 @@ test("an object is kept while its owner's kind is unknown", () => {
   cluster.create(
     configMap("child", [{ apiVersion: "example.org/v1", kind: "Thing", name: "x", uid: "y" }]),
   );
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(summarizeConfigMaps(cluster)).toBe("child<x");
 });
 
@@ -133,7 +133,7 @@ test("each namespace gets the default ServiceAccount and CA ConfigMap, which are
   const root = { ...target("kube-root-ca.crt"), namespace: "default" };
   expect(cluster.get(root)?.["data"]).toEqual({ "ca.crt": "certificate" });
   cluster.remove(root);
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(cluster.get(root)?.["data"]).toEqual({ "ca.crt": "certificate" });
   expect(
     cluster.get({
@@ -149,14 +149,14 @@ test("deleting a namespace deletes its content", () => {
   const cluster = openControllerFixture();
   const shop = { apiVersion: "v1", kind: "Namespace", name: "shop" };
   cluster.create(workload("Deployment", "web", { replicas: 2 }), workload("StatefulSet", "db"));
-  cluster.timers.pass(3_000);
+  cluster.timers.advance(3_000);
   cluster.remove(shop);
-  cluster.timers.pass(500);
+  cluster.timers.advance(500);
   expect(cluster.get(shop)).toBeDefined();
   expect(summarizeConditions(cluster.get(shop))).toContain(
     "NamespaceContentRemaining=True SomeResourcesRemain",
   );
-  cluster.timers.pass(3_000);
+  cluster.timers.advance(3_000);
   expect(namesOf(cluster.list(NAMESPACES))).toEqual(["default"]);
   expect(cluster.list(PODS)).toEqual([]);
   expect(cluster.internalErrors).toEqual([]);
@@ -168,7 +168,7 @@ test("a finalizer blocks a namespace's deletion, and its conditions report that"
   cluster.create(configMap("held"));
   cluster.patch(target("held"), { metadata: { finalizers: ["example.org/hold"] } });
   cluster.remove(shop);
-  cluster.timers.pass(2_000);
+  cluster.timers.advance(2_000);
   const messages = listAt(cluster.get(shop), "status", "conditions")
     .filter((each) => textAt(each, "status") === "True")
     .map((each) => textAt(each, "message"));
@@ -177,7 +177,7 @@ test("a finalizer blocks a namespace's deletion, and its conditions report that"
     "Some content in the namespace has finalizers remaining: example.org/hold in 1 resource instances",
   ]);
   cluster.patch(target("held"), { metadata: { finalizers: null } });
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(cluster.get(shop)).toBeUndefined();
 });
 
@@ -213,7 +213,7 @@ function crdTarget(plural: string): Target {
 test("a CRD whose names are taken waits until they are free", () => {
   const cluster = openControllerFixture();
   cluster.create(crd("foos", { shortNames: ["f"] }), crd("fobs", { shortNames: ["f"] }));
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(summarizeConditions(cluster.get(crdTarget("foos")))).toBe(
     "NamesAccepted=True NoConflicts, Established=True InitialNamesAccepted",
   );
@@ -221,7 +221,7 @@ test("a CRD whose names are taken waits until they are free", () => {
     "NamesAccepted=False ShortNamesConflict, Established=False NotAccepted",
   );
   cluster.remove(crdTarget("foos"));
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(summarizeConditions(cluster.get(crdTarget("fobs")))).toBe(
     "NamesAccepted=True NoConflicts, Established=True InitialNamesAccepted",
   );
@@ -230,13 +230,13 @@ test("a CRD whose names are taken waits until they are free", () => {
 test("deleting a CRD deletes its objects, and waits for their finalizers", () => {
   const cluster = openControllerFixture();
   cluster.create(crd("foos"));
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   const foo = { apiVersion: "example.org/v1", kind: "Foo" };
   const metadata = { name: "b", namespace: "shop", finalizers: ["example.org/hold"] };
   cluster.create({ ...foo, metadata: { name: "a", namespace: "shop" } });
   cluster.create({ ...foo, metadata });
   cluster.remove(crdTarget("foos"));
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(summarizeConditions(cluster.get(crdTarget("foos")))).toBe(
     "NamesAccepted=True NoConflicts, Established=True InitialNamesAccepted, Terminating=True InstanceDeletionInProgress",
   );
@@ -245,7 +245,7 @@ test("deleting a CRD deletes its objects, and waits for their finalizers", () =>
     { apiVersion: "example.org/v1", kind: "Foo", name: "b" },
     { metadata: { finalizers: null } },
   );
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(namesOf(cluster.list(CRDS))).not.toContain("foos.example.org");
   expect(cluster.internalErrors).toEqual([]);
 });
@@ -253,7 +253,7 @@ test("deleting a CRD deletes its objects, and waits for their finalizers", () =>
 test("with the api-server scope, only the CRD controller runs", () => {
   const cluster = openControllerFixture({ scope: "api-server" });
   cluster.create(crd("foos"), pod("one"));
-  cluster.timers.pass(5_000);
+  cluster.timers.advance(5_000);
   expect(summarizeConditions(cluster.get(crdTarget("foos")))).toContain("Established=True");
   expect(textAt(cluster.list(PODS)[0], "status", "phase")).toBe("Pending");
 });

@@ -9,15 +9,15 @@ import {
 } from "../../../../test/support/embedded/controller-fixture.ts";
 import {
   template,
-  withTag,
+  imageTagPatch,
   workload,
 } from "../../../../test/support/manifests/workload-manifests.ts";
 import { CRON_JOBS, JOBS, NODES, PODS } from "../../../src/kinds/model/collections.ts";
 
 // Pods are listed by image tag: `+` ready, `.` not ready, `=` succeeded, `x` failed.
 
-const LOG = { apiVersion: "apps/v1", kind: "DaemonSet", name: "log" };
-const ONCE = { apiVersion: "batch/v1", kind: "Job", name: "once" };
+const DAEMON_SET = { apiVersion: "apps/v1", kind: "DaemonSet", name: "log" };
+const JOB = { apiVersion: "batch/v1", kind: "Job", name: "once" };
 
 function job(tag: string, spec: JsonObject = {}, pod: JsonObject = {}): JsonObject {
   return {
@@ -28,9 +28,13 @@ function job(tag: string, spec: JsonObject = {}, pod: JsonObject = {}): JsonObje
   };
 }
 
-function watch(cluster: ControllerFixture, app: string, seconds: number): readonly string[] {
+function podsEachSecond(
+  cluster: ControllerFixture,
+  app: string,
+  seconds: number,
+): readonly string[] {
   return Array.from({ length: seconds }, () => {
-    cluster.timers.pass(1_000);
+    cluster.timers.advance(1_000);
     return summarizePods(cluster, app);
   });
 }
@@ -38,13 +42,13 @@ function watch(cluster: ControllerFixture, app: string, seconds: number): readon
 test("a DaemonSet has one pod on each node, and replaces it when its template changes", () => {
   const cluster = openControllerFixture();
   cluster.create(workload("DaemonSet", "log"));
-  expect(watch(cluster, "log", 2)).toEqual(["1 +", "1 +"]);
-  cluster.patch(LOG, withTag("log", "2"));
-  expect(watch(cluster, "log", 2)).toEqual(["2 .", "2 +"]);
+  expect(podsEachSecond(cluster, "log", 2)).toEqual(["1 +", "1 +"]);
+  cluster.patch(DAEMON_SET, imageTagPatch("log", "2"));
+  expect(podsEachSecond(cluster, "log", 2)).toEqual(["2 .", "2 +"]);
   const node = cluster.list(NODES)[0];
   cluster.create({ apiVersion: "v1", kind: "Node", metadata: { name: "second" }, spec: {} });
-  expect(watch(cluster, "log", 2)).toEqual(["2 ++", "2 ++"]);
-  const status = cluster.get(LOG)?.["status"];
+  expect(podsEachSecond(cluster, "log", 2)).toEqual(["2 ++", "2 ++"]);
+  const status = cluster.get(DAEMON_SET)?.["status"];
   expect(status).toMatchObject({
     currentNumberScheduled: 2,
     desiredNumberScheduled: 2,
@@ -97,8 +101,8 @@ test.each([
 ])("a Job: $name", ({ manifest, pods, conditions, counts }) => {
   const cluster = openControllerFixture();
   cluster.create(manifest);
-  cluster.timers.pass(60_000);
-  const live = cluster.get(ONCE);
+  cluster.timers.advance(60_000);
+  const live = cluster.get(JOB);
   expect(summarizePods(cluster, "once")).toBe(pods);
   expect(summarizeConditions(live)).toBe(conditions);
   const [succeeded, failed] = ["succeeded", "failed"].map(
@@ -111,23 +115,23 @@ test.each([
 test("a resumed Job runs, and is deleted with its pods after its TTL", () => {
   const cluster = openControllerFixture();
   cluster.create(job("1", { suspend: true, ttlSecondsAfterFinished: 5 }));
-  cluster.timers.pass(2_000);
-  cluster.patch(ONCE, { spec: { suspend: false } });
-  cluster.timers.pass(4_000);
-  expect(summarizeConditions(cluster.get(ONCE))).toBe(
+  cluster.timers.advance(2_000);
+  cluster.patch(JOB, { spec: { suspend: false } });
+  cluster.timers.advance(4_000);
+  expect(summarizeConditions(cluster.get(JOB))).toBe(
     "Suspended=False JobResumed, SuccessCriteriaMet=True CompletionsReached, Complete=True CompletionsReached",
   );
-  cluster.timers.pass(8_000);
-  expect(cluster.get(ONCE)).toBeUndefined();
+  cluster.timers.advance(8_000);
+  expect(cluster.get(JOB)).toBeUndefined();
   expect(cluster.list(PODS)).toEqual([]);
 });
 
 test("the tracking finalizer does not keep the pods of a deleted Job", () => {
   const cluster = openControllerFixture();
   cluster.create(job("1", { parallelism: 2, completions: 2 }));
-  cluster.timers.pass(500);
-  cluster.remove(ONCE, { propagationPolicy: "Background" });
-  cluster.timers.pass(5_000);
+  cluster.timers.advance(500);
+  cluster.remove(JOB, { propagationPolicy: "Background" });
+  cluster.timers.advance(5_000);
   expect(cluster.list(PODS)).toEqual([]);
 });
 
@@ -143,7 +147,7 @@ test("a CronJob creates a Job on each schedule, and keeps the last three", () =>
     },
   });
   const minute = Math.floor(cluster.timers.now() / 60_000);
-  cluster.timers.pass(630_000);
+  cluster.timers.advance(630_000);
   const names = [6, 8, 10].map((each) => `tick-${minute + each}`);
   expect(namesOf(cluster.list(JOBS))).toEqual(names);
   const [cronJob] = cluster.list(CRON_JOBS);

@@ -22,7 +22,7 @@ test.each([
     cluster.patch({ ...CONFIG_MAP, name }, { metadata: { ownerReferences } });
   }
   cluster.remove({ ...CONFIG_MAP, name: "a" }, { propagationPolicy });
-  cluster.timers.pass(5_000);
+  cluster.timers.advance(5_000);
   const remainingNames = cluster
     .list(CONFIG_MAPS)
     .map((each) => textAt(each, "metadata", "name") ?? "");

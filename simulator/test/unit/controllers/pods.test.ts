@@ -120,9 +120,9 @@ test.each([
 ])("a pod's state after this change: $name", ({ spec, act, outcome }) => {
   const cluster = openControllerFixture();
   cluster.create(pod("one", spec));
-  cluster.timers.pass(3_000);
+  cluster.timers.advance(3_000);
   act(cluster);
-  cluster.timers.pass(3_000);
+  cluster.timers.advance(3_000);
   expect(briefPod(cluster)).toBe(outcome);
   expect(cluster.internalErrors).toEqual([]);
 });
@@ -132,12 +132,12 @@ test("a cordoned node gets no pods, and an Event explains why", () => {
   const node = { apiVersion: "v1", kind: "Node", name: "embedded" };
   cluster.patch(node, { spec: { unschedulable: true } });
   cluster.create(pod("one"));
-  cluster.timers.pass(2_000);
+  cluster.timers.advance(2_000);
   expect(briefPod(cluster)).toBe("Pending");
   expect(cluster.list(EVENTS).map((each) => each["message"])).toEqual([
     "0/1 nodes are available: 1 node(s) were unschedulable. preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.",
   ]);
   cluster.patch(node, { spec: { unschedulable: null } });
-  cluster.timers.pass(2_000);
+  cluster.timers.advance(2_000);
   expect(briefPod(cluster)).toBe("Running ready main=running");
 });

@@ -148,7 +148,7 @@ test.each([
 });
 
 /** A scheduled pod with these extra fields. */
-function candidate(name: string, more: JsonObject = {}): JsonObject {
+function scheduledPod(name: string, more: JsonObject = {}): JsonObject {
   return {
     metadata: { name, creationTimestamp: "2026-01-01T00:00:00Z" },
     spec: { nodeName: "n" },
@@ -156,12 +156,16 @@ function candidate(name: string, more: JsonObject = {}): JsonObject {
   };
 }
 
-function ready(since: string, restartCount = 0): JsonObject {
+function ready(readySinceSecond: string, restartCount = 0): JsonObject {
   return {
     status: {
       phase: "Running",
       conditions: [
-        { type: "Ready", status: "True", lastTransitionTime: `2026-01-01T00:00:0${since}Z` },
+        {
+          type: "Ready",
+          status: "True",
+          lastTransitionTime: `2026-01-01T00:00:0${readySinceSecond}Z`,
+        },
       ],
       containerStatuses: [{ restartCount }],
     },
@@ -170,13 +174,13 @@ function ready(since: string, restartCount = 0): JsonObject {
 
 test("scaling down deletes the least valuable pods first", () => {
   const pods = [
-    candidate("ready longest", ready("1")),
-    candidate("ready later", ready("5")),
-    candidate("ready longest, restarted", ready("1", 3)),
-    candidate("running, not ready", { status: { phase: "Running" } }),
-    candidate("pending", { status: { phase: "Pending" } }),
-    candidate("unscheduled", { spec: {}, status: { phase: "Pending" } }),
-    candidate("cheap", {
+    scheduledPod("ready longest", ready("1")),
+    scheduledPod("ready later", ready("5")),
+    scheduledPod("ready longest, restarted", ready("1", 3)),
+    scheduledPod("running, not ready", { status: { phase: "Running" } }),
+    scheduledPod("pending", { status: { phase: "Pending" } }),
+    scheduledPod("unscheduled", { spec: {}, status: { phase: "Pending" } }),
+    scheduledPod("cheap", {
       metadata: {
         name: "cheap",
         creationTimestamp: "2026-01-01T00:00:00Z",

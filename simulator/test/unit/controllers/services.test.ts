@@ -62,7 +62,7 @@ function slices(cluster: ControllerFixture): string {
 test("a Service's endpoints have its pods' addresses, with named ports resolved for each pod", () => {
   const cluster = openControllerFixture();
   cluster.create(service({}));
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect([endpoints(cluster), slices(cluster)]).toEqual(["", ""]);
   const ports = [{ name: "http", containerPort: 8080 }];
   const object = workload("Deployment", "web", {
@@ -70,15 +70,15 @@ test("a Service's endpoints have its pods' addresses, with named ports resolved 
     template: template("web", "1", container("web", ports)),
   });
   cluster.create(object);
-  cluster.timers.pass(3_000);
+  cluster.timers.advance(3_000);
   expect([endpoints(cluster), slices(cluster)]).toEqual(["2/0:8080", "rr"]);
   cluster.remove({ apiVersion: "apps/v1", kind: "Deployment", name: "web" });
-  cluster.timers.pass(500);
+  cluster.timers.advance(500);
   expect([endpoints(cluster), slices(cluster)]).toEqual(["", "tt"]);
-  cluster.timers.pass(2_000);
+  cluster.timers.advance(2_000);
   expect([endpoints(cluster), slices(cluster)]).toEqual(["", ""]);
   cluster.remove({ apiVersion: "v1", kind: "Service", name: "web" });
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect([endpoints(cluster), cluster.list(ENDPOINT_SLICES)]).toEqual(["none", []]);
   expect(cluster.internalErrors).toEqual([]);
 });
@@ -87,13 +87,13 @@ test("an unready pod is listed as not ready, unless publishNotReadyAddresses is 
   const cluster = openControllerFixture();
   cluster.create(service({ ports: [{ port: 80 }] }));
   cluster.create(pod("web", { containers: [{ name: "c", image: "web:crash-1" }] }));
-  cluster.timers.pass(2_000);
+  cluster.timers.advance(2_000);
   expect([endpoints(cluster), slices(cluster)]).toEqual(["0/1:80", "n"]);
   cluster.patch(
     { apiVersion: "v1", kind: "Service", name: "web" },
     { spec: { publishNotReadyAddresses: true } },
   );
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect([endpoints(cluster), slices(cluster)]).toEqual(["1/0:80", "r"]);
 });
 
@@ -112,21 +112,21 @@ test("endpoints of a Service without a selector are left alone", () => {
     metadata: { name: "web", namespace: "shop" },
     subsets: [{ addresses: [{ ip: "192.0.2.7" }], ports: [{ port: 80 }] }],
   });
-  cluster.timers.pass(1_000);
+  cluster.timers.advance(1_000);
   expect(endpoints(cluster)).toBe("1/0:80");
 });
 
 test("a LoadBalancer Service gets an address after a delay, and keeps it when edited", () => {
   const cluster = openControllerFixture();
   cluster.create(service({ type: "LoadBalancer" }));
-  cluster.timers.pass(3_000);
+  cluster.timers.advance(3_000);
   expect(loadBalancerIpOf(cluster)).toMatch(/^203\.0\.113\./);
   const first = loadBalancerIpOf(cluster);
   cluster.patch(
     { apiVersion: "v1", kind: "Service", name: "web" },
     { spec: { sessionAffinity: "ClientIP" } },
   );
-  cluster.timers.pass(3_000);
+  cluster.timers.advance(3_000);
   expect(loadBalancerIpOf(cluster)).toBe(first);
 });
 

@@ -106,7 +106,7 @@ test.each([
   cluster.create(pod("one", spec));
   const lines: string[] = [];
   for (let quarter = 0; quarter < 80; quarter += 1) {
-    cluster.timers.pass(250);
+    cluster.timers.advance(250);
     const line = briefPod(cluster);
     if (lines.at(-1) !== line) lines.push(line);
   }

@@ -6,7 +6,7 @@ import {
   openControllerFixture,
   summarizePods,
 } from "../../../../test/support/embedded/controller-fixture.ts";
-import { withTag, workload } from "../../../../test/support/manifests/workload-manifests.ts";
+import { imageTagPatch, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { PODS, VOLUME_CLAIMS } from "../../../src/kinds/model/collections.ts";
 
 // Pods are listed by image tag: `+` ready, `.` not ready, `!` stuck, `†` terminating.
@@ -15,9 +15,9 @@ const CONTROLLER_REVISIONS = { group: "apps", plural: "controllerrevisions" };
 
 const DB = { apiVersion: "apps/v1", kind: "StatefulSet", name: "db" };
 
-function watch(cluster: ControllerFixture, seconds: number): readonly string[] {
+function podsEachSecond(cluster: ControllerFixture, seconds: number): readonly string[] {
   return Array.from({ length: seconds }, () => {
-    cluster.timers.pass(1_000);
+    cluster.timers.advance(1_000);
     return summarizePods(cluster, "db");
   });
 }
@@ -46,15 +46,15 @@ function revisions(cluster: ControllerFixture): string {
 
 test("pods start in order and update in reverse order, and a rollback renumbers the old revision", () => {
   const cluster = open({ replicas: 3 });
-  expect(watch(cluster, 4)).toEqual(["1 +.", "1 ++.", "1 +++", "1 +++"]);
+  expect(podsEachSecond(cluster, 4)).toEqual(["1 +.", "1 ++.", "1 +++", "1 +++"]);
   expect(revisions(cluster)).toBe("current 1 update 1, 3 3 3 3");
-  cluster.patch(DB, withTag("db", "2"));
-  expect(watch(cluster, 3)).toEqual(["1 ++ 2 .", "1 +† 2 +", "1 + 2 +."]);
+  cluster.patch(DB, imageTagPatch("db", "2"));
+  expect(podsEachSecond(cluster, 3)).toEqual(["1 ++ 2 .", "1 +† 2 +", "1 + 2 +."]);
   expect(revisions(cluster)).toBe("current 1 update 2, 3 2 1 2");
-  expect(watch(cluster, 4)).toEqual(["1 † 2 ++", "2 ++.", "2 +++", "2 +++"]);
+  expect(podsEachSecond(cluster, 4)).toEqual(["1 † 2 ++", "2 ++.", "2 +++", "2 +++"]);
   expect(revisions(cluster)).toBe("current 2 update 2, 3 3 3 3");
-  cluster.patch(DB, withTag("db", "1"));
-  cluster.timers.pass(8_000);
+  cluster.patch(DB, imageTagPatch("db", "1"));
+  cluster.timers.advance(8_000);
   expect(revisions(cluster)).toBe("current 3 update 3, 3 3 3 3");
   expect(cluster.list(CONTROLLER_REVISIONS).map((each) => numberAt(each, "revision"))).toEqual(
     expect.arrayContaining([2, 3]),
@@ -73,8 +73,8 @@ test.each([
     name: "Parallel still replaces pods one at a time",
     spec: { replicas: 3, podManagementPolicy: "Parallel" },
     act: (cluster: ControllerFixture) => {
-      cluster.timers.pass(4_000);
-      cluster.patch(DB, withTag("db", "2"));
+      cluster.timers.advance(4_000);
+      cluster.patch(DB, imageTagPatch("db", "2"));
     },
     history: ["1 ++ 2 .", "1 +† 2 +", "1 + 2 +."],
   },
@@ -82,8 +82,8 @@ test.each([
     name: "a partition keeps the lower pods at the old revision",
     spec: { replicas: 3, updateStrategy: { rollingUpdate: { partition: 2 } } },
     act: (cluster: ControllerFixture) => {
-      cluster.timers.pass(4_000);
-      cluster.patch(DB, withTag("db", "2"));
+      cluster.timers.advance(4_000);
+      cluster.patch(DB, imageTagPatch("db", "2"));
     },
     history: ["1 ++ 2 .", "1 ++ 2 +", "1 ++ 2 +"],
   },
@@ -91,9 +91,9 @@ test.each([
     name: "a pod below the partition comes back at the old revision",
     spec: { replicas: 2, updateStrategy: { rollingUpdate: { partition: 1 } } },
     act: (cluster: ControllerFixture) => {
-      cluster.timers.pass(4_000);
-      cluster.patch(DB, withTag("db", "2"));
-      cluster.timers.pass(3_000);
+      cluster.timers.advance(4_000);
+      cluster.patch(DB, imageTagPatch("db", "2"));
+      cluster.timers.advance(3_000);
       cluster.remove({ apiVersion: "v1", kind: "Pod", name: "db-0" });
     },
     history: ["1 . 2 +", "1 + 2 +"],
@@ -102,9 +102,9 @@ test.each([
     name: "OnDelete does not replace pods by itself",
     spec: { replicas: 2, updateStrategy: { type: "OnDelete" } },
     act: (cluster: ControllerFixture) => {
-      cluster.timers.pass(4_000);
-      cluster.patch(DB, withTag("db", "2"));
-      cluster.timers.pass(2_000);
+      cluster.timers.advance(4_000);
+      cluster.patch(DB, imageTagPatch("db", "2"));
+      cluster.timers.advance(2_000);
       cluster.remove({ apiVersion: "v1", kind: "Pod", name: "db-0" });
     },
     history: ["1 + 2 .", "1 + 2 +"],
@@ -113,7 +113,7 @@ test.each([
     name: "scaling down deletes the highest ordinal first, one at a time",
     spec: { replicas: 3 },
     act: (cluster: ControllerFixture) => {
-      cluster.timers.pass(4_000);
+      cluster.timers.advance(4_000);
       cluster.scale(DB, 1);
     },
     history: ["1 +†", "1 +"],
@@ -133,7 +133,7 @@ test.each([
 ])("$name", ({ spec, act, history }) => {
   const cluster = open(spec);
   act(cluster);
-  expect(watch(cluster, history.length)).toEqual(history);
+  expect(podsEachSecond(cluster, history.length)).toEqual(history);
 });
 
 test("each pod has its own claim, which outlives the pod", () => {
@@ -146,14 +146,14 @@ test("each pod has its own claim, which outlives the pod", () => {
       },
     ],
   });
-  cluster.timers.pass(5_000);
+  cluster.timers.advance(5_000);
   expect(namesOf(cluster.list(VOLUME_CLAIMS))).toEqual(["data-db-0", "data-db-1"]);
   expect(cluster.list(VOLUME_CLAIMS).map((each) => textAt(each, "status", "phase"))).toEqual([
     "Bound",
     "Bound",
   ]);
   cluster.scale(DB, 1);
-  cluster.timers.pass(3_000);
+  cluster.timers.advance(3_000);
   expect(namesOf(cluster.list(PODS))).toEqual(["db-0"]);
   expect(namesOf(cluster.list(VOLUME_CLAIMS))).toEqual(["data-db-0", "data-db-1"]);
 });

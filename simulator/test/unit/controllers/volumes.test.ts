@@ -28,7 +28,7 @@ function volume(name: string, storage: string, spec: JsonObject = {}): JsonObjec
   };
 }
 
-const DATA = { apiVersion: "v1", kind: "PersistentVolumeClaim", name: "data" };
+const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim", name: "data" };
 
 test.each([
   {
@@ -73,14 +73,14 @@ test.each([
 ])("a claim: $name", ({ objects, phaseAndVolume, volumesAfterDelete }) => {
   const cluster = openControllerFixture();
   cluster.create(...objects);
-  cluster.timers.pass(2_000);
-  const live = cluster.get(DATA);
+  cluster.timers.advance(2_000);
+  const live = cluster.get(CLAIM);
   const name = textAt(live, "spec", "volumeName")?.replace(/^pvc-.*/, "pvc") ?? "none";
-  const found = phaseAndVolume.startsWith("Pending") ? "none" : name;
-  expect(`${textAt(live, "status", "phase")} ${found}`).toBe(phaseAndVolume);
-  cluster.remove(DATA);
-  cluster.timers.pass(2_000);
-  expect(cluster.get(DATA)).toBeUndefined();
+  const volumeName = phaseAndVolume.startsWith("Pending") ? "none" : name;
+  expect(`${textAt(live, "status", "phase")} ${volumeName}`).toBe(phaseAndVolume);
+  cluster.remove(CLAIM);
+  cluster.timers.advance(2_000);
+  expect(cluster.get(CLAIM)).toBeUndefined();
   const volumes = cluster
     .list(VOLUMES)
     .map((each) => `${textAt(each, "metadata", "name")} ${textAt(each, "status", "phase")}`);
@@ -92,11 +92,11 @@ test("a claim that a pod uses stays until the pod is gone", () => {
   const cluster = openControllerFixture();
   const volumes = [{ name: "v", persistentVolumeClaim: { claimName: "data" } }];
   cluster.create(claim({}), pod("one", { containers: [{ name: "c", image: "one:1" }], volumes }));
-  cluster.timers.pass(3_000);
-  cluster.remove(DATA);
-  cluster.timers.pass(2_000);
-  expect(textAt(cluster.get(DATA), "metadata", "deletionTimestamp")).toBeDefined();
+  cluster.timers.advance(3_000);
+  cluster.remove(CLAIM);
+  cluster.timers.advance(2_000);
+  expect(textAt(cluster.get(CLAIM), "metadata", "deletionTimestamp")).toBeDefined();
   cluster.remove({ apiVersion: "v1", kind: "Pod", name: "one" });
-  cluster.timers.pass(2_000);
-  expect(cluster.get(DATA)).toBeUndefined();
+  cluster.timers.advance(2_000);
+  expect(cluster.get(CLAIM)).toBeUndefined();
 });

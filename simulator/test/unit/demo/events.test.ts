@@ -13,7 +13,7 @@ import { findEvents } from "../../../src/demo/events.ts";
 
 const DB = "Deployment.apps/shop/db";
 const API = "Deployment.apps/shop/api";
-const NEXT = "5d6e7f8a9b0c1d2e3f4a5d6e7f8a9b0c1d2e3f4a";
+const NEXT_REVISION = "5d6e7f8a9b0c1d2e3f4a5d6e7f8a9b0c1d2e3f4a";
 
 function summarize(previous: StackStatus | undefined, next: StackStatus): readonly string[] {
   return findEvents(previous, next).map(({ label, text }) => `${label}: ${text}`);
@@ -39,21 +39,21 @@ const start = stackStatus({
 });
 const versionBlocker = blockerStatus(DB, { want: "2.0.0", have: "1.0.0" });
 const first = stackStatus({
-  revision: NEXT,
+  revision: NEXT_REVISION,
   objects: [
-    db({ phase: "ApplyingChanges", appliedRevision: NEXT }),
+    db({ phase: "ApplyingChanges", appliedRevision: NEXT_REVISION }),
     api({ phase: "DelayingChanges", blockers: [versionBlocker] }),
   ],
 });
 const second = stackStatus({
-  revision: NEXT,
+  revision: NEXT_REVISION,
   objects: [
-    db({ appliedRevision: NEXT, version: { declared: "2.0.0", running: ["2.0.0"] } }),
-    api({ phase: "ApplyingChanges", appliedRevision: NEXT }),
+    db({ appliedRevision: NEXT_REVISION, version: { declared: "2.0.0", running: ["2.0.0"] } }),
+    api({ phase: "ApplyingChanges", appliedRevision: NEXT_REVISION }),
   ],
 });
 const last = stackStatus({
-  revision: NEXT,
+  revision: NEXT_REVISION,
   objects: second.objects.map((each) => ({
     ...each,
     phase: "Ready",
@@ -103,7 +103,7 @@ test("drift is printed once, and a stall with its reason", () => {
   const stalled = stackStatus({
     ...last,
     inSync: false,
-    objects: [api({ phase: "Stalled", appliedRevision: NEXT, cause })],
+    objects: [api({ phase: "Stalled", appliedRevision: NEXT_REVISION, cause })],
   });
   expect(summarize(last, stalled)).toEqual([
     "stalled: Deployment/shop/api is not progressing: ImagePullBackOff",

@@ -101,9 +101,9 @@ describe("a Service", () => {
       }),
     );
     const allocated = valueAt(live, "spec", "ports", 0, "nodePort");
-    const moved = prepareUpdate(live, { spec: { ports: [{ name: "http", port: 81 }] } });
+    const renumbered = prepareUpdate(live, { spec: { ports: [{ name: "http", port: 81 }] } });
     const renamed = prepareUpdate(live, { spec: { ports: [{ name: "web", port: 80 }] } });
-    expect(valueAt(moved, "spec", "ports", 0, "nodePort")).toBe(allocated);
+    expect(valueAt(renumbered, "spec", "ports", 0, "nodePort")).toBe(allocated);
     expect(valueAt(renamed, "spec", "ports", 0, "nodePort")).not.toBe(allocated);
   });
 

@@ -78,9 +78,9 @@ describe("the built-in kinds", () => {
     ["apps/v1 deployments", "Deployment [deploy] namespaced: scale status"],
     ["batch/v1 cronjobs", "CronJob [cj] namespaced: status"],
     ["coordination.k8s.io/v1 leases", "Lease [] namespaced: "],
-  ])("%s: %s", (path, summarize) => {
+  ])("%s: %s", (path, expected) => {
     const resource = catalogue.resources().find((each) => pathOf(each) === path);
-    expect(resource === undefined ? "-" : briefResource(resource)).toBe(summarize);
+    expect(resource === undefined ? "-" : briefResource(resource)).toBe(expected);
   });
 
   test("are found by their kind", () => {
@@ -94,12 +94,12 @@ describe("the kinds of CRDs", () => {
   test("are served from when their CRD is established until it is deleted", () => {
     const store = openStore({ folder: undefined, historyMax: 10 });
     const catalogue = openCatalogue(store);
-    const place = { ...CRDS, name: "foos.a.b" };
-    store.put(place, crd("foos", "a.b", { versions: [{ name: "v1" }], isEstablished: false }));
+    const location = { ...CRDS, name: "foos.a.b" };
+    store.put(location, crd("foos", "a.b", { versions: [{ name: "v1" }], isEstablished: false }));
     const before = served(catalogue);
-    store.put(place, crd("foos", "a.b", { versions: [{ name: "v1" }] }));
+    store.put(location, crd("foos", "a.b", { versions: [{ name: "v1" }] }));
     const during = served(catalogue);
-    store.remove(place);
+    store.remove(location);
     expect([before, during, served(catalogue)]).toEqual([[], ["foos.v1.a.b"], []]);
   });
 

@@ -6,9 +6,9 @@ import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
 import { openClusterContext } from "../requests/cluster-context.ts";
 
 /** A short time limit, for the cases that exceed it. */
-const SHORT_MS = 100;
+const SHORT_LIMIT_MS = 100;
 
-const SLOW =
+const TIMEOUT_ERROR =
   "504 the embedded cluster gave up: this object, or a schema with such patterns or defaults, takes it too long";
 
 /** The result of defaulting and validating an object whose `spec` has this schema. */
@@ -33,7 +33,7 @@ test.each([
   ["aaa", undefined, '{"spec":"aaa"}'],
   ["ab", undefined, "invalid"],
   // JavaScript backtracks 2^60 times, where Go takes linear time.
-  [`${"a".repeat(60)}!`, SHORT_MS, SLOW],
+  [`${"a".repeat(60)}!`, SHORT_LIMIT_MS, TIMEOUT_ERROR],
 ])("matching a pattern against %s does not block the server", (value, timeMsMax, expected) => {
   expect(summarize(PATTERN, value, timeMsMax)).toBe(expected);
 });

@@ -171,14 +171,14 @@ describe("defaults by kind", () => {
 
   test.each(rows.map((row) => ({ title: JSON.stringify(row).slice(0, 100), row })))(
     "$title",
-    ({ row: [kind, parts, path, value] }) => {
-      expect(valueAt(withDefaults(buildObject(kind, parts)), ...path)).toEqual(value);
+    ({ row: [kind, fields, path, value] }) => {
+      expect(valueAt(withDefaults(buildObject(kind, fields)), ...path)).toEqual(value);
     },
   );
 
   test("are idempotent", () => {
-    for (const [kind, parts] of rows) {
-      const once = withDefaults(buildObject(kind, parts));
+    for (const [kind, fields] of rows) {
+      const once = withDefaults(buildObject(kind, fields));
       expect(withDefaults(once)).toEqual(once);
     }
   });

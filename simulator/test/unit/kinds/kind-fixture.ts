@@ -32,10 +32,10 @@ export function openClusterContext(): ClusterContext {
 const EMPTY_CONTEXT = openClusterContext();
 
 /** Builds an object in the namespace `shop`. `kind` looks like `apps/v1 Deployment`. */
-export function buildObject(kind: string, parts: JsonObject = {}, name = "x"): JsonObject {
+export function buildObject(kind: string, fields: JsonObject = {}, name = "x"): JsonObject {
   const [apiVersion = "", kindName = ""] = kind.split(" ");
-  const metadata = { name, namespace: "shop", uid: "uid", ...objectAt(parts, "metadata") };
-  return { apiVersion, kind: kindName, ...parts, metadata };
+  const metadata = { name, namespace: "shop", uid: "uid", ...objectAt(fields, "metadata") };
+  return { apiVersion, kind: kindName, ...fields, metadata };
 }
 
 /** The object with its defaults applied. */
@@ -111,14 +111,14 @@ function formatError(fieldError: FieldError): string {
 }
 
 function resourceOf(object: JsonObject, context: ClusterContext): Resource {
-  const [group, version] = partsOf(textAt(object, "apiVersion") ?? "");
+  const [group, version] = splitApiVersion(textAt(object, "apiVersion") ?? "");
   const kind = textAt(object, "kind") ?? "";
   const resource = context.catalogue.ofKind({ group, version, kind });
   if (resource === undefined) throw new Error(`${kind} is not served`);
   return resource;
 }
 
-function partsOf(apiVersion: string): readonly [string, string] {
+function splitApiVersion(apiVersion: string): readonly [string, string] {
   const [first = "", second] = apiVersion.split("/");
   return second === undefined ? ["", first] : [first, second];
 }

@@ -123,13 +123,13 @@ describe("a new pod", () => {
     [[{ limits: { cpu: "1", memory: "1Gi" } }, { limits: { cpu: "1" } }], "Burstable"],
     [[{ limits: { cpu: "1" } }], "Burstable"],
     [[{ limits: { "ephemeral-storage": "1" } }], "BestEffort"],
-  ])("with the container resources %j is %s", (resources, quality) => {
+  ])("with the container resources %j is %s", (resources, qosClass) => {
     const containers = resources.map((each, index) => ({
       name: `c${index}`,
       image: "a",
       resources: each,
     }));
-    expect(valueAt(prepareCreate(pod({ containers })), "status", "qosClass")).toBe(quality);
+    expect(valueAt(prepareCreate(pod({ containers })), "status", "qosClass")).toBe(qosClass);
   });
 
   test("keeps the fields set by admission when an update omits them", () => {
@@ -240,9 +240,13 @@ describe("other new objects", () => {
     const live = prepareCreate(
       buildObject("apiextensions.k8s.io/v1 CustomResourceDefinition", { spec: { versions } }),
     );
-    const moved = versions.map((each) => ({ ...each, storage: !each.storage }));
+    const swappedVersions = versions.map((each) => ({ ...each, storage: !each.storage }));
     expect(
-      valueAt(prepareUpdate(live, { spec: { versions: moved } }), "status", "storedVersions"),
+      valueAt(
+        prepareUpdate(live, { spec: { versions: swappedVersions } }),
+        "status",
+        "storedVersions",
+      ),
     ).toEqual(["v1", "v2"]);
   });
 });

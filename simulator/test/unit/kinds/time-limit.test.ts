@@ -27,9 +27,9 @@ test("slow work times out, and results and errors of fast work pass through", ()
 });
 
 test("the steps of one request share one time limit", () => {
-  const parts = [endless, endless, () => "done"];
+  const steps = [endless, endless, () => "done"];
   const outcomes = withSharedTimeLimit(
-    () => parts.map((part) => outcomeOf(() => withTimeLimit(part))),
+    () => steps.map((step) => outcomeOf(() => withTimeLimit(step))),
     100,
   );
   expect(outcomes).toEqual(["504", "504", "504"]);

@@ -86,6 +86,6 @@ test.each<[string, JsonObject, string]>([
     { metadata: { name: "a.b" } },
     "metadata.name: this is used in the Pod's hostname, which can result in surprising behavior; a DNS label is recommended: [must not contain dots]",
   ],
-])("%s %j warns: %s", (kind, parts, warning) => {
-  expect(warningsOfWrite(buildObject(kind, parts), undefined)).toEqual([warning]);
+])("%s %j warns: %s", (kind, fields, warning) => {
+  expect(warningsOfWrite(buildObject(kind, fields), undefined)).toEqual([warning]);
 });

@@ -8,13 +8,16 @@ const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 describe("the last client-side apply", () => {
   const config = widget({ title: "1", list: ["a"] });
   const annotations = { [LAST_APPLIED]: JSON.stringify(config) };
-  const before: Write = {
+  const clientSideApply: Write = {
     by: "kubectl-client-side-apply",
     update: { spec: config["spec"] ?? {}, metadata: { annotations } },
   };
 
   test("can be taken over by kubectl without force, which updates the annotation", () => {
-    const { object, error } = runWrites(WIDGET, [before, applied("kubectl", { title: "<2>" })]);
+    const { object, error } = runWrites(WIDGET, [
+      clientSideApply,
+      applied("kubectl", { title: "<2>" }),
+    ]);
     expect(error).toBeUndefined();
     expect(objectAt(object, "metadata", "annotations")).toEqual({
       [LAST_APPLIED]: `{"apiVersion":"test.dev/v1","kind":"Widget","metadata":{"name":"w"},"spec":{"title":"\\u003c2\\u003e"}}\n`,
@@ -23,10 +26,10 @@ describe("the last client-side apply", () => {
   });
 
   test("conflicts for other managers, and for fields that have changed since", () => {
-    const other = runWrites(WIDGET, [before, applied("flux", { title: "2" })]);
+    const other = runWrites(WIDGET, [clientSideApply, applied("flux", { title: "2" })]);
     expect(other.error?.code).toBe(409);
     const changed = runWrites(WIDGET, [
-      before,
+      clientSideApply,
       updated("u", { title: "9", list: ["a"] }),
       applied("kubectl", { title: "2", list: ["b"] }),
     ]);
@@ -42,8 +45,8 @@ describe("the last client-side apply", () => {
     ["invalid for the schema", JSON.stringify(widget({ zoo: 1 }))],
   ])("is ignored when it is %s", (_, text) => {
     const write = {
-      ...before,
-      update: { ...before.update, metadata: { annotations: { [LAST_APPLIED]: text } } },
+      ...clientSideApply,
+      update: { ...clientSideApply.update, metadata: { annotations: { [LAST_APPLIED]: text } } },
     };
     expect(runWrites(WIDGET, [write, applied("kubectl", { title: "2" })]).error?.code).toBe(409);
   });
@@ -55,7 +58,7 @@ describe("the last client-side apply", () => {
 
   test("is dropped when the annotations would become too large", () => {
     const long = "x".repeat(256 * 1024);
-    const { object } = runWrites(WIDGET, [before, applied("kubectl", { title: long })]);
+    const { object } = runWrites(WIDGET, [clientSideApply, applied("kubectl", { title: long })]);
     expect(objectAt(object, "metadata", "annotations")).toEqual({});
   });
 });

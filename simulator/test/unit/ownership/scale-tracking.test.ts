@@ -9,7 +9,7 @@ import { runWrites, type Write } from "../../../../test/support/ownership/write-
 const DEPLOYMENT = builtInKind("apps/v1", "Deployment", { replicas: ["spec", "replicas"] });
 
 describe("a write to the scale subresource", () => {
-  const two = updated("u", { replicas: 2 });
+  const updateToTwoReplicas = updated("u", { replicas: 2 });
 
   test.each<{
     what: string;
@@ -19,13 +19,13 @@ describe("a write to the scale subresource", () => {
   }>([
     {
       what: "moves the replicas to an entry without time",
-      writes: [two, scaled("v", 3)],
+      writes: [updateToTwoReplicas, scaled("v", 3)],
       owners: ["v/Update/scale@- .replicas"],
       replicas: 3,
     },
     {
       what: "to 0 leaves the replicas unowned",
-      writes: [two, scaled("v", 0)],
+      writes: [updateToTwoReplicas, scaled("v", 0)],
       owners: [],
       replicas: 0,
     },
@@ -73,7 +73,7 @@ describe("a write to the scale subresource", () => {
   });
 
   test("reports conflicts with the API version of Scale", () => {
-    const { error } = runWrites(DEPLOYMENT, [two, scaleApplied("b", 3)]);
+    const { error } = runWrites(DEPLOYMENT, [updateToTwoReplicas, scaleApplied("b", 3)]);
     expect(error?.message).toBe(
       `Apply failed with 1 conflict: conflict with "u" using autoscaling/v1: .spec.replicas`,
     );

@@ -75,7 +75,7 @@ describe("an apply", () => {
       what: "keeps unowned fields",
       writes: [
         updated("u", { title: "1", flag: true, struct: { a: "1" } }),
-        { by: "u", update: { metadata: { managedFields: [ownedAt("test.dev/v1")] } } },
+        { by: "u", update: { metadata: { managedFields: [applyEntryIn("test.dev/v1")] } } },
         applied("a", { struct: { inner: { x: "1" } } }),
       ],
       spec: { struct: { a: "1", inner: { x: "1" } } },
@@ -144,7 +144,7 @@ describe("an apply", () => {
       what: "in another API version continues the same entry",
       writes: [
         applied("a", { title: "1", flag: true }),
-        { by: "u", update: { metadata: { managedFields: [ownedAt("test.dev/v2")] } } },
+        { by: "u", update: { metadata: { managedFields: [applyEntryIn("test.dev/v2")] } } },
         applied("a", { title: "2" }),
       ],
       spec: { title: "2" },
@@ -167,7 +167,7 @@ describe("an apply", () => {
   });
 });
 
-function ownedAt(apiVersion: string): JsonObject {
+function applyEntryIn(apiVersion: string): JsonObject {
   return {
     manager: "a",
     operation: "Apply",
@@ -210,7 +210,7 @@ describe("an invalid apply", () => {
     expect(errorText(widget({}), widget({ title: 1 }))).toBe(
       "500 failed to create typed live object (/w; test.dev/v1, Kind=Widget): .spec.title: expected string, got &value.valueUnstructured{Value:1}",
     );
-    const live = widget({}, { managedFields: [ownedAt("test.dev/v9")] });
+    const live = widget({}, { managedFields: [applyEntryIn("test.dev/v9")] });
     expect(errorText(widget({}), live)).toBe(
       "500 request to convert CR to an invalid group/version: test.dev/v9",
     );

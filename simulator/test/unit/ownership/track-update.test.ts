@@ -250,13 +250,13 @@ describe("more than ten updaters", () => {
   });
 });
 
-function fieldsUntil(last: number): JsonObject {
+function numberedFieldsUpTo(last: number): JsonObject {
   const fields = Array.from({ length: last + 1 }, (_, index) => [`f${index}`, 1] as const);
   return { open: Object.fromEntries(fields) };
 }
 
 function updatesBy(...managers: readonly string[]): readonly Write[] {
-  return managers.map((by, index) => ({ by, update: specOf(fieldsUntil(index)) }));
+  return managers.map((by, index) => ({ by, update: specOf(numberedFieldsUpTo(index)) }));
 }
 
 function ownersAfterSending(managedFields: JsonObject["x"], subresource = ""): readonly string[] {

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { jsonPatch } from "../../../src/requests/patch/json-patch.ts";
+import { applyJsonPatch } from "../../../src/requests/patch/json-patch.ts";
 import { PatchFailure } from "../../../src/requests/patch/patch-document.ts";
 
-function copies(count: number): Parameters<typeof jsonPatch>[1] {
+function copies(count: number): Parameters<typeof applyJsonPatch>[1] {
   return Array.from({ length: count }, (_, index) => ({
     op: "copy",
     from: "/a",
@@ -13,24 +13,26 @@ function copies(count: number): Parameters<typeof jsonPatch>[1] {
 }
 
 test("rejects nested copies before they exhaust memory", () => {
-  expect(() => jsonPatch({ a: { text: "x".repeat(1_000) } }, copies(40))).toThrow(PatchFailure);
+  expect(() => applyJsonPatch({ a: { text: "x".repeat(1_000) } }, copies(40))).toThrow(
+    PatchFailure,
+  );
 });
 
 test("rejects many small copies that together exceed the limit", () => {
-  const few = Array.from({ length: 999 }, () => 1);
-  const copied = Array.from({ length: 600 }, (_, index) =>
+  const smallList = Array.from({ length: 999 }, () => 1);
+  const copyOperations = Array.from({ length: 600 }, (_, index) =>
     operation("copy", `/c${index}`, { from: "/a" }),
   );
-  expect(() => jsonPatch({ a: few }, copied)).toThrow(PatchFailure);
-  expect(() => jsonPatch({ a: few }, copied.slice(0, 499))).not.toThrow();
+  expect(() => applyJsonPatch({ a: smallList }, copyOperations)).toThrow(PatchFailure);
+  expect(() => applyJsonPatch({ a: smallList }, copyOperations.slice(0, 499))).not.toThrow();
 });
 
 test("rejects excessive nesting", () => {
   const deep = `/a${"/a".repeat(1_000)}`;
   const add = { op: "add", path: deep, from: undefined, value: 1 };
-  expect(() => jsonPatch({}, [add])).toThrow(PatchFailure);
+  expect(() => applyJsonPatch({}, [add])).toThrow(PatchFailure);
   expect(() =>
-    jsonPatch(
+    applyJsonPatch(
       { a: {} },
       copies(1_000).map((each) => ({ ...each, path: "/a/a" })),
     ),
@@ -38,20 +40,20 @@ test("rejects excessive nesting", () => {
 });
 
 test("treats __proto__ and constructor as ordinary keys", () => {
-  const patched = jsonPatch(Object.fromEntries([["__proto__", { a: 1 }]]), [
+  const patched = applyJsonPatch(Object.fromEntries([["__proto__", { a: 1 }]]), [
     { op: "add", path: "/__proto__/b", from: undefined, value: 2 },
     { op: "copy", path: "/constructor", from: "/__proto__", value: undefined },
   ]);
   expect(JSON.stringify(patched)).toBe('{"__proto__":{"a":1,"b":2},"constructor":{"a":1,"b":2}}');
 });
 
-type Operation = Parameters<typeof jsonPatch>[1][number];
+type Operation = Parameters<typeof applyJsonPatch>[1][number];
 
 function operation(op: string, path: string, rest: Partial<Operation> = {}): Operation {
   return { op, path, from: undefined, value: undefined, ...rest };
 }
 
-function many(make: (index: number) => Operation): readonly Operation[] {
+function tenThousandOperations(make: (index: number) => Operation): readonly Operation[] {
   return Array.from({ length: 10_000 }, (_, index) => make(index));
 }
 
@@ -60,34 +62,54 @@ const LONG = Array.from({ length: 20_000 }, (_, index) => index);
 const DEEP = `/a${"/a".repeat(140)}`;
 
 test.each([
-  ["added keys", { data: {} }, many((key) => operation("add", `/data/k${key}`, { value: "v" }))],
+  [
+    "added keys",
+    { data: {} },
+    tenThousandOperations((key) => operation("add", `/data/k${key}`, { value: "v" })),
+  ],
   [
     "keys added to a large object",
     WIDE,
-    many((key) => operation("add", `/n${key}`, { value: "v" })),
+    tenThousandOperations((key) => operation("add", `/n${key}`, { value: "v" })),
   ],
-  ["removed keys", WIDE, many((key) => operation("remove", `/k${key}`))],
-  ["replaced keys", WIDE, many((key) => operation("replace", `/k${key}`, { value: "v" }))],
-  ["items inserted at the front", { l: LONG }, many(() => operation("add", "/l/0", { value: 1 }))],
-  ["removed items", { l: LONG }, many(() => operation("remove", "/l/0"))],
+  ["removed keys", WIDE, tenThousandOperations((key) => operation("remove", `/k${key}`))],
+  [
+    "replaced keys",
+    WIDE,
+    tenThousandOperations((key) => operation("replace", `/k${key}`, { value: "v" })),
+  ],
+  [
+    "items inserted at the front",
+    { l: LONG },
+    tenThousandOperations(() => operation("add", "/l/0", { value: 1 })),
+  ],
+  ["removed items", { l: LONG }, tenThousandOperations(() => operation("remove", "/l/0"))],
   [
     "a large object moved back and forth",
     { a: WIDE },
-    many((key) =>
+    tenThousandOperations((key) =>
       key % 2 === 0
         ? operation("move", "/b", { from: "/a" })
         : operation("move", "/a", { from: "/b" }),
     ),
   ],
-  ["copied keys", { a: "x" }, many((key) => operation("copy", `/c${key}`, { from: "/a" }))],
-  ["tested keys", WIDE, many((key) => operation("test", `/k${key}`, { value: key }))],
+  [
+    "copied keys",
+    { a: "x" },
+    tenThousandOperations((key) => operation("copy", `/c${key}`, { from: "/a" })),
+  ],
+  [
+    "tested keys",
+    WIDE,
+    tenThousandOperations((key) => operation("test", `/k${key}`, { value: key })),
+  ],
   [
     "long paths",
     DEEP.split("/").reduceRight<JsonObject>((inner) => ({ a: inner }), {}),
-    many((key) => operation("add", `${DEEP}/k${key}`, { value: 1 })),
+    tenThousandOperations((key) => operation("add", `${DEEP}/k${key}`, { value: 1 })),
   ],
 ])("10,000 operations stay within the work limit: %s", (_, document, operations) => {
-  expect(() => jsonPatch(document, operations)).not.toThrow();
+  expect(() => applyJsonPatch(document, operations)).not.toThrow();
 });
 
 const WIDE_AGAIN = Object.fromEntries(Object.entries(WIDE));
@@ -96,22 +118,22 @@ test.each([
   [
     "comparing a large object again and again",
     { a: WIDE },
-    many(() => operation("test", "/a", { value: WIDE_AGAIN })),
+    tenThousandOperations(() => operation("test", "/a", { value: WIDE_AGAIN })),
   ],
   [
     "moving the items of a very long list",
     { l: Array.from({ length: 700_000 }, () => 0) },
-    many(() => operation("add", "/l/0", { value: 1 })),
+    tenThousandOperations(() => operation("add", "/l/0", { value: 1 })),
   ],
 ])("rejects a patch over the work limit: %s", (_, document, operations) => {
-  expect(() => jsonPatch(document, operations)).toThrow(PatchFailure);
+  expect(() => applyJsonPatch(document, operations)).toThrow(PatchFailure);
 });
 
 test("does not modify the document or the patch", () => {
   const document = { a: { b: [1, { c: 2 }] }, d: { e: 3 } };
   const value = { x: { y: 1 } };
   const before = JSON.stringify([document, value]);
-  jsonPatch(document, [
+  applyJsonPatch(document, [
     operation("add", "/a/b/0", { value }),
     operation("replace", "/a/b/0/x/y", { value: 2 }),
     operation("remove", "/d/e"),
@@ -122,7 +144,7 @@ test("does not modify the document or the patch", () => {
 });
 
 test("a copy and its source change independently, even after earlier changes", () => {
-  const patched = jsonPatch({ a: { x: [{ n: 1 }] } }, [
+  const patched = applyJsonPatch({ a: { x: [{ n: 1 }] } }, [
     operation("replace", "/a/x/0/n", { value: 2 }),
     operation("copy", "/b", { from: "/a" }),
     operation("replace", "/b/x/0/n", { value: 3 }),

@@ -19,8 +19,8 @@ test.each([
   [String.raw`"\u12G4"`, String.raw`invalid character 'G' in \u hexadecimal character escape`],
   ["é", "invalid character 'Ã' looking for beginning of value"],
   ["[".repeat(1_001), "exceeded max depth"],
-] as const)("reports Go's error message for %s", (text, wrong) => {
-  expect(scanJson(text, { withOffsets: false }).error).toBe(wrong);
+] as const)("reports Go's error message for %s", (text, message) => {
+  expect(scanJson(text, { withOffsets: false }).error).toBe(message);
 });
 
 test("reports each duplicate key once, at any depth", () => {

@@ -41,11 +41,11 @@ export function summarizeResult({ code, body, warnings }: RecordedResponse): rea
 
 function errorText(body: Json): string {
   const details = objectAt(body, "details");
-  const what = ["kind", "group", "name"].flatMap((field) => textAt(details, field) ?? []);
+  const objectParts = ["kind", "group", "name"].flatMap((field) => textAt(details, field) ?? []);
   const causes = listAt(details, "causes").length;
   return [
     textAt(body, "reason") ?? "-",
-    ...(details === undefined ? [] : [`(${what.join(" ")})`]),
+    ...(details === undefined ? [] : [`(${objectParts.join(" ")})`]),
     ...(causes > 1 ? [`${String(causes)} causes`] : []),
     textAt(body, "message") ?? "",
   ].join(" ");

@@ -68,8 +68,8 @@ export function replayTranscript(
   { context, savedValues }: { context: ClusterContext; savedValues: Map<string, string> },
 ): readonly Exchange[] {
   return transcript.exchanges.map(({ request, response }) => {
-    const said = sendRequest(request, { context, savedValues });
-    return { request, response: response.length === 0 ? [] : summarizeResult(said) };
+    const actualResponse = sendRequest(request, { context, savedValues });
+    return { request, response: response.length === 0 ? [] : summarizeResult(actualResponse) };
   });
 }
 

@@ -15,6 +15,6 @@ test.each([
   ["_-8=", 0],
   ["YQ===", 4],
   ["YWI=YWI=", 4],
-])("%j has its first invalid byte at %s", (text, fieldError) => {
-  expect(findBase64Error(text)).toBe(fieldError);
+])("%j has its first invalid byte at %s", (text, offset) => {
+  expect(findBase64Error(text)).toBe(offset);
 });

@@ -100,8 +100,8 @@ describe("decoding errors", () => {
       'spec.object.metadata: Invalid value: {"labels":{"a":5}}: json: cannot unmarshal number into Go struct field ObjectMeta.labels of type string',
     ],
     [{ spec: "x" }, undefined],
-  ] as const)("%j: %s", (body, wrong) => {
-    expect(decodeObject(body, SCHEMA).decodeError).toBe(wrong);
+  ] as const)("%j: %s", (body, message) => {
+    expect(decodeObject(body, SCHEMA).decodeError).toBe(message);
   });
 });
 

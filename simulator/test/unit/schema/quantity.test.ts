@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { parseQuantity } from "../../../src/schema/scalars/quantity.ts";
 
-const FORMAT =
+const FORMAT_ERROR =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
-const SUFFIX = "unable to parse quantity's suffix";
+const SUFFIX_ERROR = "unable to parse quantity's suffix";
 
 function summarize(input: string): string {
   const parsed = parseQuantity(input);
@@ -44,19 +44,19 @@ test.each([
   ["01", "01"],
   [" 1 ", "1"],
   ["100000000000000000000000000000000000", "100"],
-  ["", FORMAT],
-  ["x", FORMAT],
-  ["1.2.3", FORMAT],
-  ["1K", SUFFIX],
-  ["1e", SUFFIX],
-  ["1m5", SUFFIX],
-  ["--1", SUFFIX],
-  ["1e99999", SUFFIX],
+  ["", FORMAT_ERROR],
+  ["x", FORMAT_ERROR],
+  ["1.2.3", FORMAT_ERROR],
+  ["1K", SUFFIX_ERROR],
+  ["1e", SUFFIX_ERROR],
+  ["1m5", SUFFIX_ERROR],
+  ["--1", SUFFIX_ERROR],
+  ["1e99999", SUFFIX_ERROR],
 ])("%j is %s", (input, expected) => {
   expect(summarize(input)).toBe(expected);
 });
 
 test("a quantity of a million digits is rejected", () => {
   const results = [`1${"0".repeat(1_000_000)}`, `0.${"1".repeat(1_000_000)}`].map(summarize);
-  expect(results).toEqual([FORMAT, FORMAT]);
+  expect(results).toEqual([FORMAT_ERROR, FORMAT_ERROR]);
 });

@@ -61,12 +61,12 @@ test.each([
     "encoded start key empty (version meta.k8s.io/v1)",
   ],
   [token({ v: "meta.k8s.io/v1", rv: 5, start: "../x" }), "../x"],
-])("the token %s is rejected", (text, why) => {
+])("the token %s is rejected", (text, reason) => {
   expect(() => decodeContinueToken(text)).toThrow(
     expect.objectContaining({
       code: 400,
       reason: "BadRequest",
-      message: `invalid continue token: continue key is not valid: ${why}`,
+      message: `invalid continue token: continue key is not valid: ${reason}`,
     }),
   );
 });

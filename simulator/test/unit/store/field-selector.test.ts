@@ -6,7 +6,7 @@ import {
   type SelectableKind,
 } from "../../../src/store/selectors/field-selector.ts";
 
-function owner(name: string): SelectableKind {
+function selectableKind(name: string): SelectableKind {
   const [kind = "", ...group] = name.split(".");
   const isNamespaced = !["Namespace", "Node", "Plain"].includes(kind);
   const isCustom = ["Color", "Plain"].includes(kind);
@@ -54,7 +54,7 @@ test.each([
   ["Color.h3.example.com", "spec.x=1", "field label not supported: spec.x"],
   ["Plain.h3.example.com", "metadata.namespace=1", "field label not supported: metadata.namespace"],
 ])("for %s, the field selector %s is rejected", (kind, text, message) => {
-  expect(() => parseFieldSelector(text, owner(kind))).toThrow(
+  expect(() => parseFieldSelector(text, selectableKind(kind))).toThrow(
     expect.objectContaining({ code: 400, reason: "BadRequest", message }),
   );
 });
@@ -103,5 +103,5 @@ test.each<[string, JsonObject, string, boolean]>([
   ["Color.h3.example.com", { spec: { color: "a,b" } }, "spec.color=a\\,b", true],
   ["ConfigMap", { metadata: { name: "a" } }, "metadata.name=a\\\\", false],
 ])("%s %j matches the field selector %s: %s", (...[kind, object, text, expected]) => {
-  expect(matchesFields(parseFieldSelector(text, owner(kind)), object)).toBe(expected);
+  expect(matchesFields(parseFieldSelector(text, selectableKind(kind)), object)).toBe(expected);
 });

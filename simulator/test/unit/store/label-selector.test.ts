@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { matchesLabels, parseLabelSelector } from "../../../src/store/selectors/label-selector.ts";
 
-const NAME_PART =
+const NAME_PART_ERROR =
   "name part must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for validation is '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')";
-const VALUE =
+const VALUE_ERROR =
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')";
-const SUBDOMAIN =
+const SUBDOMAIN_ERROR =
   "prefix part a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')";
 const LONG = "x".repeat(64);
 
@@ -36,17 +36,17 @@ test.each([
     "a>99999999999999999999",
     "unable to parse requirement: values[0]: Invalid value: \"99999999999999999999\": for 'Gt', 'Lt' operators, the value must be an integer",
   ],
-  ["a<-1", `unable to parse requirement: values[0][a]: Invalid value: "-1": ${VALUE}`],
-  ["-a", `unable to parse requirement: <nil>: Invalid value: "-a": ${NAME_PART}`],
+  ["a<-1", `unable to parse requirement: values[0][a]: Invalid value: "-1": ${VALUE_ERROR}`],
+  ["-a", `unable to parse requirement: <nil>: Invalid value: "-a": ${NAME_PART_ERROR}`],
   [
     "a/",
-    `unable to parse requirement: <nil>: Invalid value: "a/": name part must be non-empty; ${NAME_PART}`,
+    `unable to parse requirement: <nil>: Invalid value: "a/": name part must be non-empty; ${NAME_PART_ERROR}`,
   ],
   ["/x", 'unable to parse requirement: <nil>: Invalid value: "/x": prefix part must be non-empty'],
-  ["A_/b", `unable to parse requirement: <nil>: Invalid value: "A_/b": ${SUBDOMAIN}`],
+  ["A_/b", `unable to parse requirement: <nil>: Invalid value: "A_/b": ${SUBDOMAIN_ERROR}`],
   [
     "a/b/c",
-    `unable to parse requirement: <nil>: Invalid value: "a/b/c": a qualified name ${NAME_PART.replace("name part ", "")} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
+    `unable to parse requirement: <nil>: Invalid value: "a/b/c": a qualified name ${NAME_PART_ERROR.replace("name part ", "")} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
   ],
   [
     `a=${LONG}`,
@@ -58,7 +58,7 @@ test.each([
   ],
   [
     "a in (-c,-b)",
-    `unable to parse requirement: [values[0][a]: Invalid value: "-b": ${VALUE}, values[1][a]: Invalid value: "-c": ${VALUE}]`,
+    `unable to parse requirement: [values[0][a]: Invalid value: "-b": ${VALUE_ERROR}, values[1][a]: Invalid value: "-c": ${VALUE_ERROR}]`,
   ],
 ])("the selector %s is rejected", (text, message) => {
   expect(() => parseLabelSelector(text)).toThrow(

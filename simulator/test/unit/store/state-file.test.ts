@@ -151,8 +151,8 @@ test("corruption in the middle is an error that names the file and the next step
 
 test("a missing line in the middle is corruption", () => {
   const { bytes, ends } = threeChanges();
-  const without = Buffer.concat([bytes.subarray(0, ends[1]), bytes.subarray(ends[2])]);
-  expect(() => reopen(folderWith(without))).toThrow("is corrupt at byte");
+  const withoutMiddleLine = Buffer.concat([bytes.subarray(0, ends[1]), bytes.subarray(ends[2])]);
+  expect(() => reopen(folderWith(withoutMiddleLine))).toThrow("is corrupt at byte");
 });
 
 test.each([

@@ -12,8 +12,8 @@ const PUBLIC = /^(?:ssh-|ecdsa-|sk-)\S+ AAAA|-----BEGIN (?:[A-Z0-9]+ )*PUBLIC KE
 
 /** Reads a private key in OpenSSH's form, or in one of the PEM forms that Node reads (PKCS#8, PKCS#1, SEC1). */
 export function parseSigningKey(text: string): ParsedKeyFile {
-  const [, openssh] = OPENSSH.exec(text) ?? [];
-  if (openssh !== undefined) return parseOpensshKey(Buffer.from(openssh, "base64"));
+  const [, opensshBase64] = OPENSSH.exec(text) ?? [];
+  if (opensshBase64 !== undefined) return parseOpensshKey(Buffer.from(opensshBase64, "base64"));
   if (PUBLIC.test(text)) return { kind: "public" };
   if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) return { kind: "not-a-key" };
   if (ENCRYPTED.test(text)) return { kind: "encrypted" };

@@ -3,7 +3,7 @@ import { delimiter, join, resolve } from "node:path";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { translateFileError } from "../../files/errors.ts";
 import { findExecutable } from "../../files/executable.ts";
-import { removeAbandoned } from "../store/clone-folder.ts";
+import { removeAbandonedFolders } from "../store/clone-folder.ts";
 
 const INSTALL_ADVICE = {
   ssh: "install OpenSSH (apt-get install openssh-client) to use SSH repositories",
@@ -37,7 +37,7 @@ export async function withPrivateFiles<Result>(
   const base = join(workDir, "keys");
   let folder: string | undefined;
   try {
-    await removeAbandoned(base);
+    await removeAbandonedFolders(base);
     folder = await mkdtemp(`${base}.new-`);
     for (const [name, content] of Object.entries(files)) {
       if (content !== undefined) await writeFile(join(folder, name), content, { mode: 0o600 });

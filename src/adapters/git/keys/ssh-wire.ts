@@ -52,6 +52,6 @@ export function sshString(content: string | Uint8Array): Buffer {
 export function sshMpint(bytes: Uint8Array): Buffer {
   const first = bytes.findIndex((byte) => byte !== 0);
   const digits = first === -1 ? new Uint8Array() : bytes.subarray(first);
-  const isNegative = (digits[0] ?? 0) >= 0x80;
-  return sshString(isNegative ? Buffer.concat([Buffer.of(0), digits]) : digits);
+  const needsSignByte = (digits[0] ?? 0) >= 0x80;
+  return sshString(needsSignByte ? Buffer.concat([Buffer.of(0), digits]) : digits);
 }

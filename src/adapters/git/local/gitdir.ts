@@ -17,7 +17,7 @@ export async function findGitdir(folder: string): Promise<string> {
       `the folder ${folder} does not exist: check source.url (paths are relative to the configuration file)`,
     );
   }
-  const gitdir = await commonFolder(await resolveDotGit(folder));
+  const gitdir = await findCommonDir(await resolveDotGit(folder));
   const isRepository =
     (await isFolder(join(gitdir, "objects"))) && (await isFolder(join(gitdir, "refs")));
   if (!isRepository) {
@@ -42,7 +42,7 @@ export async function resolveDotGit(folder: string): Promise<string> {
  * The Git folder that holds the objects and branches. For a linked work tree, that is the main work
  * tree's.
  */
-async function commonFolder(gitdir: string): Promise<string> {
+async function findCommonDir(gitdir: string): Promise<string> {
   const target = (await readTextFile(join(gitdir, "commondir"))).trim();
   return target === "" ? gitdir : resolve(gitdir, target);
 }

@@ -145,8 +145,8 @@ async function openLock(lock: string, ref: string): Promise<FileHandle | undefin
     const code = errorCode(error);
     // // git removed the empty folder between `mkdir` and `open`.
     if (code === "ENOENT") return undefined;
-    const isOpening = error instanceof Error && "syscall" in error && error.syscall === "open";
-    if (code === "EEXIST" && isOpening) return undefined;
+    const isOpenError = error instanceof Error && "syscall" in error && error.syscall === "open";
+    if (code === "EEXIST" && isOpenError) return undefined;
     throw code === "EEXIST" || code === "ENOTDIR" ? refConflictError(ref) : error;
   }
 }

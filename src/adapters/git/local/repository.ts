@@ -46,9 +46,9 @@ export class LocalRepository implements SourcePort {
     const { store } = await this.#open();
     let tip = ref.commit;
     if (tip === undefined) {
-      const list = listLocalRefs.bind(undefined, store.gitdir);
-      const found = await findRef(ref, list);
-      if (found === undefined) throw await missingRefError(folder, ref, list);
+      const listRefs = listLocalRefs.bind(undefined, store.gitdir);
+      const found = await findRef(ref, listRefs);
+      if (found === undefined) throw await missingRefError(folder, ref, listRefs);
       tip = await this.#readWithRetry(undefined, async () => await peelRef(store, found));
     }
     if (ref.commit !== undefined || this.#options.verifier !== undefined) {

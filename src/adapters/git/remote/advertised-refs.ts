@@ -1,7 +1,7 @@
 import { type HttpClient, listServerRefs } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { type GitRef, HEADS } from "../store/refs.ts";
-import { bodyFrom, bytesOf, libraryUrl } from "../transport/transport.ts";
+import { bodyFrom, bytesOf, isomorphicGitUrl } from "../transport/transport.ts";
 
 export interface Remote {
   readonly url: string;
@@ -21,7 +21,7 @@ export async function listRemoteRefs(
 ): Promise<readonly GitRef[]> {
   const refs = await listServerRefs({
     http: remote.http,
-    url: libraryUrl(remote.url),
+    url: isomorphicGitUrl(remote.url),
     prefix,
     peelTags: true,
     protocolVersion,

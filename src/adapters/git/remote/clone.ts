@@ -10,13 +10,13 @@ import {
   countPacks,
   isInitialized,
   largestPackBytes,
-  removeAbandoned,
+  removeAbandonedFolders,
 } from "../store/clone-folder.ts";
 import { hasCommit } from "../store/commit-format.ts";
 import type { WrittenCommit } from "../store/commit-writer.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
 import { findRef, type GitRef, HEADS, missingRefError, peelRef, TAGS } from "../store/refs.ts";
-import { libraryUrl, type Transport } from "../transport/transport.ts";
+import { isomorphicGitUrl, type Transport } from "../transport/transport.ts";
 import { advertiseHead, findRemoteTip, listRemoteRefs } from "./advertised-refs.ts";
 import { fetchIfExists, translateGitError } from "./errors.ts";
 import type { GitLimits } from "./limits.ts";
@@ -58,7 +58,7 @@ export class RemoteClone {
    * Incremented for each new clone, so that two readers of a damaged clone replace it only once.
    */
   #generation = 0;
-  #deepestFetch = 0;
+  #fetchedDepth = 0;
   #pushCount = 0;
   /**
    * The last fetched commit. A tag has no tracking ref, so a fetch of a tag sends this commit as
@@ -95,7 +95,9 @@ export class RemoteClone {
     const { url, ref } = this.#options;
     // Protocol version 1, because a SHA-256 repository sends nothing at all in version 2.
     return await this.#exclusively(async () =>
-      missingRefError(url, ref, async (prefix) => listRemoteRefs(this.#refsRemote(), prefix, 1)),
+      missingRefError(url, ref, async (prefix) =>
+        listRemoteRefs(this.#remoteForListingRefs(), prefix, 1),
+      ),
     );
   }
 
@@ -141,7 +143,7 @@ export class RemoteClone {
   async deepen(): Promise<boolean> {
     return await this.#exclusively(async () => {
       const depth = FETCH_DEPTHS[1] ?? 0;
-      const found = this.#deepestFetch < depth ? await this.#findRef() : undefined;
+      const found = this.#fetchedDepth < depth ? await this.#findRef() : undefined;
       if (found === undefined) return false;
       try {
         await this.#deepenTo(found.ref, depth, await this.#historyBytesMax());
@@ -155,7 +157,9 @@ export class RemoteClone {
 
   /** The tip of another branch, without fetching it. */
   async findTipOf(branch: string): Promise<string | undefined> {
-    return await this.#exclusively(async () => await findRemoteTip(this.#refsRemote(), branch));
+    return await this.#exclusively(
+      async () => await findRemoteTip(this.#remoteForListingRefs(), branch),
+    );
   }
 
   /** Fetches a commit by its id. Returns false if the server does not serve it. */
@@ -220,7 +224,7 @@ export class RemoteClone {
 
   async #findRef(): Promise<GitRef | undefined> {
     return await findRef(this.#options.ref, async (prefix) =>
-      listRemoteRefs(this.#refsRemote(), prefix),
+      listRemoteRefs(this.#remoteForListingRefs(), prefix),
     );
   }
 
@@ -243,11 +247,11 @@ export class RemoteClone {
     try {
       // // Sets a depth only if the clone has no earlier commit, because the server then sends the
       // whole snapshot.
-      const extent =
+      const fetchLimits =
         remoteRef.startsWith(HEADS) || this.#lastTip !== undefined
           ? { bytesMax: await this.#historyBytesMax() }
           : { bytesMax: limits.cloneBytesMax, depth: 1 };
-      const fetched = await this.#fetch({ remoteRef, ...extent });
+      const fetched = await this.#fetch({ remoteRef, ...fetchLimits });
       const tip = fetched && (await this.#localCommitOf(fetched));
       if (tip !== undefined) return tip;
     } catch (error) {
@@ -276,7 +280,7 @@ export class RemoteClone {
     if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
     await this.#fetchById(commit);
     if (await this.#hasCommit(commit)) return;
-    const tag = (await listRemoteRefs(this.#refsRemote(), TAGS)).find(
+    const tag = (await listRemoteRefs(this.#remoteForListingRefs(), TAGS)).find(
       ({ peeled }) => peeled === commit,
     );
     if (tag !== undefined) await this.#fetch({ remoteRef: tag.ref, depth: 1, bytesMax });
@@ -284,14 +288,14 @@ export class RemoteClone {
     const found = await this.#findRef();
     if (found !== undefined) {
       // // If the ref has moved since the last deep fetch, its history must be searched again.
-      if ((await this.#localCommitOf(found)) === undefined) this.#deepestFetch = 0;
+      if ((await this.#localCommitOf(found)) === undefined) this.#fetchedDepth = 0;
       for (const depth of FETCH_DEPTHS) {
         await this.#deepenTo(found.ref, depth, bytesMax);
         if (await this.#hasCommit(commit)) return;
       }
     }
     const searchedSuffix =
-      found === undefined ? "" : ` or in the last ${this.#deepestFetch} commits of ${found.ref}`;
+      found === undefined ? "" : ` or in the last ${this.#fetchedDepth} commits of ${found.ref}`;
     throw new SourceError(
       "lost-commit",
       `${url}: commit ${commit} was not found by its SHA${searchedSuffix}`,
@@ -315,7 +319,7 @@ export class RemoteClone {
   #reset(): void {
     this.store.dropCache();
     this.#generation += 1;
-    this.#deepestFetch = 1;
+    this.#fetchedDepth = 1;
     this.#pushCount = 0;
   }
 
@@ -325,7 +329,7 @@ export class RemoteClone {
    */
   async #reclone(remoteRef: string): Promise<string> {
     const { gitdir, limits, url } = this.#options;
-    await removeAbandoned(gitdir);
+    await removeAbandonedFolders(gitdir);
     const newGitdir = `${gitdir}.new-${randomUUID()}`;
     try {
       await this.#initialize(newGitdir);
@@ -375,9 +379,9 @@ export class RemoteClone {
   }
 
   async #deepenTo(remoteRef: string, depth: number, bytesMax: number): Promise<void> {
-    if (this.#deepestFetch >= depth) return;
+    if (this.#fetchedDepth >= depth) return;
     await this.#fetch({ remoteRef, depth, bytesMax });
-    this.#deepestFetch = depth;
+    this.#fetchedDepth = depth;
   }
 
   /** Returns the fetched ref, or `undefined` if the server does not have it. */
@@ -396,7 +400,7 @@ export class RemoteClone {
       gitdir,
       cache: gitdir === this.#options.gitdir ? this.store.cache : {},
       http: advertiseHead(transport.client(requestLimits), branch),
-      url: libraryUrl(url),
+      url: isomorphicGitUrl(url),
       remote: REMOTE,
       // // isomorphic-git sends this ref to the server as already present. It needs the full name.
       ref: (followsBranch(ref) ? undefined : this.#lastTip) ?? `refs/remotes/${REMOTE}/${branch}`,
@@ -422,7 +426,7 @@ export class RemoteClone {
     return { url: this.#options.url, mask: (text) => this.#options.transport.mask(text) };
   }
 
-  #refsRemote(): Parameters<typeof findRemoteTip>[0] {
+  #remoteForListingRefs(): Parameters<typeof findRemoteTip>[0] {
     const { url, transport, limits } = this.#options;
     return {
       url,

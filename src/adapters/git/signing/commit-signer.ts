@@ -94,8 +94,8 @@ export function chooseCommitter(
   configFolder: string,
 ): Authorship {
   const { author, trailers, signingKeyFile } = reports;
-  const { name: manager } = config.agent;
-  const { name = `Lockstep (${manager})`, email = `${manager}@${config.cluster.name}` } =
+  const { name: agentName } = config.agent;
+  const { name = `Lockstep (${agentName})`, email = `${agentName}@${config.cluster.name}` } =
     author ?? {};
   return {
     committer: { name, email, trailers },
@@ -129,13 +129,13 @@ function signWithSsh(text: string, key: KeyObject): string | undefined {
   if (ssh === undefined) return undefined;
   const digest = createHash(HASH).update(text, "utf8").digest();
   const header = [sshString(NAMESPACE), sshString(""), sshString(HASH)];
-  const signed = Buffer.concat([Buffer.from("SSHSIG"), ...header, sshString(digest)]);
+  const signedData = Buffer.concat([Buffer.from("SSHSIG"), ...header, sshString(digest)]);
   const signature = Buffer.concat([
     Buffer.from("SSHSIG"),
     VERSION,
     sshString(ssh.publicKey),
     ...header,
-    sshString(ssh.sign(signed)),
+    sshString(ssh.sign(signedData)),
   ]);
   return armor(signature.toString("base64"));
 }

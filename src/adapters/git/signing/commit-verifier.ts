@@ -7,7 +7,7 @@ import type { ObjectStore } from "../store/object-store.ts";
 
 const PROGRAM_TIMEOUT_MS = 30_000;
 /** How long a successful verification is cached. Keys can expire. */
-const VERDICT_TTL_MS = 600_000;
+const VERIFICATION_TTL_MS = 600_000;
 const UNTRUSTED = "is not signed by a valid key in source.verify.keysFile";
 const SIGNATURE_MISMATCH = "has a signature that does not match its content";
 
@@ -27,7 +27,7 @@ interface SignedCommit {
 export class CommitVerifier {
   readonly #options: VerifierOptions;
   /** The text of the keys file with which each commit was verified, by commit id. */
-  readonly #verifiedCommits = new LRUCache<string, string>({ max: 100, ttl: VERDICT_TTL_MS });
+  readonly #verifiedCommits = new LRUCache<string, string>({ max: 100, ttl: VERIFICATION_TTL_MS });
 
   constructor(options: VerifierOptions) {
     this.#options = options;
@@ -101,9 +101,9 @@ async function findSshRejection(run: Run): Promise<string | undefined> {
       return undefined;
     }
   }
-  const checked = await run("-Y", "check-novalidate", ...signature);
-  return checked.isOk
-    ? untrustedMessage(/SHA256:\S+/.exec(checked.stdout)?.[0])
+  const integrityCheck = await run("-Y", "check-novalidate", ...signature);
+  return integrityCheck.isOk
+    ? untrustedMessage(/SHA256:\S+/.exec(integrityCheck.stdout)?.[0])
     : SIGNATURE_MISMATCH;
 }
 
@@ -186,10 +186,10 @@ function parseTrustedKeys(text: string, path: string): TrustedKeys {
   const signers = withoutPgpBlocks.split("\n").flatMap((rawLine, index) => {
     const line = rawLine.trim();
     if (line === "" || line.startsWith("#")) return [];
-    const keyAt = line.search(SSH_KEY);
-    if (keyAt === -1) throw invalidKeysError(`${path}:${index + 1} is not a public key`);
+    const keyIndex = line.search(SSH_KEY);
+    if (keyIndex === -1) throw invalidKeysError(`${path}:${index + 1} is not a public key`);
     // A bare public key gets a placeholder principal, which the format requires.
-    return [keyAt === 0 ? `trusted ${line}\n` : `${line}\n`];
+    return [keyIndex === 0 ? `trusted ${line}\n` : `${line}\n`];
   });
   if (packets.length + signers.length === 0) throw invalidKeysError(`${path} has no keys`);
   return { allowedSigners: signers.join(""), keyring: Buffer.concat(packets) };

@@ -18,11 +18,13 @@ export async function relateCommits(
 ): Promise<CommitRelation> {
   const { commit, other } = pair;
   if (commit === other) return "same";
-  const inOthersHistory = await search({ from: other, wanted: commit }, readParents);
-  if (inOthersHistory === "found") return "ancestor";
-  const inOwnHistory = await search({ from: commit, wanted: other }, readParents);
-  if (inOwnHistory === "found") return "descendant";
-  return inOthersHistory === "not-found" && inOwnHistory === "not-found" ? "diverged" : "unknown";
+  const ancestorSearch = await search({ from: other, wanted: commit }, readParents);
+  if (ancestorSearch === "found") return "ancestor";
+  const descendantSearch = await search({ from: commit, wanted: other }, readParents);
+  if (descendantSearch === "found") return "descendant";
+  return ancestorSearch === "not-found" && descendantSearch === "not-found"
+    ? "diverged"
+    : "unknown";
 }
 
 async function search(

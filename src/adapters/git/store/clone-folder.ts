@@ -21,7 +21,7 @@ export async function largestPackBytes(gitdir: string): Promise<number> {
 }
 
 /** Removes the temporary folders (`<basePath>.new-…`) that crashed processes left. */
-export async function removeAbandoned(basePath: string): Promise<void> {
+export async function removeAbandonedFolders(basePath: string): Promise<void> {
   const parent = dirname(basePath);
   await mkdir(parent, { recursive: true });
   const unfinished = (await readdir(parent)).filter((name) =>
@@ -35,8 +35,8 @@ export async function removeAbandoned(basePath: string): Promise<void> {
 
 async function isAbandoned(path: string): Promise<boolean> {
   // // The process that created the folder may have removed it since it was listed.
-  const found = await stat(path).catch(() => undefined);
-  return found !== undefined && found.mtimeMs < Date.now() - ABANDONED_AFTER_MS;
+  const stats = await stat(path).catch(() => undefined);
+  return stats !== undefined && stats.mtimeMs < Date.now() - ABANDONED_AFTER_MS;
 }
 
 export async function isInitialized(gitdir: string): Promise<boolean> {

@@ -100,7 +100,7 @@ export class ObjectStore {
       return { type: found.type, bytes: found.object };
     } catch (error) {
       if (error instanceof Errors.NotFoundError) return undefined;
-      throw readError(error, this.gitdir);
+      throw translateReadError(error, this.gitdir);
     }
   }
 
@@ -121,7 +121,7 @@ export class ObjectStore {
  * Translates a failed read. isomorphic-git throws many kinds of values for a corrupt file,
  * including plain strings.
  */
-function readError(error: unknown, gitdir: string): Error {
+function translateReadError(error: unknown, gitdir: string): Error {
   if (error instanceof Error && "syscall" in error && "code" in error) {
     const isDenied = error.code === "EACCES" || error.code === "EPERM";
     return isDenied ? new SourceError("forbidden", `${gitdir} cannot be read`, error) : error;

@@ -22,13 +22,16 @@ export interface GitRef {
 type ListRefs = (prefix: string) => Promise<readonly GitRef[]>;
 
 /** The branch or tag that a source selects, if it exists. `commit` is not a ref and is left to the caller. */
-export async function findRef(sourceRef: SourceRef, list: ListRefs): Promise<GitRef | undefined> {
+export async function findRef(
+  sourceRef: SourceRef,
+  listRefs: ListRefs,
+): Promise<GitRef | undefined> {
   async function findByName(name: string): Promise<GitRef | undefined> {
-    return (await list(name)).find(({ ref }) => ref === name);
+    return (await listRefs(name)).find(({ ref }) => ref === name);
   }
   if (sourceRef.tag !== undefined) return await findByName(TAGS + sourceRef.tag);
   if (sourceRef.semver !== undefined) {
-    const tags = (await list(TAGS)).filter(({ ref }) => ref.startsWith(TAGS));
+    const tags = (await listRefs(TAGS)).filter(({ ref }) => ref.startsWith(TAGS));
     const highest = highestTag(
       tags.map(({ ref }) => ref.slice(TAGS.length)),
       sourceRef.semver,
@@ -45,11 +48,13 @@ export async function findRef(sourceRef: SourceRef, list: ListRefs): Promise<Git
 export async function missingRefError(
   where: string,
   sourceRef: SourceRef,
-  list: ListRefs,
+  listRefs: ListRefs,
 ): Promise<SourceError> {
   const { branch, tag, semver } = sourceRef;
   const namespace = (tag ?? semver) === undefined ? HEADS : TAGS;
-  const names = (await list(namespace)).map(({ ref }) => ref.slice(namespace.length)).toSorted();
+  const names = (await listRefs(namespace))
+    .map(({ ref }) => ref.slice(namespace.length))
+    .toSorted();
   const moreSuffix =
     names.length > NAMES_SHOWN_MAX ? `, and ${names.length - NAMES_SHOWN_MAX} more` : "";
   const nameList = names.slice(0, NAMES_SHOWN_MAX).join(", ") + moreSuffix;

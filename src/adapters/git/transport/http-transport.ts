@@ -25,7 +25,7 @@ interface HttpAccess extends NetworkSettings {
 
 const ERROR_BYTES_MAX = 64 * 1024;
 const REDIRECTS_MAX = 3;
-const REDIRECT_STATUS = new Set([301, 302, 307, 308]);
+const REDIRECT_STATUSES = new Set([301, 302, 307, 308]);
 /** The user name to send with a token. GitHub, GitLab and Gitea accept any non-empty name. */
 const DEFAULT_USERNAME = "x-access-token";
 
@@ -39,7 +39,7 @@ export class HttpTransport implements Transport {
   readonly #origin: string;
   readonly #http: HttpClient;
   /** The repository's URL after a redirect. Later requests go there, as with Git itself. */
-  #movedTo: string | undefined;
+  #redirectedUrl: string | undefined;
   #secrets: readonly string[] = [];
 
   constructor(access: HttpAccess) {
@@ -76,7 +76,8 @@ export class HttpTransport implements Transport {
         body,
         signal: AbortSignal.timeout(requestLimits.timeoutMs),
         idleTimeoutMs: this.#access.idleTimeoutMs,
-        followRedirect: async (each, redirects) => await this.#followRedirect(each, redirects),
+        followRedirect: async (redirect, redirectCount) =>
+          await this.#followRedirect(redirect, redirectCount),
       });
       return await this.#read(response, method, requestLimits);
     } catch (error) {
@@ -89,8 +90,8 @@ export class HttpTransport implements Transport {
 
   #applyRedirect(url: string): string {
     const base = this.#access.url;
-    const isMoved = this.#movedTo !== undefined && url.startsWith(`${base}/`);
-    return isMoved ? `${this.#movedTo}${url.slice(base.length)}` : url;
+    const isMoved = this.#redirectedUrl !== undefined && url.startsWith(`${base}/`);
+    return isMoved ? `${this.#redirectedUrl}${url.slice(base.length)}` : url;
   }
 
   async #read(
@@ -129,12 +130,12 @@ export class HttpTransport implements Transport {
     return { authorization: `Basic ${Buffer.from(userAndToken, "utf8").toString("base64")}` };
   }
 
-  async #followRedirect(response: HttpResponse, redirects: number): Promise<URL | undefined> {
+  async #followRedirect(response: HttpResponse, redirectCount: number): Promise<URL | undefined> {
     const { location } = response.headers;
-    if (!REDIRECT_STATUS.has(response.status) || typeof location !== "string") return undefined;
+    if (!REDIRECT_STATUSES.has(response.status) || typeof location !== "string") return undefined;
     await response.discard();
     const where = this.#access.url;
-    if (redirects === REDIRECTS_MAX || !URL.canParse(location, response.url.href)) {
+    if (redirectCount === REDIRECTS_MAX || !URL.canParse(location, response.url.href)) {
       throw new SourceError(
         "unreachable",
         `${where}: too many redirects, or a redirect to an invalid URL`,
@@ -165,7 +166,7 @@ export class HttpTransport implements Transport {
     const tail = "/info/refs";
     if (!pathname.endsWith(tail)) return;
     const base = `${origin}${pathname.slice(0, -tail.length)}`;
-    this.#movedTo = base === this.#access.url ? undefined : base;
+    this.#redirectedUrl = base === this.#access.url ? undefined : base;
   }
 }
 

@@ -21,7 +21,7 @@ export interface Transport {
  * The URL to pass to isomorphic-git. It rejects SSH URLs, so they become a placeholder that the SSH
  * transport ignores.
  */
-export function libraryUrl(url: string): string {
+export function isomorphicGitUrl(url: string): string {
   return isSshUrl(url) ? "https://ssh.invalid/repository" : url;
 }
 

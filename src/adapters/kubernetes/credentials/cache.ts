@@ -16,7 +16,7 @@ interface CacheEntry {
 
 /** Credentials that all requests share; loaded again when they expire, or after a minute. */
 export class CredentialCache {
-  readonly #closed = new AbortController();
+  readonly #closeController = new AbortController();
   readonly #load: (signal: AbortSignal) => Promise<Credentials>;
   #current: CacheEntry | undefined;
 
@@ -27,7 +27,7 @@ export class CredentialCache {
   async get(): Promise<Credentials> {
     if (this.#current === undefined || Date.now() > this.#current.expiresAtMs) {
       this.#current = {
-        promise: this.#load(this.#closed.signal),
+        promise: this.#load(this.#closeController.signal),
         expiresAtMs: Infinity,
         credentials: undefined,
       };
@@ -47,7 +47,7 @@ export class CredentialCache {
 
   /** Stops a credential plugin that is still running. */
   close(): void {
-    this.#closed.abort();
+    this.#closeController.abort();
   }
 
   /** Forgets rejected credentials, unless they have already been replaced. */

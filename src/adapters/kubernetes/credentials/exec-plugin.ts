@@ -112,26 +112,28 @@ async function run(
     stdio: [isInteractive ? "inherit" : "ignore", "pipe", "pipe"],
   });
   const chunks: Buffer[] = [];
-  let firstLine = "";
+  let firstStderrLine = "";
   child.stdout.on("data", (chunk: Buffer) => chunks.push(chunk));
   if (isInteractive) child.stderr.on("data", (chunk: Buffer) => options.host?.stderr.write(chunk));
   createInterface(child.stderr).on("line", (line) => {
-    firstLine ||= line.trim().slice(0, 400);
+    firstStderrLine ||= line.trim().slice(0, 400);
     if (!isInteractive && line.trim() !== "") log?.warn(`${command}: ${line}`);
   });
   let timer: NodeJS.Timeout | undefined;
   try {
     return await new Promise<string>((resolve, reject) => {
       function fail(what: string): void {
-        reject(new Error(`${command} ${what}${firstLine === "" ? "" : `: ${firstLine}`}`));
+        reject(
+          new Error(`${command} ${what}${firstStderrLine === "" ? "" : `: ${firstStderrLine}`}`),
+        );
       }
       let sizeBytes = 0;
-      function count(chunk: Buffer): void {
+      function countOutputBytes(chunk: Buffer): void {
         sizeBytes += chunk.length;
         if (sizeBytes > OUTPUT_BYTES_MAX) fail("printed more than 1 MiB");
       }
-      child.stdout.on("data", count);
-      child.stderr.on("data", count);
+      child.stdout.on("data", countOutputBytes);
+      child.stderr.on("data", countOutputBytes);
       timer = setTimeout(fail, timeoutMs, `did not finish within ${timeoutMs / 1000}s`);
       child.on("error", (error) => {
         if (error.name === "AbortError") fail("was stopped before it finished");

@@ -47,7 +47,7 @@ export interface AllKinds {
 /** Caches API discovery until `invalidate` or a miss. A load normally costs two requests. */
 export class Discovery {
   readonly #client: ApiClient;
-  #index: Promise<DiscoveryResult> | undefined;
+  #cachedResult: Promise<DiscoveryResult> | undefined;
   #reload: Promise<DiscoveryResult> | undefined;
   #version: string | undefined;
   readonly #missedAtMs = new Map<string, number>();
@@ -62,8 +62,8 @@ export class Discovery {
    * prove that the kind is missing.
    */
   async find(query: KindQuery): Promise<DiscoveredKind | undefined> {
-    this.#index ??= this.#load();
-    const discovered = await this.#index;
+    this.#cachedResult ??= this.#load();
+    const discovered = await this.#cachedResult;
     const isKnown = findInIndex(discovered.index, query) !== undefined;
     if (isKnown || !this.#mayReload(query)) return findInIndexOrThrow(discovered, query);
     return findInIndexOrThrow(await this.#reloadOnce(), query);
@@ -75,21 +75,21 @@ export class Discovery {
    * @throws {ClusterError} if discovery fails entirely.
    */
   async all(): Promise<AllKinds> {
-    this.#index ??= this.#load();
-    let discovered = await this.#index;
+    this.#cachedResult ??= this.#load();
+    let discovered = await this.#cachedResult;
     if (unavailableGroupsOf(discovered).length > 0) discovered = await this.#reloadOnce();
     const kinds = [...discovered.index.values()].flatMap(([preferred]) => preferred ?? []);
     return { kinds, unavailableGroups: unavailableGroupsOf(discovered) };
   }
 
   /** @throws {ClusterError} */
-  async capabilities(isFresh: boolean): ReturnType<ClusterPort["readCapabilities"]> {
-    if (isFresh || this.#version === undefined) {
+  async capabilities(bypassesCache: boolean): ReturnType<ClusterPort["readCapabilities"]> {
+    if (bypassesCache || this.#version === undefined) {
       this.#version = textAt(await this.#get("/version"), "gitVersion") ?? "";
     }
-    const discovered = await (isFresh || this.#index === undefined
+    const discovered = await (bypassesCache || this.#cachedResult === undefined
       ? this.#reloadOnce()
-      : this.#index);
+      : this.#cachedResult);
 
     return {
       kubeVersion: this.#version,
@@ -100,7 +100,7 @@ export class Discovery {
 
   /** Drops the cache, after a CRD or APIService has changed. */
   invalidate(): void {
-    this.#index = undefined;
+    this.#cachedResult = undefined;
     this.#missedAtMs.clear();
   }
 
@@ -119,7 +119,7 @@ export class Discovery {
     this.#reload ??= this.#load().finally(() => {
       this.#reload = undefined;
     });
-    this.#index = this.#reload;
+    this.#cachedResult = this.#reload;
     return this.#reload;
   }
 
@@ -135,7 +135,7 @@ export class Discovery {
       return { index, apiVersions: listApiVersions(index), failures, unavailableGroups };
     } catch (error) {
       // Failures are not cached, so the next call tries again.
-      this.#index = undefined;
+      this.#cachedResult = undefined;
       throw error;
     }
   }

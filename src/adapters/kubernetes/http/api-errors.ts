@@ -124,7 +124,9 @@ function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
   if (/may not be more than \d+ bytes/.test(message)) return "too-large";
   // // One immutable field is enough, because the other causes may be its side effects. The dry run
   // before the object is recreated finds any that are real.
-  return causes.some(({ message: why }) => isImmutableMessage(why)) ? "immutable" : "invalid";
+  return causes.some(({ message: causeMessage }) => isImmutableMessage(causeMessage))
+    ? "immutable"
+    : "invalid";
 }
 
 /**

@@ -50,8 +50,8 @@ export class Transport {
   readonly #server: string;
   readonly #origin: string;
   readonly #basePath: string;
-  readonly #requests: Dispatcher;
-  readonly #watches: Dispatcher;
+  readonly #requestPool: Dispatcher;
+  readonly #watchPool: Dispatcher;
   #credentials: Credentials;
 
   constructor(credentials: Credentials) {
@@ -70,8 +70,8 @@ export class Transport {
       };
       const options = { connect, keepAliveTimeout: KEEP_ALIVE_MS };
       const proxy = { proxy: proxyUrl };
-      this.#requests = openPool(url, proxy, options);
-      this.#watches = openPool(url, proxy, options);
+      this.#requestPool = openPool(url, proxy, options);
+      this.#watchPool = openPool(url, proxy, options);
     } catch (error) {
       throw translateConnectionError(error, server) ?? error;
     }
@@ -120,7 +120,7 @@ export class Transport {
         activeController?.abort(error);
       }
       signal?.addEventListener("abort", cancel);
-      this.#requests.dispatch(this.#withOrigin(request), {
+      this.#requestPool.dispatch(this.#withOrigin(request), {
         onRequestStart(controller) {
           activeController = controller;
           if (failure !== undefined) controller.abort(failure);
@@ -162,7 +162,7 @@ export class Transport {
         statusCode: status,
         headers,
         body,
-      } = await this.#watches.request({
+      } = await this.#watchPool.request({
         ...this.#withOrigin(request),
         signal,
         bodyTimeout: idleMs,
@@ -193,11 +193,11 @@ export class Transport {
    * next transport.
    */
   async closeGracefully(): Promise<void> {
-    await Promise.all([this.#requests.close(), this.#watches.destroy()]);
+    await Promise.all([this.#requestPool.close(), this.#watchPool.destroy()]);
   }
 
   async destroy(): Promise<void> {
-    await Promise.all([this.#requests.destroy(), this.#watches.destroy()]);
+    await Promise.all([this.#requestPool.destroy(), this.#watchPool.destroy()]);
   }
 
   #withOrigin(request: HttpRequest): HttpRequest & { readonly origin: string } {

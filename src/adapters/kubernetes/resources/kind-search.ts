@@ -35,14 +35,17 @@ export class KindSearch {
 
   /** @param labelSelector `label=value` or `label in (values)`. */
   async find(labelSelector: string, scope: SearchScope): Promise<KindSearchResult> {
-    if (scope.group !== undefined) return findKindsOf(labelSelector, scope);
+    if (scope.group !== undefined) return findKindsWithLabel(labelSelector, scope);
     if (this.#runningSearch === undefined) return this.#run(labelSelector, scope);
     const label = labelSelector.replace(/[= ].*/, "");
     const sharedSearch = this.#queuedSearches.get(label) ?? this.#findEmptyKinds(label, scope);
     this.#queuedSearches.set(label, sharedSearch);
     const emptyKinds = await sharedSearch;
     const kinds = scope.discovered.kinds.filter((each) => !emptyKinds.has(kindKey(each)));
-    return findKindsOf(labelSelector, { ...scope, discovered: { ...scope.discovered, kinds } });
+    return findKindsWithLabel(labelSelector, {
+      ...scope,
+      discovered: { ...scope.discovered, kinds },
+    });
   }
 
   async #findEmptyKinds(label: string, scope: SearchScope): Promise<ReadonlySet<string>> {
@@ -57,7 +60,7 @@ export class KindSearch {
   }
 
   async #run(labelSelector: string, scope: SearchScope): Promise<KindSearchResult> {
-    const search = findKindsOf(labelSelector, scope).finally(() => {
+    const search = findKindsWithLabel(labelSelector, scope).finally(() => {
       this.#runningSearch = undefined;
     });
     this.#runningSearch = search;
@@ -71,7 +74,7 @@ export class KindSearch {
  *
  * @throws {ClusterError} for other errors, such as 401.
  */
-async function findKindsOf(
+async function findKindsWithLabel(
   labelSelector: string,
   { client, discovered, group, namespaces = [], concurrency }: SearchScope,
 ): Promise<KindSearchResult> {
@@ -92,7 +95,7 @@ async function findKindsOf(
   }
   const unavailableKinds = [
     ...kindsWithResult("unavailable"),
-    ...discovered.unavailableGroups.filter(isInScope).map(allKindsOf),
+    ...discovered.unavailableGroups.filter(isInScope).map(wildcardKindKey),
   ].toSorted();
   return {
     kinds: kindsWithResult("has-objects"),
@@ -101,7 +104,7 @@ async function findKindsOf(
   };
 }
 
-function allKindsOf(group: string): string {
+function wildcardKindKey(group: string): string {
   return kindKey({ group, kind: ANY_KIND });
 }
 

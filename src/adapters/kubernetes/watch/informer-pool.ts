@@ -22,7 +22,7 @@ interface Entry {
 }
 
 /** The informers that one wider watch could feed. */
-interface Group {
+interface InformerGroup {
   size: number;
   isShareable: boolean;
   watch?: SharedWatch;
@@ -45,7 +45,7 @@ interface SharedSelection {
 export class InformerPool {
   readonly #options: PoolOptions;
   readonly #entries = new Map<string, Entry>();
-  readonly #groups = new Map<string, Group>();
+  readonly #groups = new Map<string, InformerGroup>();
 
   constructor(options: PoolOptions) {
     this.#options = options;
@@ -97,7 +97,9 @@ export class InformerPool {
       log,
       findKind: async () => findKind(selection),
       findSharedWatch: async (kind) =>
-        group.size > separateWatchesMax ? this.#share(group, kind, wideSelection) : undefined,
+        group.size > separateWatchesMax
+          ? this.#openSharedWatch(group, kind, wideSelection)
+          : undefined,
       matches,
       onChange(key) {
         for (const { onChange } of handlers) notify(onChange, key, log);
@@ -117,8 +119,8 @@ export class InformerPool {
     return entry;
   }
 
-  async #share(
-    group: Group,
+  async #openSharedWatch(
+    group: InformerGroup,
     kind: DiscoveredKind,
     selection: Selection,
   ): Promise<SharedWatch | undefined> {

@@ -61,7 +61,7 @@ export class Informer implements ResourceWatch {
   #resourceVersion = "";
   #stream: WatchStream | undefined;
   /** Aborts the current list, watch or backoff. */
-  #attempt = new AbortController();
+  #attemptController = new AbortController();
   #reconnectTimer: NodeJS.Timeout | undefined;
   #lastStored: JsonObject | undefined;
   #isStopped = false;
@@ -92,25 +92,25 @@ export class Informer implements ResourceWatch {
 
   relist(): void {
     this.#stream = undefined;
-    this.#attempt.abort();
+    this.#attemptController.abort();
     this.#markSyncing("the objects are being listed again");
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#attempt.abort();
+    this.#attemptController.abort();
   }
 
   /** Ends the back-off of a kind that was not served. */
   retryIfUnserved(): void {
-    if (this.#state.kind === "not-served") this.#attempt.abort();
+    if (this.#state.kind === "not-served") this.#attemptController.abort();
   }
 
   async #run(): Promise<void> {
     while (!this.#isStopped) {
-      this.#attempt = new AbortController();
-      const { signal } = this.#attempt;
-      const waitMs = await this.#sync(signal).catch((error: unknown) =>
+      this.#attemptController = new AbortController();
+      const { signal } = this.#attemptController;
+      const waitMs = await this.#listAndWatch(signal).catch((error: unknown) =>
         signal.aborted ? 0 : this.#onFailure(error),
       );
       this.#startReconnectTimer();
@@ -120,12 +120,12 @@ export class Informer implements ResourceWatch {
   }
 
   /** Lists if needed, then watches until the watch ends. Returns how long to wait before the next attempt. */
-  async #sync(signal: AbortSignal): Promise<number> {
+  async #listAndWatch(signal: AbortSignal): Promise<number> {
     const { client, selection, findKind, findSharedWatch, matches } = this.#options;
     const kind = await findKind();
     if (kind === undefined) return this.#onNotServed();
     if (this.#stream?.canResume === false) this.#stream = undefined;
-    const shared = this.#stream === undefined ? await findSharedWatch?.(kind) : undefined;
+    const sharedWatch = this.#stream === undefined ? await findSharedWatch?.(kind) : undefined;
     // A watch that stays open until this time resets the backoff.
     let healthyAtMs = Infinity;
     const onOpen = (): void => {
@@ -133,7 +133,7 @@ export class Informer implements ResourceWatch {
       if (!signal.aborted) this.#onWatchOpened();
     };
     try {
-      if (shared === undefined) {
+      if (sharedWatch === undefined) {
         const stream =
           this.#stream ??
           new WatchStream(
@@ -146,7 +146,10 @@ export class Informer implements ResourceWatch {
       } else {
         const onEvent = (event: WatchEvent): void =>
           this.#handleEvent(event, matches?.(event.object) === true);
-        await shared.feed({ list: async () => this.#list(kind, signal), onOpen, onEvent }, signal);
+        await sharedWatch.feed(
+          { list: async () => this.#list(kind, signal), onOpen, onEvent },
+          signal,
+        );
       }
     } finally {
       if (Date.now() >= healthyAtMs) this.#backoffCount = 0;
@@ -289,7 +292,7 @@ function stackOf(error: unknown): string {
 }
 
 /** Edits are kept for this many objects. The oldest entry is evicted. */
-const OBJECTS_MAX = 1_000;
+const EDITED_OBJECTS_MAX = 1_000;
 
 /** The edits that individual writes made to the objects of one uninterrupted watch. */
 class EditHistory {
@@ -312,7 +315,7 @@ class EditHistory {
     this.#editsByKey.delete(key);
     if (next.length > 0) this.#editsByKey.set(key, next);
     const [oldest] = this.#editsByKey.keys();
-    if (this.#editsByKey.size > OBJECTS_MAX && oldest !== undefined) {
+    if (this.#editsByKey.size > EDITED_OBJECTS_MAX && oldest !== undefined) {
       this.#editsByKey.delete(oldest);
     }
   }

@@ -34,7 +34,7 @@ export class SharedWatch {
   /** Resolves to false if RBAC or the server rules out this watch. Rejects on other errors. */
   readonly opened: Promise<boolean>;
   readonly #subscriptions = new Set<Subscription>();
-  readonly #stop = new AbortController();
+  readonly #stopController = new AbortController();
   #stream: WatchStream | undefined;
   #error: Error | undefined;
 
@@ -51,16 +51,16 @@ export class SharedWatch {
           this.stop();
         },
       );
-      this.#stop.signal.addEventListener("abort", () => resolve(true));
+      this.#stopController.signal.addEventListener("abort", () => resolve(true));
     });
   }
 
   get isStopped(): boolean {
-    return this.#stop.signal.aborted;
+    return this.#stopController.signal.aborted;
   }
 
   stop(): void {
-    this.#stop.abort();
+    this.#stopController.abort();
     for (const { onEnd } of this.#subscriptions) onEnd();
   }
 
@@ -72,14 +72,14 @@ export class SharedWatch {
     const watchVersion = BigInt(this.#stream?.resourceVersion ?? 0);
     const backlog: [WatchEvent, bigint][] = [];
     let listVersion: bigint | undefined;
-    let end: (() => void) | undefined;
+    let endFeed: (() => void) | undefined;
     const subscription: Subscription = {
       onEvent(event, version) {
         if (listVersion === undefined) {
           if (backlog.length < BACKLOG_MAX) backlog.push([event, version]);
         } else if (version > listVersion && !signal.aborted) subscriber.onEvent(event);
       },
-      onEnd: () => end?.(),
+      onEnd: () => endFeed?.(),
     };
     this.#subscriptions.add(subscription);
     signal.addEventListener("abort", subscription.onEnd);
@@ -89,7 +89,7 @@ export class SharedWatch {
       if (listVersion < watchVersion) this.stop();
       if (!this.isStopped && !signal.aborted && backlog.length < BACKLOG_MAX) {
         await new Promise<void>((resolve) => {
-          end = resolve;
+          endFeed = resolve;
           subscriber.onOpen();
           for (const [event, version] of backlog.splice(0)) subscription.onEvent(event, version);
         });
@@ -102,11 +102,11 @@ export class SharedWatch {
   }
 
   async #run(target: WatchTarget, onOpened: (isUsable: boolean) => void): Promise<void> {
-    const { signal } = this.#stop;
-    const start = await readResourceVersion(target, signal);
+    const { signal } = this.#stopController;
+    const startVersion = await readResourceVersion(target, signal);
     // Aggregated APIs need not use versions that can be ordered.
-    if (!/^\d+$/.test(start)) return onOpened(false);
-    const stream = new WatchStream(target, start);
+    if (!/^\d+$/.test(startVersion)) return onOpened(false);
+    const stream = new WatchStream(target, startVersion);
     this.#stream = stream;
     let reconnectTimer: NodeJS.Timeout | undefined;
     const listener: WatchListener = {

@@ -55,25 +55,29 @@ export class Builder {
 
   async build(build: Build): Promise<RenderedFile> {
     return this.#queue(async () => {
-      const { files, decrypted, secrets, pointers } = await build.inputs.load(this.#sops);
-      const isSecret = decrypted.size > 0;
-      const exits = await this.#runAll(build, files, decrypted);
+      const { files, decrypted, secrets, lfsPointers } = await build.inputs.load(this.#sops);
+      const hasDecryptedInputs = decrypted.size > 0;
+      const results = await this.#runAll(build, files, decrypted);
       const texts: string[] = [];
-      for (const exit of exits) {
-        if (!exit.ok) {
-          throw await this.#buildError(build, exit.stderr, isSecret ? files : undefined);
+      for (const result of results) {
+        if (!result.ok) {
+          throw await this.#buildError(
+            build,
+            result.stderr,
+            hasDecryptedInputs ? files : undefined,
+          );
         }
-        texts.push(exit.output.toString());
+        texts.push(result.output.toString());
       }
       const [text = "", secondText = text] = texts;
-      rejectRenderedPointers(pointers, text);
+      rejectRenderedPointers(lfsPointers, text);
       return {
         path: build.where,
         text,
         isBuilt: true,
-        hasExternalInputs: isSecret || build.hasTemplates,
+        hasExternalInputs: hasDecryptedInputs || build.hasTemplates,
         ...(secondText === text ? {} : { secondText }),
-        ...(isSecret ? { secrets } : {}),
+        ...(hasDecryptedInputs ? { secrets } : {}),
       };
     });
   }
@@ -91,8 +95,8 @@ export class Builder {
     const name = basename(build.program);
     let shownMessage = message.slice(-MESSAGE_LENGTH_MAX);
     if (encrypted !== undefined) {
-      const [exit] = await this.#runAll({ ...build, hasTemplates: false }, encrypted, new Map());
-      if (exit?.ok !== false || exit.stderr !== message) {
+      const [result] = await this.#runAll({ ...build, hasTemplates: false }, encrypted, new Map());
+      if (result?.ok !== false || result.stderr !== message) {
         shownMessage = "the message is hidden because it may contain decrypted values";
       }
     }
@@ -104,17 +108,17 @@ export class Builder {
   }
 
   async #runAll(build: Build, stored: Files, decrypted: Files): Promise<readonly ProgramResult[]> {
-    const { privateParents, scratchParents } = this.#host;
+    const { secretScratchParents, scratchParents } = this.#host;
     const files = new Map([...stored, ...decrypted]);
     return withScratchFolder(
-      decrypted.size > 0 ? privateParents : scratchParents,
+      decrypted.size > 0 ? secretScratchParents : scratchParents,
       async (folder) => {
         await build.inputs.write(folder, files);
         await mkdir(join(folder, "home"));
-        const first = this.#run(build, folder, "UTC");
+        const firstRun = this.#run(build, folder, "UTC");
         const runs = build.hasTemplates
-          ? [first, this.#runAgain(build, folder, files, first)]
-          : [first];
+          ? [firstRun, this.#runAgain(build, folder, files, firstRun)]
+          : [firstRun];
         // Both runs must end before their folder is removed.
         await Promise.allSettled(runs);
         return Promise.all(runs);
@@ -130,19 +134,19 @@ export class Builder {
     build: Build,
     folder: string,
     files: Files,
-    first: Promise<ProgramResult>,
+    firstRun: Promise<ProgramResult>,
   ): Promise<ProgramResult> {
     const clockUse = findClockUse(files);
     if (clockUse === "none") return this.#run(build, folder, "UTC");
     if (clockUse === "absolute") {
-      await first;
+      await firstRun;
       await setTimeout(1_001 - (Date.now() % 1_000));
     }
-    await writeFile(join(folder, "zone"), farTimeZone());
-    const shiftedExit = await this.#run(build, folder, join(folder, "zone"));
+    await writeFile(join(folder, "zone"), shiftedTimeZoneFile());
+    const shiftedResult = await this.#run(build, folder, join(folder, "zone"));
     // Fall back to UTC: a template may parse or marshal the time, which Go cannot do with such a
     // large offset.
-    return shiftedExit.ok ? shiftedExit : this.#run(build, folder, "UTC");
+    return shiftedResult.ok ? shiftedResult : this.#run(build, folder, "UTC");
   }
 
   async #run({ program, args, where }: Build, cwd: string, zone: string): Promise<ProgramResult> {
@@ -155,7 +159,7 @@ export class Builder {
       HTTP_PROXY: UNREACHABLE_PROXY,
       HTTPS_PROXY: UNREACHABLE_PROXY,
     };
-    const exit = await runProgram({
+    const result = await runProgram({
       path: program,
       args,
       cwd,
@@ -163,7 +167,7 @@ export class Builder {
       where,
       timeoutMs: this.#host.timeoutMs,
     });
-    return exit.ok ? exit : { ok: false, stderr: normalizeStderr(exit.stderr, cwd) };
+    return result.ok ? result : { ok: false, stderr: normalizeStderr(result.stderr, cwd) };
   }
 }
 
@@ -188,28 +192,28 @@ const CALLS_NOW = /\{\{(?!-? ?\/\*)[^{}]{0,500}?(?<![\w.$])now\b/;
 const IGNORES_ZONE = /unixEpoch|date_?in_?zone|\.Unix|\.UTC/i;
 
 /** 400 days, an hour, a minute and a second: every part of a formatted time differs from UTC. */
-const FAR_OFFSET_SECONDS = 400 * 86_400 + 3_661;
+const ZONE_OFFSET_SECONDS = 400 * 86_400 + 3_661;
 
 /** How a chart's templates read the time. `local` times follow the time zone; `absolute` ones do not. */
 function findClockUse(files: Files): "none" | "local" | "absolute" {
-  const callers = [...files]
+  const templatesCallingNow = [...files]
     .flatMap(([path, bytes]) =>
       /\/charts\/[^/]+\.tgz$/.test(path) ? [...unpackChart(bytes, path).values()] : [bytes],
     )
     .filter((bytes) => bytes.includes("now") && bytes.includes("{{"))
     .map(String)
     .filter((text) => CALLS_NOW.test(text));
-  if (callers.length === 0) return "none";
-  return callers.some((text) => IGNORES_ZONE.test(text)) ? "absolute" : "local";
+  if (templatesCallingNow.length === 0) return "none";
+  return templatesCallingNow.some((text) => IGNORES_ZONE.test(text)) ? "absolute" : "local";
 }
 
 /** A TZif file (RFC 8536) with one fixed offset. Go loads it when `TZ` is its absolute path. */
-function farTimeZone(): Buffer {
+function shiftedTimeZoneFile(): Buffer {
   const file = Buffer.alloc(54);
   file.write("TZif");
   file.writeUInt32BE(1, 36); // The number of local time types (`typecnt`).
   file.writeUInt32BE(4, 40); // The length of the zone names (`charcnt`).
-  file.writeInt32BE(FAR_OFFSET_SECONDS, 44);
+  file.writeInt32BE(ZONE_OFFSET_SECONDS, 44);
   file.write("FAR", 50);
   return file;
 }

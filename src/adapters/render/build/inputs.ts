@@ -37,7 +37,7 @@ interface LoadedInputs {
   readonly decrypted: Files;
   readonly secrets: readonly string[];
   /** Git LFS pointers among a chart's images and documents, which most templates do not read. By path in the repository. */
-  readonly pointers: Files;
+  readonly lfsPointers: Files;
 }
 
 /** The files that one build may read, by their path in its scratch folder. Collecting them reads and downloads nothing. */
@@ -47,7 +47,7 @@ export class BuildInputs {
     string,
     { readonly file: TreeFile; readonly handling: InputHandling }
   >();
-  readonly #encryptedOrigins = new Set<string>();
+  readonly #decryptedRepositoryPaths = new Set<string>();
   readonly #links = new Map<string, string>();
 
   constructor(where: string) {
@@ -73,16 +73,16 @@ export class BuildInputs {
   }
 
   /** The path in the repository of the file that the build sees at `path`. */
-  originOf(path: string): string | undefined {
+  repositoryPathOf(path: string): string | undefined {
     return this.#files.get(path)?.file.path;
   }
 
   /** Whether `load` decrypted this file of the repository. */
-  wasDecrypted(origin: string): boolean {
-    return this.#encryptedOrigins.has(origin);
+  wasDecrypted(repositoryPath: string): boolean {
+    return this.#decryptedRepositoryPaths.has(repositoryPath);
   }
 
-  origins(): ReadonlySet<string> {
+  repositoryPaths(): ReadonlySet<string> {
     return new Set(Array.from(this.#files.values(), ({ file }) => file.path));
   }
 
@@ -95,7 +95,7 @@ export class BuildInputs {
   async load(sops: Pick<Sops, "decrypt">): Promise<LoadedInputs> {
     const files = new Map<string, Buffer>();
     const decrypted = new Map<string, Buffer>();
-    const pointers = new Map<string, Buffer>();
+    const lfsPointers = new Map<string, Buffer>();
     const limit = pLimit(CONCURRENT_READS_MAX);
     let totalBytes = 0;
     const reads = Array.from(this.#files, async ([path, { file, handling }]) =>
@@ -103,7 +103,7 @@ export class BuildInputs {
         const bytes = await file.read();
         if (handling !== "copy" || !isNonManifestFile(file.path)) {
           rejectLfsPointer(file.path, bytes);
-        } else if (isLfsPointer(bytes)) pointers.set(file.path, bytes);
+        } else if (isLfsPointer(bytes)) lfsPointers.set(file.path, bytes);
         const parts =
           handling === "unpack" ? unpackChart(bytes, file.path) : new Map([[".", bytes]]);
         for (const [name, part] of parts) {
@@ -115,7 +115,7 @@ export class BuildInputs {
           ? await sops.decrypt(file.path, bytes)
           : undefined;
         if (plaintext === undefined) return [];
-        this.#encryptedOrigins.add(file.path);
+        this.#decryptedRepositoryPaths.add(file.path);
         decrypted.set(
           path,
           handling === "decrypt" ? plaintext.bytes : escapeTemplate(bytes, plaintext.bytes),
@@ -126,7 +126,7 @@ export class BuildInputs {
     // After all have settled, the first failure in input order wins, so a retry reports the same error.
     await Promise.allSettled(reads);
     const secrets = [...new Set((await Promise.all(reads)).flat())];
-    return { files, decrypted, secrets, pointers };
+    return { files, decrypted, secrets, lfsPointers };
   }
 
   async write(folder: string, files: Files): Promise<void> {
@@ -162,13 +162,13 @@ export class BuildInputs {
  * encrypted keep their actions.
  */
 function escapeTemplate(encrypted: Buffer, plaintext: Buffer): Buffer {
-  const clearLines = new Set(
+  const storedLines = new Set(
     String(encrypted)
       .split("\n")
       .map((line) => line.trim()),
   );
   const lines = String(plaintext)
     .split("\n")
-    .map((line) => (clearLines.has(line.trim()) ? line : line.replaceAll("{{", '{{"{{"}}')));
+    .map((line) => (storedLines.has(line.trim()) ? line : line.replaceAll("{{", '{{"{{"}}')));
   return Buffer.from(lines.join("\n"));
 }

@@ -34,15 +34,15 @@ type Blobs = Pick<SourcePort, "readBytes">;
 
 /** One commit as a read-only file system that no path or symlink can leave. */
 export class Tree {
-  static readonly #indexed = new WeakMap<readonly TreeEntry[], Tree>();
+  static readonly #cache = new WeakMap<readonly TreeEntry[], Tree>();
   readonly #blobs: Blobs;
   readonly #entries: ReadonlyMap<string, TreeEntry>;
   readonly #folders = new Map<string, Set<string>>();
 
   /** The tree for these entries. It is cached, so all renders of a checkout share one index. */
   static of(entries: readonly TreeEntry[], blobs: Blobs): Tree {
-    const tree = Tree.#indexed.get(entries) ?? new Tree(entries, blobs);
-    Tree.#indexed.set(entries, tree);
+    const tree = Tree.#cache.get(entries) ?? new Tree(entries, blobs);
+    Tree.#cache.set(entries, tree);
     return tree;
   }
 

@@ -21,7 +21,7 @@ interface ChartLocation {
   /** The chart's folder in the repository. */
   readonly folder: string;
   /** The chart's folder in the build. */
-  readonly target: string;
+  readonly buildPath: string;
   readonly isInTemplates?: boolean;
   /** The folders that led here, to detect cycles. */
   readonly ancestors?: readonly string[];
@@ -59,17 +59,17 @@ export async function addChart(collector: Collector, location: ChartLocation): P
       continue;
     }
     const where = locateText(dependencyFile.path, dependencyFile.text, `name: ${name}`);
-    const target = posix.join(location.target, "charts", name);
+    const buildPath = posix.join(location.buildPath, "charts", name);
     if (vendoredCharts.some((each) => each.name === name)) {
       const what = `the copy of ${name} in charts/ does not have version ${range}`;
       throw new RenderError({ where, what, expected: "an up-to-date copy, or none" });
     }
     if (repository.startsWith("file://")) {
       const found = await tree.get(folder, repository.slice("file://".length), where);
-      await addChart(collector, { folder: found.path, target, ancestors });
+      await addChart(collector, { folder: found.path, buildPath, ancestors });
     } else {
       const archive = collector.downloads.chart({ repository, name, version }, where);
-      collector.inputs.add(`${target}-${version}.tgz`, archive);
+      collector.inputs.add(`${buildPath}-${version}.tgz`, archive);
     }
   }
   return chart.value;
@@ -120,19 +120,19 @@ async function listVendored(
 async function addFolder(
   collector: Collector,
   location: ChartLocation,
-  isIgnored: (target: string) => boolean,
+  isIgnored: (buildPath: string) => boolean,
 ): Promise<void> {
   const { tree, inputs } = collector;
   const ancestors = extendAncestors(location);
   for (const name of tree.namesIn(location.folder)) {
-    const target = posix.join(location.target, name);
-    if (isIgnored(target)) continue;
+    const buildPath = posix.join(location.buildPath, name);
+    if (isIgnored(buildPath)) continue;
     const { path, file } = await tree.get(location.folder, name, posix.join(location.folder, name));
     if (file === undefined) {
       const isInTemplates = location.isInTemplates === true || name === "templates";
-      await addFolder(collector, { folder: path, target, ancestors, isInTemplates }, isIgnored);
+      await addFolder(collector, { folder: path, buildPath, ancestors, isInTemplates }, isIgnored);
     } else {
-      inputs.add(target, file, handlingOf(name, location, tree));
+      inputs.add(buildPath, file, handlingOf(name, location, tree));
     }
   }
 }
@@ -157,12 +157,12 @@ function handlingOf(
 async function readHelmIgnore(
   tree: Tree,
   location: ChartLocation,
-): Promise<(target: string) => boolean> {
+): Promise<(buildPath: string) => boolean> {
   const found = await tree.find(location.folder, ".helmignore", location.folder);
   const text = String((await found?.file?.read()) ?? "");
   if (/^\s*!/m.test(text)) return () => false;
   const rules = ignore({ ignorecase: false, allowRelativePaths: true }).add(text);
-  return (target) => rules.ignores(target.slice(location.target.length + 1));
+  return (buildPath) => rules.ignores(buildPath.slice(location.buildPath.length + 1));
 }
 
 async function readChartFile(tree: Tree, folder: string, name: string): Promise<ChartFile> {

@@ -12,9 +12,9 @@ const ASSUMED_MINOR = 34;
  * chart's `kubeVersion` allows.
  */
 export function assumeCapabilities(constraint = ""): Capabilities {
-  const allowed = Array.from({ length: 100 }, (_, minor) => minor)
+  const allowedVersion = Array.from({ length: 100 }, (_, minor) => minor)
     .toSorted((a, b) => Math.abs(a - ASSUMED_MINOR) - Math.abs(b - ASSUMED_MINOR))
     .flatMap((minor) => [`v1.${minor}.0`, `v1.${minor}.99`])
     .find((version) => satisfies(version, constraint));
-  return { kubeVersion: allowed ?? `v1.${ASSUMED_MINOR}.0`, apiVersions: [] };
+  return { kubeVersion: allowedVersion ?? `v1.${ASSUMED_MINOR}.0`, apiVersions: [] };
 }

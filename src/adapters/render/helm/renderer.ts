@@ -41,20 +41,20 @@ async function prepare(
   const tree = Tree.of(await context.entries(), context.source);
   const inputs = new BuildInputs(where);
   const folder = folderOf(where);
-  const target = posix.join(REPOSITORY_FOLDER, folder);
-  const chart = await addChart({ tree, inputs, downloads }, { folder, target });
-  const values = await addValues(tree, inputs, folder, context.helm);
+  const chartBuildPath = posix.join(REPOSITORY_FOLDER, folder);
+  const chart = await addChart({ tree, inputs, downloads }, { folder, buildPath: chartBuildPath });
+  const valuesPaths = await addValues(tree, inputs, folder, context.helm);
   const { kubeVersion, apiVersions } =
     (await context.capabilities()) ?? assumeCapabilities(textAt(chart, "kubeVersion"));
   const args = [
     "template",
     context.helm.releaseName,
-    `./${target}`,
+    `./${chartBuildPath}`,
     `--namespace=${context.namespace}`,
     "--include-crds",
     `--kube-version=${kubeVersion}`,
     ...apiVersions.map((each) => `--api-versions=${each}`),
-    ...values.map((each) => `--values=${each}`),
+    ...valuesPaths.map((each) => `--values=${each}`),
   ];
   /**
    * The repository path of a template. Helm's name for it starts with the chart's name, not with
@@ -62,23 +62,25 @@ async function prepare(
    */
   function pathOf(template: string): string {
     const inChart = template.slice(template.indexOf("/") + 1);
-    return inputs.originOf(posix.join(target, inChart)) ?? posix.join(folder, inChart);
+    return (
+      inputs.repositoryPathOf(posix.join(chartBuildPath, inChart)) ?? posix.join(folder, inChart)
+    );
   }
   function locate(message: string): string | undefined {
     const [, template, line = ""] =
       /([\w./-]+\/templates\/[\w./-]+)((?::\d+){0,2})/.exec(message) ?? [];
     const path =
       template === undefined
-        ? inputs.originOf(values.find((each) => message.includes(each)) ?? "")
+        ? inputs.repositoryPathOf(valuesPaths.find((each) => message.includes(each)) ?? "")
         : pathOf(template);
-    return path !== undefined && inputs.origins().has(path) ? path + line : undefined;
+    return path !== undefined && inputs.repositoryPaths().has(path) ? path + line : undefined;
   }
-  const chartFile = inputs.originOf(`${target}/Chart.yaml`);
+  const chartFile = inputs.repositoryPathOf(`${chartBuildPath}/Chart.yaml`);
   return {
     key: inputs.digest(args),
     // Omit Chart.yaml: two Helm releases may share it through a symlink, and neither is part of the
     // other.
-    reads: new Set([...inputs.origins()].filter((path) => path !== chartFile)),
+    reads: new Set([...inputs.repositoryPaths()].filter((path) => path !== chartFile)),
     async run() {
       const program = await builder.find(HELM, where);
       const output = await builder.build({
@@ -135,10 +137,10 @@ function splitByTemplate(
   { secondText, ...combinedOutput }: RenderedFile,
   pathOf: (template: string) => string,
 ): readonly RenderedFile[] {
-  const first = groupDocuments(combinedOutput.text);
-  const second = secondText === undefined ? first : groupDocuments(secondText);
-  return Array.from(first, ([template, text]) => {
-    const secondRender = second.get(template) ?? "";
+  const firstTexts = groupByTemplate(combinedOutput.text);
+  const secondTexts = secondText === undefined ? firstTexts : groupByTemplate(secondText);
+  return Array.from(firstTexts, ([template, text]) => {
+    const secondRender = secondTexts.get(template) ?? "";
     const path = template === "" ? combinedOutput.path : pathOf(template);
     return {
       ...combinedOutput,
@@ -149,7 +151,7 @@ function splitByTemplate(
   });
 }
 
-function groupDocuments(output: string): ReadonlyMap<string, string> {
+function groupByTemplate(output: string): ReadonlyMap<string, string> {
   const [preamble = "", ...parts] = output.split(SOURCE_HEADER);
   const texts = new Map(preamble.trim() === "" ? [] : [["", preamble]]);
   for (let index = 0; index < parts.length; index += 2) {

@@ -57,7 +57,7 @@ export class Collector {
    * The path of a file that changes plugin configurations during the build, so that their final
    * fields cannot be checked.
    */
-  #pluginOverlay: string | undefined;
+  #pluginModifierPath: string | undefined;
 
   constructor(inputs: BuildInputs, remotes: Remotes) {
     this.#inputs = inputs;
@@ -69,9 +69,9 @@ export class Collector {
     where: string,
   ): Promise<{ readonly hasCharts: boolean; readonly hasRemotes: boolean }> {
     await this.#addFolder(root, where, undefined);
-    if (this.#hasCharts && this.#pluginOverlay !== undefined) {
+    if (this.#hasCharts && this.#pluginModifierPath !== undefined) {
       const what = "a folder of plugin configurations cannot modify them in a build that uses Helm";
-      throw new RenderError({ where: this.#pluginOverlay, what, expected: "only resources" });
+      throw new RenderError({ where: this.#pluginModifierPath, what, expected: "only resources" });
     }
     return { hasCharts: this.#hasCharts, hasRemotes: this.#hasRemotes };
   }
@@ -115,10 +115,10 @@ export class Collector {
     const { text } = decodeText(bytes);
     const [value = {}] = readMappings(file.path, text);
     const referrer = { folder, locate: (entry: string) => locateText(file.path, text, entry) };
-    const isListOnly = Object.keys(value).every((key) =>
+    const hasOnlyResources = Object.keys(value).every((key) =>
       ["apiVersion", "kind", "resources"].includes(key),
     );
-    if (pluginOwner !== undefined && !isListOnly) this.#pluginOverlay = file.path;
+    if (pluginOwner !== undefined && !hasOnlyResources) this.#pluginModifierPath = file.path;
     const localCopies = new Map<string, string>();
     for (const field of [...RESOURCE_FIELDS, ...PLUGIN_FIELDS]) {
       const owner = PLUGIN_FIELDS.includes(field) ? folder : pluginOwner;
@@ -155,7 +155,7 @@ export class Collector {
     if (pluginOwner === undefined) return;
     const bytes = await file.read();
     // Decryption changes a plugin's fields after we have checked them.
-    if (bytes.includes("ENC[AES256_GCM,")) this.#pluginOverlay = path;
+    if (bytes.includes("ENC[AES256_GCM,")) this.#pluginModifierPath = path;
     await this.#addPlugins(pluginOwner, path, decodeText(bytes).text);
   }
 
@@ -189,7 +189,7 @@ export class Collector {
 
   async #addPlugins(folder: Folder, path: string, text: string): Promise<void> {
     const referrer = { folder, locate: (entry: string) => locateText(path, text, entry) };
-    for (const plugin of readMappings(path, text).flatMap(withItems)) {
+    for (const plugin of readMappings(path, text).flatMap(flattenListItems)) {
       await this.#addFiles(referrer, pluginFiles(plugin));
       if (stringsAt(plugin, "kind").includes("HelmChartInflationGenerator")) {
         await this.#addChart(referrer, plugin, plugin);
@@ -205,18 +205,18 @@ export class Collector {
     const repository = singleString(referrer, chart, "repo");
     const where = referrer.locate(`name: ${name}`);
     // kustomize passes these to helm as arguments, where a leading dash would start an option.
-    const invalid = [...name.split("/"), ...stringsAt(chart, "releaseName")].find(
+    const invalidName = [...name.split("/"), ...stringsAt(chart, "releaseName")].find(
       (each) => !CHART_NAME.test(each),
     );
-    if (invalid !== undefined) {
-      const what = `invalid chart or release name ${JSON.stringify(invalid)}`;
+    if (invalidName !== undefined) {
+      const what = `invalid chart or release name ${JSON.stringify(invalidName)}`;
       throw new RenderError({ where, what, expected: "a name that starts with a letter or digit" });
     }
     // Helm would load plugins from `configHome`.
     rejectField(referrer, globals, "configHome");
-    const home = singleString(referrer, globals, "chartHome") || "charts";
+    const chartHome = singleString(referrer, globals, "chartHome") || "charts";
     const path = posix.join(
-      home,
+      chartHome,
       repository === "" || version === "" ? "" : `${name}-${version}`,
       name,
     );
@@ -230,7 +230,7 @@ export class Collector {
     } else {
       const local = (await this.#addPath(folder, path, where)).path;
       await folder.tree.getFile(local, "Chart.yaml", where);
-      const location = { folder: local, target: posix.join(folder.mount, local) };
+      const location = { folder: local, buildPath: posix.join(folder.mount, local) };
       await addChart({ tree: folder.tree, inputs: this.#inputs, downloads }, location);
     }
     await this.#addFiles(referrer, stringsAt(chart, "valuesFile", "additionalValuesFiles"));
@@ -270,8 +270,8 @@ function buildPathOf({ mount, path }: Folder, name = "."): string {
   return posix.join(mount, path, name);
 }
 
-function withItems(object: Json): readonly Json[] {
-  return [object, ...valuesAt(object, "items").flatMap(withItems)];
+function flattenListItems(object: Json): readonly Json[] {
+  return [object, ...valuesAt(object, "items").flatMap(flattenListItems)];
 }
 
 function singleValue(referrer: Referrer, object: Json, field: string): Json | undefined {

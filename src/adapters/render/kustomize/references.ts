@@ -94,7 +94,7 @@ export function parseRemoteBase(entry: string): RemoteBase | undefined {
   const [, server = "", path = ""] = /^([a-z+]+:\/\/[^/]*\/|[^/:]+:)(.*)$/i.exec(address) ?? [];
   if (/^https?:/i.test(server) && /\.(?:ya?ml|json)$/.test(path)) return undefined;
   const [, repository = path, folder = ""] =
-    REPOSITORY_SPLIT_PATTERNS.find((split) => split.test(path))?.exec(path) ?? [];
+    REPOSITORY_SPLIT_PATTERNS.find((pattern) => pattern.test(path))?.exec(path) ?? [];
   return { url: server + repository, folder: folder.replace(/^\/+/, "") || ".", ref };
 }
 

@@ -38,7 +38,7 @@ async function prepare(where: string, context: RenderContext, tools: Tools): Pro
   ];
   return {
     key: inputs.digest(options),
-    reads: inputs.origins(),
+    reads: inputs.repositoryPaths(),
     async run() {
       const program = await builder.find(KUSTOMIZE, where);
       const args = [

@@ -113,7 +113,7 @@ export interface Host {
   /**
    * Where scratch folders with decrypted files may go: a RAM disk first, and never the work folder.
    */
-  readonly privateParents: readonly string[];
+  readonly secretScratchParents: readonly string[];
   /** The time limit for one run of a program. */
   readonly timeoutMs: number;
 }

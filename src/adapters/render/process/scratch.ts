@@ -8,7 +8,7 @@ import { atExit } from "./exit-handlers.ts";
 const PREFIX = "lockstep-render-";
 /** A scratch folder older than this was left by a killed process. No render takes that long. */
 const ABANDONED_AFTER_MS = 600_000;
-const RECURSIVELY = { recursive: true, force: true };
+const RM_OPTIONS = { recursive: true, force: true };
 
 /** Runs `use` with a folder that only this user can read, in the first writable parent, and removes it afterwards. */
 export async function withScratchFolder<Result>(
@@ -16,13 +16,13 @@ export async function withScratchFolder<Result>(
   use: (folder: string) => Promise<Result>,
 ): Promise<Result> {
   const folder = await createScratchFolder(parents);
-  const unregister = atExit(() => rmSync(folder, RECURSIVELY));
+  const unregister = atExit(() => rmSync(folder, RM_OPTIONS));
   try {
     return await use(folder);
   } catch (error) {
     throw translateFileError(error, join(folder, ".."));
   } finally {
-    await rm(folder, RECURSIVELY);
+    await rm(folder, RM_OPTIONS);
     unregister();
   }
 }
@@ -49,7 +49,7 @@ async function removeAbandoned(parent: string): Promise<void> {
   await Promise.allSettled(
     names.map(async (name) => {
       const { mtimeMs } = await lstat(join(parent, name));
-      if (Date.now() - mtimeMs > ABANDONED_AFTER_MS) await rm(join(parent, name), RECURSIVELY);
+      if (Date.now() - mtimeMs > ABANDONED_AFTER_MS) await rm(join(parent, name), RM_OPTIONS);
     }),
   );
 }

@@ -60,7 +60,7 @@ function matches({ host, port }: RemoteHost, url: URL): boolean {
   return port === undefined || port === Number(url.port || DEFAULT_PORTS[url.protocol]);
 }
 
-export function invalidUrlError(where: string, form: string): RenderError {
-  const expected = `${form} URL, with credentials in source.credentials`;
+export function invalidUrlError(where: string, urlKind: string): RenderError {
+  const expected = `${urlKind} URL, with credentials in source.credentials`;
   return new RenderError({ where, what: "the URL is invalid or contains credentials", expected });
 }

@@ -25,11 +25,11 @@ export class DownloadCache {
         return cached;
       }
       const bytes = await download();
-      const partial = `${path}.${randomUUID()}`;
+      const temporaryPath = `${path}.${randomUUID()}`;
       await mkdir(this.#folder, { recursive: true });
       await this.#removeUnused();
-      await writeFile(partial, [sha256Hex(bytes), bytes]);
-      await rename(partial, path);
+      await writeFile(temporaryPath, [sha256Hex(bytes), bytes]);
+      await rename(temporaryPath, path);
       return bytes;
     } catch (error) {
       throw translateFileError(error, this.#folder);

@@ -27,13 +27,13 @@ interface Chart {
 /** Downloads a chart that the repository's `index.yaml` lists. */
 export async function pullFromIndex(http: Downloader, chart: Chart): Promise<Buffer> {
   const { name, version, where } = chart;
-  const index = { url: new URL("index.yaml", chart.url), where };
-  const text = String(await http.read(index));
-  const entry = listAt(parseResponse(narrowIndex(text, name), index), "entries", name).find(
+  const indexDownload = { url: new URL("index.yaml", chart.url), where };
+  const text = String(await http.read(indexDownload));
+  const entry = listAt(parseResponse(narrowIndex(text, name), indexDownload), "entries", name).find(
     (each) => textAt(each, "version")?.replace(/^v/, "") === version.replace(/^v/, ""),
   );
   const link = textAt(entry, "urls", 0);
-  if (link === undefined) throw downloadError(index, `it does not list ${name} ${version}`);
+  if (link === undefined) throw downloadError(indexDownload, `it does not list ${name} ${version}`);
   const [, registry, tag] = /^oci:(\/\/.+\/)[^/]+:([^/:]+)$/.exec(link) ?? [];
   if (registry !== undefined && tag !== undefined) {
     return pullFromRegistry(http, {
@@ -56,24 +56,24 @@ export async function pullFromRegistry(http: Downloader, chart: Chart): Promise<
   if (base.host === "docker.io") base.host = "registry-1.docker.io";
   // A tag cannot contain "+", so Helm stores it as "_".
   const url = new URL(`manifests/${version.replace("+", "_")}`, base);
-  const manifest = { url, where, accept: MANIFEST_TYPE };
-  const firstResponse = await http.get(manifest);
+  const manifestDownload = { url, where, accept: MANIFEST_TYPE };
+  const firstResponse = await http.get(manifestDownload);
   const challenge = String(firstResponse.headers["www-authenticate"]);
   const needsToken = firstResponse.status === 401 && /^bearer /i.test(challenge);
-  const bearer = needsToken ? await requestToken(http, challenge, manifest) : undefined;
+  const bearer = needsToken ? await requestToken(http, challenge, manifestDownload) : undefined;
   // The registry may have redirected to another one, and the token is valid only there.
   const body = needsToken
-    ? await http.read({ ...manifest, url: firstResponse.url, bearer })
+    ? await http.read({ ...manifestDownload, url: firstResponse.url, bearer })
     : bodyOf(firstResponse, where);
-  const layer = listAt(parseResponse(String(body), manifest), "layers").find((each) =>
+  const layer = listAt(parseResponse(String(body), manifestDownload), "layers").find((each) =>
     CHART_LAYER_TYPES.has(textAt(each, "mediaType") ?? ""),
   );
   const digest = textAt(layer, "digest") ?? "";
   if (!/^sha256:[0-9a-f]{64}$/.test(digest)) {
-    throw downloadError(manifest, "it is not a Helm chart");
+    throw downloadError(manifestDownload, "it is not a Helm chart");
   }
-  const blob = new URL(`../blobs/${digest}`, needsToken ? firstResponse.url : url);
-  return readVerified(http, { url: blob, where, bearer }, digest);
+  const blobUrl = new URL(`../blobs/${digest}`, needsToken ? firstResponse.url : url);
+  return readVerified(http, { url: blobUrl, where, bearer }, digest);
 }
 
 async function requestToken(

@@ -100,10 +100,10 @@ export class Downloader {
         throw downloadError({ url, where }, `cannot read the CA file ${caFile}`);
       }
       if (signal.aborted) {
-        throw new SourceError("timed-out", `${where}: ${describe(url, "timed out")}`);
+        throw new SourceError("timed-out", `${where}: ${describeFailure(url, "timed out")}`);
       }
       const code = errorCode(error) ?? "no connection";
-      throw new SourceError("unreachable", `${where}: ${describe(url, code)}`, error);
+      throw new SourceError("unreachable", `${where}: ${describeFailure(url, code)}`, error);
     } finally {
       await client.close();
     }
@@ -120,7 +120,7 @@ export function resolveLink(link: string, url: URL, where: string): URL {
 export function bodyOf({ url, status, body }: DownloadResponse, where: string): Buffer {
   if (status === 200) return body;
   if (status === 429 || status >= 500) {
-    throw new SourceError("unreachable", `${where}: ${describe(url, `HTTP ${status}`)}`);
+    throw new SourceError("unreachable", `${where}: ${describeFailure(url, `HTTP ${status}`)}`);
   }
   const advice =
     status === 401 || status === 403 ? `; check source.credentials for ${url.host}` : "";
@@ -133,13 +133,16 @@ export function bodyOf({ url, status, body }: DownloadResponse, where: string): 
  */
 export function downloadError({ url, where }: Download, reason: string): RenderError {
   const expected = "a published version that the agent may read";
-  return new RenderError({ where, what: describe(url, reason), expected }, { isTransient: true });
+  return new RenderError(
+    { where, what: describeFailure(url, reason), expected },
+    { isTransient: true },
+  );
 }
 
 /**
  * Describes a failed download. The URL's user and query are left out, because they can hold
  * credentials.
  */
-function describe(url: URL, reason: string): string {
+function describeFailure(url: URL, reason: string): string {
   return `cannot download ${url.origin}${url.pathname}: ${reason}`;
 }

@@ -8,7 +8,7 @@ import { pullFromIndex, pullFromRegistry } from "./charts.ts";
 import type { Downloader } from "./downloader.ts";
 
 /** A version number or a commit. */
-const PIN = /\d+\.\d+|\b[0-9a-f]{40}\b/;
+const PINNED_VERSION = /\d+\.\d+|\b[0-9a-f]{40}\b/;
 
 interface ChartReference {
   readonly repository: string;
@@ -49,7 +49,7 @@ export class Downloads {
   file(address: string, where: string): TreeFile {
     const url = this.#allowedUrl(address, where);
     const path = url.origin + url.pathname;
-    if (!PIN.test(url.pathname + url.search)) {
+    if (!PINNED_VERSION.test(url.pathname + url.search)) {
       const expected = "a URL that contains a version number or a commit";
       throw new RenderError({ where, what: `${path} is not pinned`, expected });
     }

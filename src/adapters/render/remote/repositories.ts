@@ -10,7 +10,7 @@ import { Tree } from "../build/tree.ts";
 import { invalidUrlError, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 
-const OPEN_MAX = 100;
+const OPEN_REPOSITORIES_MAX = 100;
 const PIN_ADVICE = "?ref= with an existing tag or a full commit hash; a branch is not pinned";
 
 interface Revision {
@@ -31,7 +31,7 @@ interface RepositoriesOptions {
 /** Other Git repositories, each at a tag or a commit. A tag is resolved once and then remembered. */
 export class Repositories {
   readonly #options: RepositoriesOptions;
-  readonly #openSources = new LRUCache<string, SourcePort>({ max: OPEN_MAX });
+  readonly #openSources = new LRUCache<string, SourcePort>({ max: OPEN_REPOSITORIES_MAX });
 
   constructor(options: RepositoriesOptions) {
     this.#options = options;

@@ -37,8 +37,8 @@ export function findSecrets(
   if (format === "yaml" || format === "json") {
     return decryptedLeaves(documentsOf(before), documentsOf(after));
   }
-  const clearLines = new Set(before.split("\n"));
-  const lines = after.split("\n").filter((line) => !clearLines.has(line));
+  const storedLines = new Set(before.split("\n"));
+  const lines = after.split("\n").filter((line) => !storedLines.has(line));
   return lines.flatMap(assignedValues);
 }
 

@@ -73,14 +73,14 @@ export class Sops {
       });
       env["SOPS_AGE_KEY_FILE"] = keyFile;
     }
-    const exit = await withScratchFolder(scratchParents, async (cwd) => {
+    const result = await withScratchFolder(scratchParents, async (cwd) => {
       await writeFile(join(cwd, "input"), encrypted);
       const types = [`--input-type=${format}`, `--output-type=${format}`];
       const args = [`--config=${devNull}`, "--decrypt", ...types, "input"];
       return runProgram({ path, args, cwd, env, timeoutMs, where });
     });
-    if (exit.ok) return exit.output;
-    throw decryptionError(where, explainFailure(exit.stderr));
+    if (result.ok) return result.output;
+    throw decryptionError(where, explainFailure(result.stderr));
   }
 }
 

@@ -17,7 +17,7 @@ import {
   stateConfigMapId,
 } from "../../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
-import { modeIn } from "../../../core/plan/model/mode.ts";
+import { modeInManifest } from "../../../core/plan/model/mode.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";
@@ -61,10 +61,13 @@ export async function findOrphans(
     .flatMap(({ objects, orphans }) => [...objects, ...orphans])
     .flatMap(({ id }) => parseObjectId(id) ?? []);
   const [currentSetId = "", ...earlierSetIds] = ids.map((id) => applySetId(id, sha256));
-  const label = memberLabelSelector(currentSetId, ...earlierSetIds);
+  const labelSelector = memberLabelSelector(currentSetId, ...earlierSetIds);
   const recordedKinds = [...new Set(states.flatMap(({ scope }) => scope.kinds))];
-  const kinds = states.length > 0 ? recordedKinds : (await cluster.findKindsOf(label)).kinds;
-  const lists = await Promise.all(kinds.map(async (kind) => listKind(kind, label, cluster)));
+  const kinds =
+    states.length > 0 ? recordedKinds : (await cluster.findKindsOf(labelSelector)).kinds;
+  const lists = await Promise.all(
+    kinds.map(async (kind) => listKind(kind, labelSelector, cluster)),
+  );
   // Ignore members in unrelated namespaces: their labels could be forged to widen the generated
   // roles.
   const namespaces = new Set([
@@ -84,7 +87,7 @@ export async function findOrphans(
   const listedMembers = lists
     .flat()
     .filter((live) => namespaces.has(idOf(live).namespace) && isMember(live, owner))
-    .map((live) => ({ ...idOf(live), ownMode: modeIn(live) }));
+    .map((live) => ({ ...idOf(live), ownMode: modeInManifest(live) }));
   const members = new Map(
     [...statusObjects, ...listedMembers].map((each) => [objectKey(each), each]),
   );

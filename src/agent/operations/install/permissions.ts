@@ -18,7 +18,7 @@ import {
 } from "../../../core/model/object/object-id.ts";
 import type { ResourceNames } from "../../../core/model/object/resource-names.ts";
 import { stateConfigMapId } from "../../../core/plan/inventory/state-config-map.ts";
-import { chooseMode, modeIn } from "../../../core/plan/model/mode.ts";
+import { chooseMode, modeInManifest } from "../../../core/plan/model/mode.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import { isProtectedKind } from "../../../core/plan/policy/keep.ts";
 import { USED_BY_PODS } from "../../../core/plan/prune/pod-use.ts";
@@ -89,19 +89,19 @@ export function permissionsOf(
   otherStacks: readonly StackContent[] = [],
 ): StackPermissions {
   const { stack, desired } = content;
-  const references = desired.manifests.flatMap((each) => restartSourceAccess(each, stack));
+  const restartRules = desired.manifests.flatMap((each) => configSourceAccess(each, stack));
   // The rules for the agent's own account, even if the stack has a service account.
   const own = [
-    ...stateAccess(content, agent.namespace, references.length > 0),
+    ...stateAccess(content, agent.namespace, restartRules.length > 0),
     ...crdAccess(content, resources),
   ];
-  const objects = [
+  const objectRules = [
     ...desired.manifests.flatMap((each) => [
       ...objectAccess(each, stack),
       ...workloadAccess(each, stack),
       ...roleGrantAccess(each),
     ]),
-    ...references,
+    ...restartRules,
     ...relatedObjectAccess(content),
     ...ownedWorkloadAccess(content, resources),
     ...orphanAccess(content),
@@ -113,10 +113,10 @@ export function permissionsOf(
     ...policyParameterAccess(content),
   ];
   if (stack.serviceAccount === undefined) {
-    return { agent: toPermissions([...own, ...objects], resources), tenant: [] };
+    return { agent: toPermissions([...own, ...objectRules], resources), tenant: [] };
   }
   own.push({ ...parseKind("ServiceAccount"), ...stack.serviceAccount, verbs: ["impersonate"] });
-  return { agent: toPermissions(own, resources), tenant: toPermissions(objects, resources) };
+  return { agent: toPermissions(own, resources), tenant: toPermissions(objectRules, resources) };
 }
 
 /**
@@ -206,7 +206,7 @@ function isCustomKind(kind: Kind): boolean {
  */
 function objectAccess(manifest: Manifest, stack: StackConfig): readonly AccessRule[] {
   const { id } = manifest;
-  const mode = modeInStack(id, modeIn(manifest.body), stack);
+  const mode = modeInStack(id, modeInManifest(manifest.body), stack);
   const writes = [...(mode === "off" ? [] : APPLY), ...deleteVerbs(id, { ...stack, mode })];
   const isNamed = ["Namespace", kindKey(CRD)].includes(kindKey(id));
   return [
@@ -324,7 +324,7 @@ function stubOf({ group, kind, namespace, name }: ObjectId): JsonObject {
   };
 }
 
-function restartSourceAccess(
+function configSourceAccess(
   manifest: Manifest,
   { secrets, associations }: StackConfig,
 ): readonly AccessRule[] {

@@ -28,13 +28,13 @@ export async function releaseStack(
   stack: StackToRelease,
   {
     isDryRun,
-    beforeEach,
-  }: { readonly isDryRun: boolean; readonly beforeEach: () => Promise<void> },
+    beforeEachWrite,
+  }: { readonly isDryRun: boolean; readonly beforeEachWrite: () => Promise<void> },
 ): Promise<ReleaseResult> {
   const members = await findMembers(stack);
   const results: ReleasedObject[] = [...members.listFailures];
   for (const ref of members.refs) {
-    await beforeEach();
+    await beforeEachWrite();
     results.push(
       await releaseObject(ref, { ...stack.ports, ...ownershipOptions(stack), isDryRun }),
     );
@@ -43,7 +43,7 @@ export async function releaseStack(
   const isComplete = results.every(({ outcome }) => outcome !== "refused");
   const mayHaveMoreMembers = members.listFailures.length > 0;
   if (!isComplete || isDryRun) return { objects: results, mayHaveMoreMembers };
-  await beforeEach();
+  await beforeEachWrite();
   return { objects: [...results, ...(await deleteStackState(stack))], mayHaveMoreMembers };
 }
 
@@ -104,7 +104,7 @@ async function findKinds(
     stateConfigMaps.length > 0 && !recordedKinds.some((kind) => parseKind(kind).kind === ANY_KIND);
   if (isComplete) return [...new Set(recordedKinds)].toSorted();
   const applySetIds = [stack.applySetId, ...stack.earlierApplySetIds];
-  const label = `${CONTROL_KEYS.partOf} in (${applySetIds.join(",")})`;
-  const { kinds, unavailableKinds } = await cluster.findKindsOf(label);
+  const labelSelector = `${CONTROL_KEYS.partOf} in (${applySetIds.join(",")})`;
+  const { kinds, unavailableKinds } = await cluster.findKindsOf(labelSelector);
   return [...kinds, ...unavailableKinds];
 }

@@ -128,7 +128,7 @@ interface Removal {
 function listRemovals(stack: StackToRelease): readonly Removal[] {
   const { stateId, ports } = stack;
   const earlierIds = earlierStateIds(stack);
-  function guardedRemoval(id: ObjectId, read: Reader): Removal {
+  function guardedRemoval(id: ObjectId, read: ObjectReader): Removal {
     return { id, remove: async () => deleteIfUnchanged(stack, id, read) };
   }
   return [
@@ -141,7 +141,7 @@ function listRemovals(stack: StackToRelease): readonly Removal[] {
   ];
 }
 
-type Reader = (stack: StackToRelease, id: ObjectId) => Promise<JsonObject | undefined>;
+type ObjectReader = (stack: StackToRelease, id: ObjectId) => Promise<JsonObject | undefined>;
 
 /**
  * Reads the inputs Secret. A forbidden read is not an error, because a stack of plain manifests has
@@ -158,7 +158,11 @@ async function readInputsSecret(
 }
 
 /** Deletes exactly the version that was read and found to be ours. @throws {ClusterError} */
-async function deleteIfUnchanged(stack: StackToRelease, id: ObjectId, read: Reader): Promise<void> {
+async function deleteIfUnchanged(
+  stack: StackToRelease,
+  id: ObjectId,
+  read: ObjectReader,
+): Promise<void> {
   await retryConflicts(async () => {
     const live = await read(stack, id);
     if (live === undefined) return;

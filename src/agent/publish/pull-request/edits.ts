@@ -137,7 +137,7 @@ async function planFiles(
     findPrivateReason: (drift) => drift.withheld ?? privateValues.find(drift),
   });
   const driftsByFile = groupBy(plain.toReversed(), ({ file }) => file);
-  const parts: Partial<Adoption<ProposedDrift>>[] = [{ refused }];
+  const partialAdoptions: Partial<Adoption<ProposedDrift>>[] = [{ refused }];
   const budget = { remaining: READ_CHARACTERS_MAX };
   let capacity = findProposalBudget(context.pullRequestState.proposals);
   let deferredCount = 0;
@@ -164,16 +164,16 @@ async function planFiles(
       part.adoption.edited.map(({ drift }) => drift),
     );
     deferredCount += part.deferredCount;
-    parts.push(part.adoption);
+    partialAdoptions.push(part.adoption);
   }
   const fittingDrifts = takeFitting(
     built.toReversed().slice(0, capacity.count),
     capacity.bytes,
     ({ drift }) => serializeAtMaxSize(drift),
   );
-  parts.push(await planRenderedEdits(context, desired, fittingDrifts));
+  partialAdoptions.push(await planRenderedEdits(context, desired, fittingDrifts));
   return {
-    adoption: joinAdoptions(parts, drifts),
+    adoption: joinAdoptions(partialAdoptions, drifts),
     deferredCount: deferredCount + built.length - fittingDrifts.length,
   };
 }

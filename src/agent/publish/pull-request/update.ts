@@ -59,8 +59,8 @@ export async function updatePullRequest(context: PullRequestContext): Promise<Up
   const branches = { head: pullRequest.branch, base: setup.config.source.branch };
   const knownNumber = Math.max(0, ...pullRequestState.proposals.map((each) => each.pullRequest));
   const latest = await ports.forge.findPullRequest({ ...branches, knownNumber });
-  const isSame = !recordLatest(context, latest);
-  if (isSame && setup.ports.clock.now() < pullRequestState.dueAtMs) return "not-due";
+  const isUnchangedOnForge = !recordLatest(context, latest);
+  if (isUnchangedOnForge && setup.ports.clock.now() < pullRequestState.dueAtMs) return "not-due";
   return await rebuildPullRequest({ context, ports, latest, branches });
 }
 
@@ -68,8 +68,8 @@ async function rebuildPullRequest(update: Update): Promise<UpdateOutcome> {
   const { context, latest, branches } = update;
   const { pullRequestState } = context;
   // `notes.newest` is the highest number from before Lockstep tried to open a pull request.
-  const isOpened = latest !== undefined && latest.number > pullRequestState.notes.newest;
-  const currentProposals = isOpened
+  const wasJustOpened = latest !== undefined && latest.number > pullRequestState.notes.newest;
+  const currentProposals = wasJustOpened
     ? setOpenedNumber(pullRequestState.proposals, latest.number)
     : pullRequestState.proposals;
   pullRequestState.proposals = applyPullRequestState(currentProposals, latest, branches.base);
@@ -121,9 +121,9 @@ function handleRetargeted(
  * Sets the status, but keeps the existing object if it is equal, because the publisher detects
  * changes by identity.
  */
-function setPullRequestStatus(proposal: PullRequestState, status: PullRequestStatus): void {
-  if (JSON.stringify(status) !== JSON.stringify(proposal.pullRequest)) {
-    proposal.pullRequest = status;
+function setPullRequestStatus(pullRequestState: PullRequestState, status: PullRequestStatus): void {
+  if (JSON.stringify(status) !== JSON.stringify(pullRequestState.pullRequest)) {
+    pullRequestState.pullRequest = status;
   }
 }
 
@@ -200,7 +200,7 @@ async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise
   const { context, ports, latest } = update;
   const { pullRequestState } = context;
   const { adoption, revision } = plannedEdits;
-  const content = await render(context, ports.forge, plannedEdits);
+  const content = await renderContent(context, ports.forge, plannedEdits);
   const pushResult = await pushEdit(update, {
     base: revision,
     files: new Map([...context.reports.files, ...adoption.files]),
@@ -294,7 +294,7 @@ async function createOrUpdate(
   return { pullRequest: latest, isChanged: true };
 }
 
-async function render(
+async function renderContent(
   { pullRequestState, setup }: PullRequestContext,
   forge: ForgePort,
   { adoption, deferredCount }: PlannedEdits,
@@ -302,7 +302,7 @@ async function render(
   const { config, clusterName } = setup;
   const { path, branch } = config.reports;
   const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
-  const page = await forge.findFilePage({ branch, path: markdown });
+  const url = await forge.findFilePage({ branch, path: markdown });
   const currentProposals = new Map(
     pullRequestState.proposals.map((each): [string, ProposedChange] => [
       driftIdentity(each.drift),
@@ -321,7 +321,7 @@ async function render(
     adoption,
     deferredCount,
     proposals: changesByDrift,
-    report: { path: markdown, branch, page },
+    report: { path: markdown, branch, url },
     bodyMax: forge.limits.body,
   });
 }

@@ -156,9 +156,9 @@ async function readScope(stateId: ObjectId, { ports }: StackSetup): Promise<Appl
 }
 
 /** Lists the objects of one search. A kind that is not served has none. */
-async function runSearch(request: Search): Promise<FoundDependents> {
-  const { cluster, labelSelector, wherePermitted } = request;
-  const groupKind = parseKind(request.kind);
+async function runSearch(search: Search): Promise<FoundDependents> {
+  const { cluster, labelSelector, wherePermitted } = search;
+  const groupKind = parseKind(search.kind);
   try {
     const servedKind = await cluster.findKind(groupKind);
     if (servedKind === undefined) return mergeResults([]);
@@ -174,7 +174,7 @@ async function runSearch(request: Search): Promise<FoundDependents> {
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     if (error.code === "unknown-kind") return mergeResults([]);
-    return { objects: [], listFailed: [listFailureOf(request.kind, error)] };
+    return { objects: [], listFailed: [listFailureOf(search.kind, error)] };
   }
 }
 

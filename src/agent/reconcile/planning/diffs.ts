@@ -19,7 +19,7 @@ export async function addDiffs(
   { ports, rules, concurrency }: StackSetup,
   secrets: SecretValues,
 ): Promise<StackStatus> {
-  async function describe({ ref, pending }: ObjectPlan): Promise<Partial<ObjectStatus>> {
+  async function diffObject({ ref, pending }: ObjectPlan): Promise<Partial<ObjectStatus>> {
     if (pending?.step === undefined) return {};
     const { step, live } = pending;
     const result =
@@ -32,17 +32,17 @@ export async function addDiffs(
       { manager: rules.manager, secrets },
     );
   }
-  const details = new Map<string, Partial<ObjectStatus>>(
+  const diffsById = new Map<string, Partial<ObjectStatus>>(
     await pLimit(concurrency).map(
       plan.active,
-      async (each) => [objectKey(each.ref.id), await describe(each)] as const,
+      async (each) => [objectKey(each.ref.id), await diffObject(each)] as const,
     ),
   );
   return {
     ...status,
     objects: status.objects.map((each) => ({
       ...each,
-      ...details.get(each.id),
+      ...diffsById.get(each.id),
       ...(each.restartsPods === true ? { restartsPods: true } : {}),
     })),
   };

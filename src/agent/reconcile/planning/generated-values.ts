@@ -67,7 +67,7 @@ export class GeneratedValues {
     const objects = new Map(
       [...this.#earlierManifests.values(), ...active.manifestsWithGeneratedFields].map((each) => [
         each,
-        this.#describe(each, snapshot),
+        this.#toGeneratedObject(each, snapshot),
       ]),
     );
     this.#rememberCompleteVersions(objects);
@@ -110,7 +110,7 @@ export class GeneratedValues {
     };
   }
 
-  #describe(manifest: Manifest, { observations }: Snapshot): GeneratedObject {
+  #toGeneratedObject(manifest: Manifest, { observations }: Snapshot): GeneratedObject {
     const key = objectKey(manifest.id);
     const observation = observations.get(key);
     const versions = [

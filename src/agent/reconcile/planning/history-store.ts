@@ -1,5 +1,5 @@
 import type { ObjectFights } from "../../../core/drift/fights/fight.ts";
-import { put } from "../../../core/model/base/collections.ts";
+import { setOrDelete } from "../../../core/model/base/collections.ts";
 import type { ObjectKey } from "../../../core/model/object/object-id.ts";
 import {
   EMPTY_STORED_STATE,
@@ -67,10 +67,10 @@ export class HistoryStore {
   }
 
   set(key: ObjectKey, entry: ObjectHistory | undefined): void {
-    if (!put(this.#entries, key, entry)) return;
+    if (!setOrDelete(this.#entries, key, entry)) return;
     const hasState =
       entry && (entry.fights.whole ?? entry.restarts.whole ?? entry.ended ?? entry.refused);
-    put(this.#nonTrivialEntries, key, hasState && entry);
+    setOrDelete(this.#nonTrivialEntries, key, hasState && entry);
     this.#onChange(key);
   }
 
@@ -121,7 +121,7 @@ export class HistoryStore {
     valueOf: (entry: ObjectHistory) => Value | undefined,
   ): ReadonlyMap<ObjectKey, Value> {
     const values = new Map<ObjectKey, Value>();
-    for (const [key, entry] of this.#nonTrivialEntries) put(values, key, valueOf(entry));
+    for (const [key, entry] of this.#nonTrivialEntries) setOrDelete(values, key, valueOf(entry));
     return values;
   }
 }

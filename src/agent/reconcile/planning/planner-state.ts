@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { RETRY_KEY } from "../../../core/manifests/hooks/state.ts";
-import { put } from "../../../core/model/base/collections.ts";
+import { setOrDelete } from "../../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
 import { annotationOf, labelOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
@@ -187,7 +187,7 @@ export class PlannerState {
         observed?.kind === "present" &&
         labelOf(observed.object, CONTROL_KEYS.partOf) !== snapshot.rules.applySetId &&
         results.get(key)?.kind !== "written";
-      put(this.#unmanagedRefs, key, isUnmanaged ? ref : undefined);
+      setOrDelete(this.#unmanagedRefs, key, isUnmanaged ? ref : undefined);
       if (ref === undefined && !snapshot.members.has(key)) this.#builder.forget(key);
     }
     this.#changedKeys.clear();

@@ -62,9 +62,7 @@ export class QueryRunner {
   }
 
   /** Runs one round of queries. @returns the results, and the objects whose request is slow. */
-  async run(
-    queries: readonly Query[],
-  ): Promise<{
+  async run(queries: readonly Query[]): Promise<{
     readonly queryResults: readonly QueryResult[];
     readonly slowKeys: readonly ObjectKey[];
   }> {

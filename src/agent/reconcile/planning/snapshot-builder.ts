@@ -1,4 +1,4 @@
-import { put } from "../../../core/model/base/collections.ts";
+import { setOrDelete } from "../../../core/model/base/collections.ts";
 import type { ObjectKey } from "../../../core/model/object/object-id.ts";
 import type { Observation } from "../../../core/model/object/observation.ts";
 import {
@@ -107,8 +107,8 @@ export class SnapshotBuilder {
   beginPass(observed: ObservedState, nowMs: number): void {
     for (const results of this.#allResults) results.expire(nowMs, this.#slowKeys);
     for (const key of [...this.#overriddenKeys, ...observed.changedKeys]) {
-      put(this.#observations, key, observed.observations.get(key));
-      put(this.#rolloutStatuses, key, observed.rollouts.get(key));
+      setOrDelete(this.#observations, key, observed.observations.get(key));
+      setOrDelete(this.#rolloutStatuses, key, observed.rollouts.get(key));
       const stackCheck = this.#stackChecks.get(key);
       if (stackCheck?.isFromThisPass === true) {
         this.#stackChecks.set(key, { ...stackCheck, isFromThisPass: false });
@@ -256,7 +256,7 @@ class QueryResults<Value> {
     const otherKeys = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
     this.#byObject.set(object, otherKeys.concat(key));
     this.#values.set(key, value);
-    put(this.#expiring, key, untilMs === Infinity ? undefined : { object, untilMs });
+    setOrDelete(this.#expiring, key, untilMs === Infinity ? undefined : { object, untilMs });
     // The running pass may still need the results above the limit, so they expire only after it.
     const permanentKeys = otherKeys.filter((each) => !this.#expiring.has(each));
     for (const oldKey of permanentKeys.slice(0, -PER_OBJECT_MAX)) {
@@ -285,7 +285,7 @@ class QueryResults<Value> {
 
   #delete(object: ObjectKey, key: string): void {
     const otherKeys = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
-    put(this.#byObject, object, otherKeys.length === 0 ? undefined : otherKeys);
+    setOrDelete(this.#byObject, object, otherKeys.length === 0 ? undefined : otherKeys);
     this.#values.delete(key);
     this.#expiring.delete(key);
     this.#onChange(object);

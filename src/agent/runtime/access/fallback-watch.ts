@@ -1,4 +1,4 @@
-import { put } from "../../../core/model/base/collections.ts";
+import { setOrDelete } from "../../../core/model/base/collections.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import type { ObjectId, ObjectKey } from "../../../core/model/object/object-id.ts";
 import type {
@@ -170,9 +170,9 @@ export class FallbackWatch implements ResourceWatch {
   }
 
   #copy(key: ObjectKey, partState: WatchState): void {
-    put(this.#objects, key, partState.objects.get(key));
-    put(this.#edits, key, partState.edits?.get(key));
-    put(this.#deletedJobs, key, partState.deletedJobs.get(key));
+    setOrDelete(this.#objects, key, partState.objects.get(key));
+    setOrDelete(this.#edits, key, partState.edits?.get(key));
+    setOrDelete(this.#deletedJobs, key, partState.deletedJobs.get(key));
     const [oldest] = this.#deletedJobs.keys();
     if (
       oldest !== undefined &&

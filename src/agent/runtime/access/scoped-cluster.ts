@@ -115,7 +115,7 @@ export class ScopedCluster implements ClusterPort {
   }
 
   watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
-    const reason = this.#denyRead(idOfSelection(selection));
+    const reason = this.#findReadDenial(idOfSelection(selection));
     if (reason !== undefined) return deniedWatch(selection, reason);
     const watch = isClusterWide(selection)
       ? new FallbackWatch(selection, {
@@ -138,7 +138,7 @@ export class ScopedCluster implements ClusterPort {
   }
 
   async list(selection: Selection): Promise<readonly JsonObject[]> {
-    const reason = this.#denyRead(idOfSelection(selection));
+    const reason = this.#findReadDenial(idOfSelection(selection));
     if (reason !== undefined) throw new ClusterError("forbidden", reason, { isPolicyDenial: true });
     if (!isClusterWide(selection)) return this.#cluster.list(selection);
     const { lists, denials } = await this.#listParts(selection, []);
@@ -186,7 +186,7 @@ export class ScopedCluster implements ClusterPort {
   }
 
   async read(ref: ObjectRef): Promise<Observation> {
-    const reason = this.#denyRead(ref.id);
+    const reason = this.#findReadDenial(ref.id);
     return reason === undefined
       ? this.#cluster.read(ref)
       : { kind: "unreadable", reason, isPolicyDenial: true };
@@ -199,7 +199,7 @@ export class ScopedCluster implements ClusterPort {
     const denied = new Map<ObjectKey, Observation>();
     const allowedRefs: ObjectRef[] = [];
     for (const ref of refs) {
-      const reason = this.#denyRead(ref.id);
+      const reason = this.#findReadDenial(ref.id);
       if (reason === undefined) allowedRefs.push(ref);
       else denied.set(objectKey(ref.id), { kind: "unreadable", reason, isPolicyDenial: true });
     }
@@ -253,7 +253,7 @@ export class ScopedCluster implements ClusterPort {
     };
   }
 
-  #denyRead(id: ObjectId): string | undefined {
+  #findReadDenial(id: ObjectId): string | undefined {
     // A watch by name without a namespace would match that name in every namespace.
     const lacksNamespace =
       id.namespace === "" &&

@@ -54,7 +54,7 @@ export async function readContent(
     variables,
   );
   const validFiles = parsed.filter((each) => each.ok);
-  const skippedInputs = validFiles.flatMap(({ value }) => value.leftOut);
+  const skippedInputs = validFiles.flatMap(({ value }) => value.skippedInputs);
   // A broken symlink in a chart is found by both the selection and the renderer.
   const reportedPaths = new Set(rendered.problems.map(({ where }) => where));
   return {

@@ -40,7 +40,7 @@ interface AssemblyResult {
 }
 
 interface BaseRevision extends AssemblyResult {
-  readonly value: AssembledManifests;
+  readonly assembledManifests: AssembledManifests;
   readonly graph: Graph;
 }
 
@@ -78,7 +78,7 @@ export class DesiredStateBuilder {
     });
     const assembly =
       fullAssembly.ok && base
-        ? { ...fullAssembly, value: reuseUnchanged(base.value, fullAssembly.value) }
+        ? { ...fullAssembly, value: reuseUnchanged(base.assembledManifests, fullAssembly.value) }
         : fullAssembly;
     return { ...context, assembly, files };
   }
@@ -96,10 +96,10 @@ export class DesiredStateBuilder {
     const graph =
       base &&
       isDeepStrictEqual(base.settings, settings) &&
-      isGraphReusable(base.graph, base.value.manifests, input)
+      isGraphReusable(base.graph, base.assembledManifests.manifests, input)
         ? base.graph
         : buildGraph(input);
-    this.#base = { ...assembled, value: assembly.value, graph };
+    this.#base = { ...assembled, assembledManifests: assembly.value, graph };
     return graph;
   }
 
@@ -126,12 +126,19 @@ async function assembleIncrementally(
   const after = [...files].filter((each) => !base.files.has(each)).flat();
   // The incremental path assembles the changed objects twice, so skip it if most have changed, as
   // with a chart.
-  if (before.length !== after.length || after.length > base.value.manifests.length / 2) {
+  if (
+    before.length !== after.length ||
+    after.length > base.assembledManifests.manifests.length / 2
+  ) {
     return undefined;
   }
   const targetKinds = findTargetKinds(after, options.associations);
   if (targetKinds.some((kind) => !base.targetKinds.includes(kind))) return undefined;
-  const value = reassemble(base.value, { before, after }, { ...options, scopeOf: base.scopeOf });
+  const value = reassemble(
+    base.assembledManifests,
+    { before, after },
+    { ...options, scopeOf: base.scopeOf },
+  );
   if (value === undefined) return undefined;
   const context = await readContext(base, options);
   if (!isDeepStrictEqual(context.settings, base.settings)) return undefined;

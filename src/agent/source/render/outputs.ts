@@ -41,7 +41,7 @@ async function prepareJobs(
   options: RenderOptions,
 ): Promise<readonly PreparedJob[]> {
   const { source, helm, cache, renderers, now } = options;
-  const revision = commit + JSON.stringify(helm);
+  const failureKeyPrefix = commit + JSON.stringify(helm);
   const context: RenderContext = {
     source,
     helm,
@@ -53,7 +53,7 @@ async function prepareJobs(
     path: file.path,
     job: await catchRenderError(
       file.path,
-      cache.failures.attempt(revision + file.path, now, async () =>
+      cache.failures.attempt(failureKeyPrefix + file.path, now, async () =>
         rendererOf(file.path, renderers).prepare(file, context),
       ),
     ),

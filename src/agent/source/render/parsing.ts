@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { markRendering } from "../../../core/manifests/inputs/rendering.ts";
+import { withRenderingInfo } from "../../../core/manifests/inputs/rendering.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile } from "../../../core/manifests/manifest.ts";
 import { parseFileInSteps } from "../../../core/manifests/parsing/file.ts";
@@ -24,7 +24,7 @@ export async function parseRendered(
     secondText === undefined
       ? firstParse
       : await parseFileAsync({ ...file, text: secondText }, variables);
-  const parsed = markRendering(file, firstParse, secondParse);
+  const parsed = withRenderingInfo(file, firstParse, secondParse);
   const result = file.isBuilt === true ? withoutEmptyOutput(parsed) : parsed;
   cache.parsed.set(file, { variables, result });
   return result;
@@ -50,11 +50,11 @@ export function mayUseVariables(text: string): boolean {
 }
 
 /**
- * Drops empty documents (`fault: null`) from the skipped inputs (`leftOut`), because a disabled
+ * Drops empty documents (`fault: null`) from the skipped inputs (`skippedInputs`), because a disabled
  * template renders to nothing.
  */
 function withoutEmptyOutput(parsed: ParsedFile): ParsedFile {
   if (!parsed.ok) return parsed;
-  const leftOut = parsed.value.leftOut.filter(({ fault }) => fault !== null);
-  return { ok: true, value: { ...parsed.value, leftOut } };
+  const skippedInputs = parsed.value.skippedInputs.filter(({ fault }) => fault !== null);
+  return { ok: true, value: { ...parsed.value, skippedInputs } };
 }

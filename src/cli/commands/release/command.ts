@@ -41,10 +41,10 @@ export async function releaseObjects(
   const opened = await context.openStack(loaded.config, first, {});
   try {
     await printContext(loaded.config, context);
-    const found = await findReleaseTarget(command.target, { loaded, opened, context });
-    if (!found.ok) return showValidationErrors(command, found.problems, context);
-    const { objects, mayHaveMoreMembers } = await release(found.value, command, context);
-    const stack = found.value.kind === "nothing" ? "" : found.value.stack.name;
+    const targetResult = await findReleaseTarget(command.target, { loaded, opened, context });
+    if (!targetResult.ok) return showValidationErrors(command, targetResult.problems, context);
+    const { objects, mayHaveMoreMembers } = await release(targetResult.value, command, context);
+    const stack = targetResult.value.kind === "nothing" ? "" : targetResult.value.stack.name;
     const document = { stack, dryRun: command.isDryRun, objects };
     showDocument(command, document, context, (_, { palette }) => renderRelease(document, palette));
     if (mayHaveMoreMembers) return EXIT_CODES.requestFailed;
@@ -69,7 +69,7 @@ async function release(
   const ref = released.kind === "object" ? released.ref : undefined;
   async function run(assertLeader?: () => void): Promise<ReleaseResult> {
     if (ref === undefined) {
-      return releaseStack(stack, { isDryRun, beforeEach: async () => assertLeader?.() });
+      return releaseStack(stack, { isDryRun, beforeEachWrite: async () => assertLeader?.() });
     }
     const object = await releaseObject(ref, {
       ...stack.ports,
@@ -113,11 +113,11 @@ export function renderRelease(document: ReleaseDocument, palette: Palette): stri
   const verb = dryRun ? "would be released" : "released";
   const effectNote = dryRun ? "nothing was written" : "field values are unchanged";
   const stackPrefix = stack === "" ? "" : `${stack}: `;
-  const count =
+  const summary =
     released === 0 ? `nothing ${verb}` : `${countText(released, "object")} ${verb}; ${effectNote}`;
   const lines: readonly Line[] = [
     ...objects.map((each) => objectLine(each, verb)),
-    [`${stackPrefix}${count}`],
+    [`${stackPrefix}${summary}`],
   ];
   return paintLines(lines, palette);
 }

@@ -104,7 +104,8 @@ async function findStack(name: string, lookup: LookupContext): Promise<Parsed<Re
   if (config !== undefined) await requireStackInCluster([identityOf(name, lookup)]);
   const stack = stackToRelease(name, lookup);
   const names = lookup.loaded.config.stacks.map((each) => each.name);
-  const unknownStackError = config === undefined ? await findUnknownStack(stack, names) : undefined;
+  const unknownStackError =
+    config === undefined ? await findUnknownStackError(stack, names) : undefined;
   return unknownStackError ?? { ok: true, value: { kind: "stack", stack, revision: undefined } };
 }
 
@@ -176,10 +177,13 @@ async function findObject(id: ObjectId, lookup: LookupContext): Promise<Parsed<R
   }
   const ref = { id, apiVersion: apiVersionOf(served) };
   const observed = await readAsAnyStack(ref, lookup);
-  const emptyTarget = { kind: "nothing", id: objectKey(id) } as const;
+  const nothingToRelease = { kind: "nothing", id: objectKey(id) } as const;
   switch (observed.kind) {
     case "unreadable":
-      return { ok: true, value: { ...emptyTarget, outcome: "refused", message: observed.reason } };
+      return {
+        ok: true,
+        value: { ...nothingToRelease, outcome: "refused", message: observed.reason },
+      };
     case "absent":
     case "not-served":
       return resolveAbsentObject(id, lookup);
@@ -322,7 +326,7 @@ function isSameObject(inGit: ObjectId, live: ObjectId): boolean {
  *
  * @throws {ClusterError} if its state ConfigMap cannot be read, or belongs to another tool.
  */
-async function findUnknownStack(
+async function findUnknownStackError(
   stack: StackToRelease,
   configured: readonly string[],
 ): Promise<Parsed<never> | undefined> {

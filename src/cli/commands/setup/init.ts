@@ -16,7 +16,7 @@ import { apiVersionOf, parseKind } from "../../../core/model/object/object-id.ts
 import type { SourceArgument } from "../../../ports/source-locator.ts";
 import { type CommandOf, DEFAULT_CONFIG } from "../../arguments/command.ts";
 import { invalid } from "../../arguments/problems.ts";
-import { buildAdHocConfig, describeAdHocStack } from "../../context/ad-hoc-stack.ts";
+import { buildAdHocConfig, resolveAdHocStack } from "../../context/ad-hoc-stack.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { renderJson } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
@@ -67,7 +67,7 @@ async function draftSource(
   command: InitCommand & { readonly source: SourceArgument },
   commandContext: CommandContext,
 ): Promise<Parsed<Draft>> {
-  const adHocStack = await describeAdHocStack(command, "committed", commandContext);
+  const adHocStack = await resolveAdHocStack(command, "committed", commandContext);
   if (!adHocStack.ok) return adHocStack;
   const { settings, located, context } = adHocStack.value;
   const url = isRemoteUrl(located.url)

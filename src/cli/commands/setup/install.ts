@@ -35,8 +35,9 @@ export async function printInstall(
 ): Promise<number> {
   const podProblems = findPodProblems(loaded.config);
   if (podProblems.length > 0) return showValidationErrors(command, podProblems, commandContext);
-  const text = await commandContext.readConfig(command.config);
-  if (!text.ok) return showValidationErrors(command, text.problems, commandContext);
+  const configFileResult = await commandContext.readConfig(command.config);
+  if (!configFileResult.ok)
+    return showValidationErrors(command, configFileResult.problems, commandContext);
   const config = await localConfig(loaded.config, commandContext);
   const inspector = await commandContext.inspect(config);
   const contentResults = await Promise.all(
@@ -50,7 +51,7 @@ export async function printInstall(
     (each) => permissionsOf(each, config.agent, resources, contents).agent,
   );
   const install: Installation = {
-    ...podConfigOf(text.value ?? "", config),
+    ...podConfigOf(configFileResult.value ?? "", config),
     name: installName(config),
     namespace: config.agent.namespace,
     image: command.image ?? `lockstep:${commandContext.version}`,

@@ -19,7 +19,7 @@ import { fullRefOf, type Importer, type Mapping, SpecReader } from "./import.ts"
 const APPLICATION = "Application.argoproj.io";
 const APPLICATION_SET = "ApplicationSet.argoproj.io";
 
-const RELEASE_LENGTH_MAX = 53;
+const RELEASE_NAME_LENGTH_MAX = 53;
 
 const IGNORED_FIELDS = [
   "info",
@@ -87,7 +87,7 @@ function mapApplication(object: JsonObject): Mapping {
 function defaultReleaseName(object: JsonObject, notes: string[]): string | undefined {
   if ((textAt(object, "status", "sourceType") ?? "Helm") !== "Helm") return undefined;
   const { name } = idOf(object);
-  if (name === dnsLabelOf(name, RELEASE_LENGTH_MAX)) return name;
+  if (name === dnsLabelOf(name, RELEASE_NAME_LENGTH_MAX)) return name;
   notes.push(
     `the release name ${name}: not valid in helm.releaseName, so a chart may name its objects differently`,
   );

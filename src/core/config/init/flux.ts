@@ -7,7 +7,7 @@ import { fullRefOf, type Importer, type Mapping, SpecReader } from "./import.ts"
 
 const KUSTOMIZATION = "Kustomization.kustomize.toolkit.fluxcd.io";
 const REPOSITORY = "GitRepository.source.toolkit.fluxcd.io";
-const RELEASE = "HelmRelease.helm.toolkit.fluxcd.io";
+const HELM_RELEASE = "HelmRelease.helm.toolkit.fluxcd.io";
 
 const MOVE_TO_KUSTOMIZATION =
   "changes the manifests; move it into kustomization.yaml before you enforce";
@@ -32,10 +32,10 @@ const ADVICE = {
 
 /** @see https://fluxcd.io/flux/components/kustomize/kustomizations/ */
 export const FLUX_IMPORTER: Importer = {
-  kinds: [KUSTOMIZATION, REPOSITORY, RELEASE],
+  kinds: [KUSTOMIZATION, REPOSITORY, HELM_RELEASE],
   map(object, objects) {
     const kind = kindKey(idOf(object));
-    if (kind === RELEASE) {
+    if (kind === HELM_RELEASE) {
       return "it stays with Flux; to move it, commit a chart that depends on its chart";
     }
     return kind === KUSTOMIZATION ? mapKustomization(object, objects) : undefined;

@@ -103,10 +103,10 @@ export class SpecReader {
   readonly #spec: JsonObject;
   readonly #readPaths: Set<string>;
 
-  /** @param irrelevant Fields that have no effect on what is applied. */
-  constructor(object: JsonObject, irrelevant: readonly string[]) {
+  /** @param ignoredFields Fields that have no effect on what is applied. */
+  constructor(object: JsonObject, ignoredFields: readonly string[]) {
     this.#spec = objectAt(object, "spec") ?? {};
-    this.#readPaths = new Set(irrelevant);
+    this.#readPaths = new Set(ignoredFields);
   }
 
   value(path: string): Json | undefined {

@@ -3,7 +3,7 @@ import { type Json, listAt, objectAt, textAt, valueAt } from "../../model/object
 import { isSshUrl } from "../git/address.ts";
 import { DEFAULTS } from "../values/defaults.ts";
 import { findStackBranches, refsCollide } from "../values/git.ts";
-import type { Listen } from "../values/network.ts";
+import type { ListenAddress } from "../values/network.ts";
 import { parseListen } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { type Conflict, conflictAt, describeConflict, fileAndEnvConflict } from "./issues.ts";
@@ -31,7 +31,7 @@ export function findConflicts(yaml: LocatedYaml, stackPrefix?: string): readonly
     ...stacks.flatMap((stack, index) =>
       (["modes", "secrets.templates"] as const)
         .flatMap((list) => checkKindEntries(stack, index, list))
-        .flatMap(({ errors }) => errors),
+        .flatMap(({ conflicts }) => conflicts),
     ),
     ...findPortConflicts(yaml.json),
     ...findWebhookConflicts(yaml.json),
@@ -62,7 +62,10 @@ function findReportBranchConflicts(config: Json, stacks: readonly Json[]): reado
   const branches = stacks.map((stack, index) => findStackBranches(config, stack, index));
   return branches.flatMap((own) =>
     branches
-      .filter((other) => other.url === own.url && refsCollide(own.reportBranch, other.source))
+      .filter(
+        (other) =>
+          other.repository === own.repository && refsCollide(own.reportBranch, other.sourceBranch),
+      )
       .slice(0, 1)
       .map((other) =>
         conflictAt(
@@ -102,11 +105,14 @@ function findStackConflicts(stack: Json, index: number): readonly Conflict[] {
   return conflicts;
 }
 
-function parseListenOrDefault(written: string | undefined, fallback: Listen): Listen | undefined {
-  return written === undefined ? fallback : parseListen(written);
+function parseListenOrDefault(
+  addressText: string | undefined,
+  fallback: ListenAddress,
+): ListenAddress | undefined {
+  return addressText === undefined ? fallback : parseListen(addressText);
 }
 
-function addressesOf(config: Json): Record<"page" | "probes", Listen | undefined> {
+function addressesOf(config: Json): Record<"page" | "probes", ListenAddress | undefined> {
   return {
     page: parseListenOrDefault(textAt(config, "agent", "page"), DEFAULTS.page),
     probes: parseListenOrDefault(textAt(config, "agent", "probes"), DEFAULTS.probes),

@@ -29,8 +29,8 @@ export function describeIssue(
   const path = issue.path.map((step) => (typeof step === "number" ? step : String(step)));
   const name = pathText(path, stackPrefix);
   if (issue.code === "unrecognized_keys") {
-    const known = decodeIssueData(issue.message)?.split(", ") ?? [];
-    return issue.keys.map((key) => describeUnknownKey(key, { path, name }, known, yaml));
+    const allowed = decodeIssueData(issue.message)?.split(", ") ?? [];
+    return issue.keys.map((key) => describeUnknownKey(key, { path, name }, allowed, yaml));
   }
   if (!yaml.has(path)) {
     return [
@@ -60,32 +60,34 @@ function suggestValue(
   yaml: LocatedYaml,
 ): { readonly written: string; readonly known: string } | undefined {
   const written = textAt(yaml.json, ...path);
-  const known = written === undefined ? undefined : suggestKey(written, values.map(String));
-  return written === undefined || known === undefined ? undefined : { written, known };
+  const allowed = written === undefined ? undefined : suggestKey(written, values.map(String));
+  return written === undefined || allowed === undefined ? undefined : { written, known: allowed };
 }
 
 function describeUnknownKey(
   key: string,
   { path, name }: { readonly path: readonly Step[]; readonly name: string },
-  known: readonly string[],
+  allowed: readonly string[],
   yaml: LocatedYaml,
 ): Problem {
   const where = yaml.keyLocation([...path, key]);
   const parent = path.length === 0 ? "the file" : name;
   const what = `unknown key ${quoteKey(key)} in ${parent}`;
   if (SECRET_KEY.test(key)) {
-    const keys = known.includes("secretFile") ? "secretFile or secretEnv" : "tokenFile or tokenEnv";
+    const keys = allowed.includes("secretFile")
+      ? "secretFile or secretEnv"
+      : "tokenFile or tokenEnv";
     return {
       where,
       what,
       expected: `${keys} instead: secrets do not belong in the configuration file`,
     };
   }
-  const suggestion = suggestKey(key, known);
+  const suggestion = suggestKey(key, allowed);
   if (suggestion !== undefined) {
     return { where, what, ...didYouMean(suggestion) };
   }
-  const expected = known.length === 0 ? "the key to be removed" : `one of ${known.join(", ")}`;
+  const expected = allowed.length === 0 ? "the key to be removed" : `one of ${allowed.join(", ")}`;
   return { where, what, expected };
 }
 

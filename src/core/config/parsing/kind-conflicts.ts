@@ -7,7 +7,7 @@ interface KindEntry {
   readonly entry: Json;
   readonly kind: string;
   readonly path: readonly Step[];
-  readonly errors: readonly Conflict[];
+  readonly conflicts: readonly Conflict[];
 }
 
 /**
@@ -46,7 +46,7 @@ export function checkKindEntries(
     const what = `is already used by ${list}[${firstIndex}]`;
     const duplicate =
       firstIndex < position ? [conflictAt([...path, "kind"], what, "one entry for each kind")] : [];
-    return [{ entry, kind, path, errors: [...duplicate, ...findMissingGroup(kind, path)] }];
+    return [{ entry, kind, path, conflicts: [...duplicate, ...findMissingGroup(kind, path)] }];
   });
 }
 
@@ -63,8 +63,8 @@ function findMissingGroup(kind: string, path: readonly Step[]): readonly Conflic
 
 /** Finds `health` entries that pass the schema but are duplicated, empty or ineffective. */
 export function findHealthConflicts(stack: Json, index: number): readonly Conflict[] {
-  return checkKindEntries(stack, index, "health").flatMap(({ kind, path, entry, errors }) => [
-    ...errors,
+  return checkKindEntries(stack, index, "health").flatMap(({ kind, path, entry, conflicts }) => [
+    ...conflicts,
     ...findEntryConflicts(entry, kind, path),
   ]);
 }

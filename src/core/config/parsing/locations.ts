@@ -89,7 +89,7 @@ export function locateYaml(rawText: string, file: string): Parsed<LocatedYaml> {
     expected,
   }));
   if (pasteErrors.length > 0) return { ok: false, problems: pasteErrors };
-  const json = readNode(document.contents, { path: [], key: 0 }, walk);
+  const json = readNode(document.contents, { path: [], keyOffset: 0 }, walk);
   const problems = [
     ...walk.problems,
     ...syntaxErrors.map((error) => describeSyntaxError(error, walk)),
@@ -120,13 +120,13 @@ function toLocatedYaml(json: Json, walk: WalkState): LocatedYaml {
 interface Position {
   readonly path: readonly Step[];
   /** Offset of the key, or of the list item. */
-  readonly key: number;
+  readonly keyOffset: number;
 }
 
 function readNode(node: unknown, position: Position, walk: WalkState): Json {
   walk.offsetsByPath.set(pathKey(position.path), {
-    key: position.key,
-    value: offsetOf(node) ?? position.key,
+    key: position.keyOffset,
+    value: offsetOf(node) ?? position.keyOffset,
   });
   if (isMap(node)) {
     return Object.fromEntries(node.items.map((pair) => readPair(pair, position, walk)));
@@ -135,20 +135,20 @@ function readNode(node: unknown, position: Position, walk: WalkState): Json {
     return node.items.map((item, index) =>
       readNode(
         item,
-        { path: [...position.path, index], key: offsetOf(item) ?? position.key },
+        { path: [...position.path, index], keyOffset: offsetOf(item) ?? position.keyOffset },
         walk,
       ),
     );
   }
   if (isAlias(node)) {
     return reportError(
-      offsetOf(node) ?? position.key,
+      offsetOf(node) ?? position.keyOffset,
       "the value begins with *, which YAML reads as an alias",
       "quotes around it, or the value written out",
       walk,
     );
   }
-  return isScalar(node) ? readScalar(node.value, offsetOf(node) ?? position.key, walk) : null;
+  return isScalar(node) ? readScalar(node.value, offsetOf(node) ?? position.keyOffset, walk) : null;
 }
 
 function readScalar(value: unknown, offset: number, walk: WalkState): Json {
@@ -163,13 +163,13 @@ function readScalar(value: unknown, offset: number, walk: WalkState): Json {
 }
 
 function readPair(pair: Pair, position: Position, walk: WalkState): readonly [string, Json] {
-  const offset = offsetOf(pair.key) ?? position.key;
+  const offset = offsetOf(pair.key) ?? position.keyOffset;
   const name = isScalar(pair.key) ? pair.key.value : undefined;
   if (typeof name !== "string") {
     reportError(offset, "the key is not a string", "a string, quoted if necessary", walk);
     return ["", null];
   }
-  return [name, readNode(pair.value, { path: [...position.path, name], key: offset }, walk)];
+  return [name, readNode(pair.value, { path: [...position.path, name], keyOffset: offset }, walk)];
 }
 
 function reportError(offset: number, what: string, expected: string, walk: WalkState): null {

@@ -36,84 +36,84 @@ export function parseConfig(
 ): Parsed<ParsedConfig> {
   const yaml = locateYaml(text, file);
   if (!yaml.ok) return yaml;
-  const written = configFileSchema.safeParse(yaml.value.json);
-  const issues = written.success ? [] : written.error.issues;
+  const input = configFileSchema.safeParse(yaml.value.json);
+  const issues = input.success ? [] : input.error.issues;
   const problems = [
     ...issues.flatMap((issue) => describeIssue(issue, yaml.value, stackPrefix)),
     ...findConflicts(yaml.value, stackPrefix),
   ].toSorted(compareLocations);
-  if (!written.success || problems.length > 0) return { ok: false, problems };
+  if (!input.success || problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
-    value: { config: normalise(written.data), warnings: [] },
+    value: { config: normalise(input.data), warnings: [] },
   };
 }
 
-function normalise(written: ConfigFile): AgentConfig {
-  const { podStart, ...embedded } = written.cluster.embedded;
+function normalise(input: ConfigFile): AgentConfig {
+  const { podStart, ...embedded } = input.cluster.embedded;
   return {
-    cluster: { ...written.cluster, embedded: { ...embedded, podStartMs: podStart } },
-    agent: written.agent,
-    stacks: written.stacks.map((stack) => normaliseStack(stack, written.cluster.name)),
+    cluster: { ...input.cluster, embedded: { ...embedded, podStartMs: podStart } },
+    agent: input.agent,
+    stacks: input.stacks.map((stack) => normaliseStack(stack, input.cluster.name)),
   };
 }
 
-function normaliseStack(written: ConfigFileStack, cluster: string): StackConfig {
-  const { progressDeadline, ...gates } = written.gates;
-  const { poll, ...external } = written.external;
-  const { strict, ...ownership } = written.ownership;
+function normaliseStack(input: ConfigFileStack, cluster: string): StackConfig {
+  const { progressDeadline, ...gates } = input.gates;
+  const { poll, ...external } = input.external;
+  const { strict, ...ownership } = input.ownership;
   // `offer` is how long a reverted change stays proposed in the pull request.
-  const { every, offer, ...reports } = written.reports;
-  const { allowHosts, credentials, ...source } = written.source;
+  const { every, offer, ...reports } = input.reports;
+  const { allowHosts, credentials, ...source } = input.source;
   return {
-    ...written,
-    source: { ...source, githubApp: normaliseGitHubApp(written) },
+    ...input,
+    source: { ...source, githubApp: normaliseGitHubApp(input) },
     helm: {
-      ...written.helm,
-      releaseName: written.helm.releaseName ?? written.name,
-      ...(written.helm.releaseName === undefined && written.renamedFrom.length > 0
+      ...input.helm,
+      releaseName: input.helm.releaseName ?? input.name,
+      ...(input.helm.releaseName === undefined && input.renamedFrom.length > 0
         ? { needsReleaseName: true }
         : {}),
     },
     remotes: { allowHosts, credentials },
-    promote: written.promote && {
-      branch: written.promote.branch,
-      afterMs: written.promote.after,
-      head: written.promote.pullRequest ? `lockstep/${cluster}/${written.name}.promote` : undefined,
+    promote: input.promote && {
+      branch: input.promote.branch,
+      afterMs: input.promote.after,
+      head: input.promote.pullRequest ? `lockstep/${cluster}/${input.name}.promote` : undefined,
     },
-    serviceAccount: written.serviceAccount && {
-      namespace: written.namespace,
-      ...written.serviceAccount,
+    serviceAccount: input.serviceAccount && {
+      namespace: input.namespace,
+      ...input.serviceAccount,
     },
     // Keep the key order of `gates` and `prune`: it is part of the configuration fingerprint that
     // is stored in preview comments.
     gates: { progressDeadlineMs: progressDeadline, ...gates },
-    associations: [...written.associations, ...written.secrets.references.flatMap(expandReference)],
+    associations: [...input.associations, ...input.secrets.references.flatMap(expandReference)],
     external: { ...external, pollMs: poll },
     prune: {
-      isEnabled: written.prune.enabled,
-      objectsMax: written.prune.limit.objects,
-      percentMax: written.prune.limit.percent,
+      isEnabled: input.prune.enabled,
+      objectsMax: input.prune.limit.objects,
+      percentMax: input.prune.limit.percent,
       // Validation rejects a stack that sets both keys.
-      kinds: [...written.prune.allowKinds, ...written.prune.protected],
+      kinds: [...input.prune.allowKinds, ...input.prune.protected],
     },
     ownership: { ...ownership, ...(strict && { isStrict: true }) },
-    previews: normalisePreviews(written, cluster),
-    fights: normaliseFights(written.fights),
-    secrets: normaliseSecrets(written.secrets),
+    previews: normalisePreviews(input, cluster),
+    fights: normaliseFights(input.fights),
+    secrets: normaliseSecrets(input.secrets),
     reports: {
       ...reports,
-      branch: expandBranchPattern(reports.branch, { cluster, stack: written.name }),
+      branch: expandBranchPattern(reports.branch, { cluster, stack: input.name }),
       everyMs: every,
       proposalMs: offer,
-      pullRequest: normalisePullRequest(written, cluster),
+      pullRequest: normalisePullRequest(input, cluster),
     },
   };
 }
 
 /** Drops `references`, which `normaliseStack` turns into associations. */
-function normaliseSecrets(written: ConfigFileStack["secrets"]): StackConfig["secrets"] {
-  const { window, references: _, ...otherKeys } = written;
+function normaliseSecrets(input: ConfigFileStack["secrets"]): StackConfig["secrets"] {
+  const { window, references: _, ...otherKeys } = input;
   return { ...otherKeys, windowMs: window };
 }
 
@@ -134,12 +134,12 @@ function normalisePullRequest(
   stack: ConfigFileStack,
   cluster: string,
 ): PullRequestConfig | undefined {
-  const written = stack.reports.pullRequest;
-  if (written === undefined) return undefined;
-  const hasToken = (written.tokenFile ?? written.tokenEnv) !== undefined;
-  const { tokenFile, tokenEnv } = hasToken ? written : stack.source;
+  const input = stack.reports.pullRequest;
+  if (input === undefined) return undefined;
+  const hasToken = (input.tokenFile ?? input.tokenEnv) !== undefined;
+  const { tokenFile, tokenEnv } = hasToken ? input : stack.source;
   return {
-    ...written,
+    ...input,
     ...locateForge(stack),
     tokenFile,
     tokenEnv,

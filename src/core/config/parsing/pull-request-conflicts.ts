@@ -16,7 +16,7 @@ export function findPullRequestConflicts(
     if (section === undefined || stackBranches === undefined) {
       return isPreviewed(stack)
         ? findPreviewConflicts(stack, index)
-        : findAppConflicts(stack, index);
+        : findGitHubAppConflicts(stack, index);
     }
     return [
       ...findForgeConflicts(stack, { index, path: pullRequestPath(index), action: "opening" }),
@@ -38,7 +38,7 @@ interface ForgeSection {
 function findForgeConflicts(stack: Json, section: ForgeSection): readonly Conflict[] {
   return [
     ...findSourceUrlConflicts(stack, section.path),
-    ...findAppConflicts(stack, section.index),
+    ...findGitHubAppConflicts(stack, section.index),
     ...findTokenConflicts(stack, section),
     ...findRepositoryConflicts(stack, section.path),
   ];
@@ -79,7 +79,7 @@ function findPreviewConflicts(stack: Json, index: number): readonly Conflict[] {
   ).map((conflict) => ({ ...conflict, path }));
 }
 
-function addressOf(stack: Json): ForgeAddress {
+function forgeAddressOf(stack: Json): ForgeAddress {
   const section = objectAt(stack, "reports", "pullRequest");
   const impliedForge = hasSourceKey(stack, "githubApp") ? "github" : undefined;
   return inferForge(textAt(stack, "source", "url") ?? "", {
@@ -93,7 +93,7 @@ function hasSourceKey(stack: Json, ...keys: readonly string[]): boolean {
   return keys.some((key) => valueAt(stack, "source", key) !== undefined);
 }
 
-function findAppConflicts(stack: Json, index: number): readonly Conflict[] {
+function findGitHubAppConflicts(stack: Json, index: number): readonly Conflict[] {
   function conflict(what: string, expected: string): readonly Conflict[] {
     return [conflictAt(["stacks", index, "source", "githubApp"], what, expected)];
   }
@@ -101,7 +101,7 @@ function findAppConflicts(stack: Json, index: number): readonly Conflict[] {
   if (hasSourceKey(stack, "tokenFile", "tokenEnv")) {
     return conflict("cannot be combined with a token in source", "only one of them");
   }
-  const { forge, api, repository } = addressOf(stack);
+  const { forge, api, repository } = forgeAddressOf(stack);
   if (forge !== "github") return conflict("works only with GitHub", "a token instead");
   if (objectAt(stack, "reports", "pullRequest") !== undefined) return [];
   return api === undefined ||
@@ -118,7 +118,7 @@ const EXPECTED_BY_KEY = {
 };
 
 function findMissingKeys(stack: Json, path: readonly Step[]): readonly Conflict[] {
-  const address = addressOf(stack);
+  const address = forgeAddressOf(stack);
   // `api` and `repository` can usually be inferred once the forge is known, so report only the
   // forge first.
   const keys: readonly (keyof ForgeAddress)[] =
@@ -154,7 +154,7 @@ function findTokenConflicts(stack: Json, { path, action }: ForgeSection): readon
   if (hasFile || hasVariable || hasSourceKey(stack, "githubApp")) return [];
   const isSameServer =
     textAt(section, "api") === undefined ||
-    isApiOfSource(textAt(stack, "source", "url") ?? "", addressOf(stack));
+    isApiOfSource(textAt(stack, "source", "url") ?? "", forgeAddressOf(stack));
   if (isSameServer && hasSourceKey(stack, "tokenFile", "tokenEnv")) return [];
   return [
     conflictAt(
@@ -166,7 +166,7 @@ function findTokenConflicts(stack: Json, { path, action }: ForgeSection): readon
 }
 
 function findRepositoryConflicts(stack: Json, path: readonly Step[]): readonly Conflict[] {
-  const { forge, repository } = addressOf(stack);
+  const { forge, repository } = forgeAddressOf(stack);
   const depth = repository?.split("/").length ?? 2;
   if (depth <= 2 || (forge !== "github" && forge !== "gitea")) return [];
   return [
@@ -187,9 +187,9 @@ function findBranchConflicts(
   allBranches: readonly StackBranches[],
 ): readonly Conflict[] {
   return allBranches
-    .filter((other) => other.url === stackBranches.url)
+    .filter((other) => other.repository === stackBranches.repository)
     .flatMap((other) => [
-      { branch: other.source, of: `stacks[${other.index}].source.branch` },
+      { branch: other.sourceBranch, of: `stacks[${other.index}].source.branch` },
       { branch: other.reportBranch, of: `stacks[${other.index}].reports.branch` },
     ])
     .filter(({ branch }) => refsCollide(stackBranches.pullRequestBranch, branch))

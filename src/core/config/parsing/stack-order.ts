@@ -65,14 +65,16 @@ function findPromotionConflict(
   if (!isRemoteUrl(textAt(stackEntry.stack, "source", "url") ?? "")) {
     return { what: "requires a remote repository", expected: "an HTTPS or SSH URL in source.url" };
   }
-  const inSameRepository = stackEntries.filter(({ url }) => url === stackEntry.url);
+  const inSameRepository = stackEntries.filter(
+    ({ repository }) => repository === stackEntry.repository,
+  );
   const isPinned = PIN_KEYS.some((key) => valueAt(stackEntry.stack, "source", key) !== undefined);
   const reservedBranches = inSameRepository.flatMap(({ reportBranch, pullRequestBranch }) => [
     reportBranch,
     pullRequestBranch,
   ]);
   if (
-    [...reservedBranches, ...(isPinned ? [] : [stackEntry.source])].some((each) =>
+    [...reservedBranches, ...(isPinned ? [] : [stackEntry.sourceBranch])].some((each) =>
       refsCollide(each, branch),
     )
   ) {
@@ -90,21 +92,26 @@ function findPromotionConflict(
       expected: "the forge and its token in reports.pullRequest",
     };
   }
-  const first = inSameRepository.find(({ stack }) => textAt(stack, "promote", "branch") === branch);
-  if (first === undefined || promotionSettingsKey(first) === promotionSettingsKey(stackEntry)) {
+  const firstWithSameBranch = inSameRepository.find(
+    ({ stack }) => textAt(stack, "promote", "branch") === branch,
+  );
+  if (
+    firstWithSameBranch === undefined ||
+    promotionSettingsKey(firstWithSameBranch) === promotionSettingsKey(stackEntry)
+  ) {
     return undefined;
   }
   return {
-    what: `has the same branch as stacks[${first.index}].promote, but other settings`,
+    what: `has the same branch as stacks[${firstWithSameBranch.index}].promote, but other settings`,
     expected: "the same source ref, after and pullRequest, because they are promoted together",
   };
 }
 
 const PIN_KEYS = ["tag", "semver", "commit"];
 
-function promotionSettingsKey({ stack, source }: StackEntry): string {
+function promotionSettingsKey({ stack, sourceBranch }: StackEntry): string {
   return JSON.stringify([
-    source,
+    sourceBranch,
     ...PIN_KEYS.map((key) => valueAt(stack, "source", key)),
     valueAt(stack, "promote", "after"),
     valueAt(stack, "promote", "pullRequest") ?? false,

@@ -58,8 +58,8 @@ const ISSUE_DATA_PREFIX = "lockstep:";
  * Encodes data for `describeIssue` in an issue's message, because zod preserves nothing else for
  * these issues.
  */
-function encodeIssueData(note: string): string {
-  return `${ISSUE_DATA_PREFIX}${note}`;
+function encodeIssueData(data: string): string {
+  return `${ISSUE_DATA_PREFIX}${data}`;
 }
 
 /**

@@ -145,7 +145,7 @@ function invalidSourceUrl(what: string): Checked<string> {
 }
 
 /** Longer strings are not treated as repository URLs. */
-const KEY_LENGTH_MAX = 2048;
+const URL_LENGTH_MAX = 2048;
 
 /** Host and path of a URL; credentials and the port are left out. */
 const URL_FORM =
@@ -159,7 +159,7 @@ const SCP_FORM = /^(?:[^\s/@:]+@)?([^\s/:@]+):(?!\/\/)([^\s]+)$/;
  * `.git`, in any case. Returns `undefined` if the text is not a URL.
  */
 export function repositoryKey(url: string): string | undefined {
-  if (url.length > KEY_LENGTH_MAX) return undefined;
+  if (url.length > URL_LENGTH_MAX) return undefined;
   const [, host = "", path = ""] = URL_FORM.exec(url) ?? SCP_FORM.exec(url) ?? [];
   const parts = path.split("/").filter((part) => part !== "");
   const name = parts.join("/").replace(/\.git$/i, "");
@@ -167,7 +167,7 @@ export function repositoryKey(url: string): string | undefined {
 }
 
 /** Like `repositoryKey`, but also for a folder. */
-export function repositoryOf(url: string): string {
+export function repositoryOrFolderKey(url: string): string {
   return repositoryKey(url) ?? url.replace(/(?:\.git)?\/*$/, "");
 }
 
@@ -175,8 +175,8 @@ export function repositoryOf(url: string): string {
 export interface StackBranches {
   readonly index: number;
   /** The normalised repository URL, for comparing repositories. */
-  readonly url: string;
-  readonly source: string;
+  readonly repository: string;
+  readonly sourceBranch: string;
   readonly reportBranch: string;
   readonly pullRequestBranch: string;
 }
@@ -190,8 +190,8 @@ export function findStackBranches(config: Json, stack: Json, index: number): Sta
   const url = textAt(stack, "source", "url") ?? "";
   return {
     index,
-    url: repositoryOf(url),
-    source: textAt(stack, "source", "branch") ?? DEFAULTS.sourceBranch,
+    repository: repositoryOrFolderKey(url),
+    sourceBranch: textAt(stack, "source", "branch") ?? DEFAULTS.sourceBranch,
     reportBranch: expandBranchPattern(
       textAt(stack, "reports", "branch") ?? DEFAULTS.reportBranch,
       names,

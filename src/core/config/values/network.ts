@@ -1,7 +1,7 @@
 import type { RemoteHost } from "../../manifests/render/settings.ts";
 import { type Checked, invalid } from "./checked.ts";
 
-export interface Listen {
+export interface ListenAddress {
   readonly host: string;
   readonly port: number;
 }
@@ -20,7 +20,7 @@ export function isLoopback(host: string): boolean {
  *
  * @returns `undefined` if the text is invalid.
  */
-export function parseListen(text: string): Listen | undefined {
+export function parseListen(text: string): ListenAddress | undefined {
   const match =
     /^(?:\[([0-9A-Fa-f:.]{2,45})\]|([A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?)):(\d{1,5})$/.exec(
       text,
@@ -44,8 +44,8 @@ const NUMERIC_END = /(?:^|\.)(?:\d+|0[xX][0-9A-Fa-f]*)$/;
  * notations are rejected.
  */
 export function checkExternalHost(text: string): Checked<RemoteHost> {
-  const { ipv6: six = "", name = "", port } = HOST_AND_PORT.exec(text)?.groups ?? {};
-  const host = six === "" ? checkName(name) : six;
+  const { ipv6 = "", name = "", port } = HOST_AND_PORT.exec(text)?.groups ?? {};
+  const host = ipv6 === "" ? validHostOrEmpty(name) : ipv6;
   if (host === "" || Number(port ?? 1) > 65_535) {
     return invalid(
       "is not a valid host",
@@ -57,7 +57,7 @@ export function checkExternalHost(text: string): Checked<RemoteHost> {
 }
 
 /** Returns a valid host name or IPv4 address unchanged, and otherwise the empty string. */
-function checkName(name: string): string {
+function validHostOrEmpty(name: string): string {
   const isName = NUMERIC_END.test(name) ? DOTTED_QUAD.test(name) : !name.includes("..");
   return isName ? name : "";
 }

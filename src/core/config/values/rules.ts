@@ -47,7 +47,7 @@ export function checkTime(text: string): Checked<string> {
 /** The state of the regular expression check after a token. */
 interface RegexState {
   /** For each open group, outermost first, whether it contains a quantifier. */
-  readonly groups: readonly boolean[];
+  readonly hasQuantifierByGroup: readonly boolean[];
   /**
    * What a quantifier would apply to here. `quantified-group` is a group that already contains a
    * quantifier.
@@ -71,7 +71,7 @@ const TOKEN = new RegExp(
   "gsu",
 );
 
-const EXPECTED =
+const EXPECTED_MANAGER_PATTERN =
   "an exact name, a prefix and *, or a regular expression between slashes, made of plain characters, . [a-z] \\d \\w \\s ( ) | * + ? {n,m} ^ $";
 
 /**
@@ -83,7 +83,7 @@ const EXPECTED =
  */
 export function checkManagerPattern(text: string): Checked<string> {
   const error = findPatternError(text);
-  return error === undefined ? { ok: true, value: text } : invalid(error, EXPECTED);
+  return error === undefined ? { ok: true, value: text } : invalid(error, EXPECTED_MANAGER_PATTERN);
 }
 
 function findPatternError(text: string): string | undefined {
@@ -103,37 +103,48 @@ function findPatternError(text: string): string | undefined {
 function findRegexError(source: string): string | undefined {
   const tokens = tokensOf(source);
   if (tokens === undefined) return "uses unsupported regular expression syntax";
-  let state: RegexState = { groups: [false], previousToken: "nothing" };
+  let state: RegexState = { hasQuantifierByGroup: [false], previousToken: "nothing" };
   for (const token of tokens) {
     const next = readToken(token, state);
     if (typeof next === "string") return next;
     state = next;
   }
-  return state.groups.length === 1 ? undefined : "has an unclosed group";
+  return state.hasQuantifierByGroup.length === 1 ? undefined : "has an unclosed group";
 }
 
 /** Returns the state after the token, or an error message. */
-function readToken(token: string, { groups, previousToken }: RegexState): RegexState | string {
+function readToken(
+  token: string,
+  { hasQuantifierByGroup, previousToken }: RegexState,
+): RegexState | string {
   if (token === ")") {
-    return groups.length === 1 ? "has an unmatched closing parenthesis" : closeGroup(groups);
+    return hasQuantifierByGroup.length === 1
+      ? "has an unmatched closing parenthesis"
+      : closeGroup(hasQuantifierByGroup);
   }
   if (/^[*+?{]/.test(token)) {
     if (previousToken === "nothing") return "has a quantifier with nothing to repeat";
     if (previousToken === "quantified-group") return "has nested quantifiers";
     if (hasReversedBounds(token)) return "has a quantifier whose minimum exceeds its maximum";
-    return { groups: [...groups.slice(0, -1), true], previousToken: "nothing" };
+    return {
+      hasQuantifierByGroup: [...hasQuantifierByGroup.slice(0, -1), true],
+      previousToken: "nothing",
+    };
   }
   if (hasReversedRange(token)) return "has a character range that is out of order";
   return {
-    groups: token.startsWith("(") ? [...groups, false] : groups,
+    hasQuantifierByGroup: token.startsWith("(")
+      ? [...hasQuantifierByGroup, false]
+      : hasQuantifierByGroup,
     previousToken: /^[(|^$]/.test(token) ? "nothing" : "atom",
   };
 }
 
-function closeGroup(groups: readonly boolean[]): RegexState {
-  const outer = groups.slice(0, -1);
-  if (groups.at(-1) !== true) return { groups: outer, previousToken: "atom" };
-  return { groups: [...outer.slice(0, -1), true], previousToken: "quantified-group" };
+function closeGroup(hasQuantifierByGroup: readonly boolean[]): RegexState {
+  const outer = hasQuantifierByGroup.slice(0, -1);
+  if (hasQuantifierByGroup.at(-1) !== true)
+    return { hasQuantifierByGroup: outer, previousToken: "atom" };
+  return { hasQuantifierByGroup: [...outer.slice(0, -1), true], previousToken: "quantified-group" };
 }
 
 function tokensOf(source: string): readonly string[] | undefined {

@@ -2,7 +2,7 @@ import { isKindName, parseKind } from "../../model/object/object-id.ts";
 import { parseGate } from "../../rollout/graph/model/edge.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { checkBranch } from "./git.ts";
-import type { Listen } from "./network.ts";
+import type { ListenAddress } from "./network.ts";
 import { checkExternalHost, LOOPBACK_HOSTS, parseListen } from "./network.ts";
 
 /**
@@ -68,7 +68,7 @@ function checkReportFolder(text: string): Checked<string> {
   );
 }
 
-function checkListen(text: string): Checked<Listen> {
+function checkListen(text: string): Checked<ListenAddress> {
   const value = parseListen(text);
   if (value !== undefined) return { ok: true, value };
   return invalid(
@@ -81,7 +81,7 @@ function checkListen(text: string): Checked<Listen> {
  * Accepts only the hosts in the embedded cluster's certificate. The cluster is protected by just a
  * token, so it must not be reachable from other machines.
  */
-function checkLoopbackListen(text: string): Checked<Listen> {
+function checkLoopbackListen(text: string): Checked<ListenAddress> {
   const checked = checkListen(text);
   const expected = `one of ${LOOPBACK_HOSTS.join(", ")} and a port, such as 127.0.0.1:6443 (0: any free port)`;
   if (!checked.ok) return { ...checked, expected };

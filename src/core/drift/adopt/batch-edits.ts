@@ -24,22 +24,22 @@ import { applySplices, type Splice } from "./text/text-lines.ts";
  * @param progress.appliedEdits Receives the edits that were applied.
  */
 export function editInBatch(
-  state: ParsedSource,
+  source: ParsedSource,
   edits: readonly DocumentEdit[],
   progress: { readonly appliedEdits: Set<DocumentEdit>; readonly budget: ParseBudget },
 ): ParsedSource {
   const changes = withoutOverlaps(
-    edits.flatMap((edit) => splicedEditOf(state.editable, edit) ?? []),
+    edits.flatMap((edit) => splicedEditOf(source.editable, edit) ?? []),
   );
-  if (changes.length < 2 || progress.budget.remaining < 0) return state;
-  const edited = tryBatch(state, changes, progress.budget);
+  if (changes.length < 2 || progress.budget.remaining < 0) return source;
+  const edited = tryBatch(source, changes, progress.budget);
   if (edited !== undefined) {
     for (const { edit } of changes) progress.appliedEdits.add(edit);
     return edited;
   }
   const middle = changes.length >> 1;
   const batch = changes.map(({ edit }) => edit);
-  const afterFirstHalf = editInBatch(state, batch.slice(0, middle), progress);
+  const afterFirstHalf = editInBatch(source, batch.slice(0, middle), progress);
   return editInBatch(afterFirstHalf, batch.slice(middle), progress);
 }
 

@@ -42,17 +42,17 @@ export function withoutGitCheck<Each extends FieldEdit>(edit: Each): Each {
  * The document change that performs an edit, or the reason why there is none. `already` means that
  * Git has the live value, and `git-moved` that its value changed after the drift was detected.
  *
- * @param at The path of the manifest within the document.
+ * @param manifestSteps The path of the manifest within the document.
  */
 export function findChange(
   document: Json,
-  at: readonly Step[],
+  manifestSteps: readonly Step[],
   edit: FieldEdit,
 ): TextChange | UnadoptedReason {
-  const resolved = followPath(valueAt(document, ...at) ?? null, edit.path);
+  const resolved = followPath(valueAt(document, ...manifestSteps) ?? null, edit.path);
   const [next] = resolved.unresolved;
   if (next !== undefined && !canContain(resolved.value, next)) return "unclear-path";
-  const steps = [...at, ...resolved.steps];
+  const steps = [...manifestSteps, ...resolved.steps];
   return resolved.unresolved.length === 0
     ? changeExisting(resolved.value, steps, edit)
     : changeMissing(resolved, steps, edit);
@@ -148,14 +148,14 @@ const ITEMS_MAX = 200;
  * If the live list is a reordering of the list in Git, returns the Git index of each live item.
  * Live items may have extra fields, such as defaults. Returns `undefined` for any other difference.
  */
-function findReordering(git: Json, live: Json): readonly number[] | undefined {
-  if (!isJsonList(git) || !isJsonList(live)) return undefined;
-  if (git.length !== live.length || git.length > ITEMS_MAX) return undefined;
-  const unresolved = new Set(git.keys());
+function findReordering(gitValue: Json, live: Json): readonly number[] | undefined {
+  if (!isJsonList(gitValue) || !isJsonList(live)) return undefined;
+  if (gitValue.length !== live.length || gitValue.length > ITEMS_MAX) return undefined;
+  const unresolved = new Set(gitValue.keys());
   const order = live.map((item) => {
     const index =
-      [...unresolved].find((each) => isJsonEqual(git[each], item)) ??
-      [...unresolved].find((each) => isSubset(git[each] ?? null, item)) ??
+      [...unresolved].find((each) => isJsonEqual(gitValue[each], item)) ??
+      [...unresolved].find((each) => isSubset(gitValue[each] ?? null, item)) ??
       -1;
     unresolved.delete(index);
     return index;

@@ -106,7 +106,7 @@ function editPart(
   const editable = parseWithBudget(text, budget);
   const manifests = part.manifests ?? readManifests(path, text, budget);
   if (editable === undefined || manifests === undefined) {
-    return { text, outcomes: new Map(edits.map((edit) => [edit, UNSAFE])) };
+    return { text, outcomes: new Map(edits.map((edit) => [edit, NO_SAFE_EDIT])) };
   }
   const located = edits.flatMap((request) => {
     const { line, column } = request.location;
@@ -124,11 +124,11 @@ function editPart(
   return { text: edited.editable.text, outcomes: new Map(outcomes) };
 }
 
-const UNSAFE: FileOutcome = { outcome: "no-safe-edit", line: 1 };
+const NO_SAFE_EDIT: FileOutcome = { outcome: "no-safe-edit", line: 1 };
 
 /** Turns the outcome `edited` into `no-safe-edit`. Other outcomes are kept. */
 function asRolledBack(result: FileOutcome): FileOutcome {
-  return result.outcome === "edited" ? UNSAFE : result;
+  return result.outcome === "edited" ? NO_SAFE_EDIT : result;
 }
 
 /** Whether the file still has the same objects, and all but the edited ones are unchanged. */
@@ -155,7 +155,7 @@ function locateManifest(
   editable: EditableText,
   location: Pick<ManifestLocation, "line" | "column">,
 ): Pick<DocumentEdit, "document" | "manifestSteps"> | undefined {
-  const offset = editable.offsetOf(location.line) + location.column - 1;
+  const offset = editable.offsetOfLine(location.line) + location.column - 1;
   for (const [document, { root }] of editable.documents.entries()) {
     const manifestSteps = stepsToOffset(root, offset);
     if (manifestSteps !== undefined) return { document, manifestSteps };
@@ -186,8 +186,8 @@ function offsetOfEdit(
   { documents }: EditableText,
   { document, manifestSteps, path }: DocumentEdit,
 ): number {
-  const found = documents[document];
-  if (found === undefined) return 0;
-  const resolved = followPath(valueAt(found.value, ...manifestSteps) ?? null, path);
-  return locateNode(found.root, [...manifestSteps, ...resolved.steps]);
+  const editableDocument = documents[document];
+  if (editableDocument === undefined) return 0;
+  const resolved = followPath(valueAt(editableDocument.value, ...manifestSteps) ?? null, path);
+  return locateNode(editableDocument.root, [...manifestSteps, ...resolved.steps]);
 }

@@ -44,7 +44,7 @@ export function findUnadoptableReason(
   if (manifest === undefined) return "no-manifest";
   if (drift.isSensitive === true || manifest.rendering?.isSensitive === true) return "encrypted";
   if (!isBuilt(manifest) && manifest.rendering !== undefined) return "rendered";
-  const computedReason = findComputedReason(manifest, drift.path);
+  const computedReason = findComputedFieldReason(manifest, drift.path);
   return computedReason ?? (holdsCredential(drift.path, drift.live) ? "credential" : undefined);
 }
 
@@ -57,7 +57,7 @@ export function isBuilt({ location, rendering }: Manifest): boolean {
  * Returns a reason if the field overlaps a field that is substituted from a variable (`rendered`)
  * or that a template generates.
  */
-export function findComputedReason(
+export function findComputedFieldReason(
   { body, rendering }: Manifest,
   pointer: string,
 ): "rendered" | "generated" | undefined {

@@ -32,7 +32,7 @@ export function editFile(
   budget: ParseBudget,
 ): EditedFile {
   const outcomes = edits.map((edit) => findInitialObstacle(original.editable, edit));
-  let state = editIndependent(original, { edits, outcomes, budget });
+  let source = editIndependent(original, { edits, outcomes, budget });
   // One edit can unblock another, for example by replacing the last other alias of an anchor.
   for (let hasChanged = true; hasChanged; ) {
     hasChanged = false;
@@ -42,21 +42,21 @@ export function editFile(
       const result =
         budget.remaining < 0
           ? "too-large"
-          : applyEdit(state, { edit: withoutGitCheck(edit), others, budget });
+          : applyEdit(source, { edit: withoutGitCheck(edit), others, budget });
       if (typeof result === "string") {
         outcomes[index] = result;
         continue;
       }
-      for (const other of newlyApplied(state.editable, result.editable, others)) {
+      for (const other of newlyApplied(source.editable, result.editable, others)) {
         outcomes[edits.indexOf(other)] = "edited";
       }
-      state = result;
+      source = result;
       hasChanged = true;
       outcomes[index] = "edited";
     }
   }
   return {
-    editable: state.editable,
+    editable: source.editable,
     outcomes: outcomes.map((outcome) => outcome ?? "no-safe-edit"),
   };
 }
@@ -66,7 +66,7 @@ export function editFile(
  * them may change the field of another.
  */
 function editIndependent(
-  state: ParsedSource,
+  source: ParsedSource,
   request: {
     readonly edits: readonly DocumentEdit[];
     readonly outcomes: (Outcome | undefined)[];
@@ -76,7 +76,7 @@ function editIndependent(
   const { edits, outcomes, budget } = request;
   const appliedEdits = new Set<DocumentEdit>();
   const pendingEdits = edits.filter((_, index) => isRetryable(outcomes[index]));
-  const edited = editInBatch(state, pendingEdits, { appliedEdits, budget });
+  const edited = editInBatch(source, pendingEdits, { appliedEdits, budget });
   for (const [index, edit] of edits.entries()) {
     if (appliedEdits.has(edit)) outcomes[index] = "edited";
   }
@@ -130,18 +130,18 @@ interface EditAttempt {
   readonly budget: ParseBudget;
 }
 
-function applyEdit(state: ParsedSource, request: EditAttempt): ParsedSource | UnadoptedReason {
+function applyEdit(source: ParsedSource, request: EditAttempt): ParsedSource | UnadoptedReason {
   const { edit, budget } = request;
-  const document = state.editable.documents[edit.document];
+  const document = source.editable.documents[edit.document];
   if (document === undefined) return "no-manifest";
   const change = findChange(document.value, edit.manifestSteps, edit);
   if (typeof change === "string") return change;
   let reason: UnadoptedReason = "no-safe-edit";
-  for (const { changes, editable } of strategiesFor(state.editable, document.value, change)) {
+  for (const { changes, editable } of strategiesFor(source.editable, document.value, change)) {
     const edited = applyChanges(editable, { index: edit.document, changes, budget });
     if (typeof edited === "string") reason = edited;
     else {
-      const verified = verifyEdit(state, edited, { ...request, change });
+      const verified = verifyEdit(source, edited, { ...request, change });
       if (typeof verified !== "string") return verified;
       reason = verified;
     }
@@ -183,12 +183,12 @@ function strategiesFor(
 }
 
 function verifyEdit(
-  state: ParsedSource,
+  source: ParsedSource,
   edited: EditableText,
   attempt: EditAttempt & { readonly change: TextChange },
 ): ParsedSource | UnadoptedReason {
   const { edit, change, budget } = attempt;
-  const before = state.editable.documents.map(({ value }) => value);
+  const before = source.editable.documents.map(({ value }) => value);
   const after = edited.documents.map(({ value }) => value);
   // The original documents with only this change applied.
   const original = before.map((value, index) =>
@@ -198,11 +198,11 @@ function verifyEdit(
     ? original
     : withSharedAnchorEdits(original, edited, attempt.others);
   if (!isJsonEqual(expected, after)) return hasAnchor(edited) ? "shared-anchor" : "no-safe-edit";
-  const manifests = readManifests(state.path, edited.text, budget);
+  const manifests = readManifests(source.path, edited.text, budget);
   if (manifests === undefined) return "no-safe-edit";
   const checksValue = change.kind !== "reorder";
-  const error = findManifestError(state.manifests, manifests, checksValue ? edit : undefined);
-  return error ?? { path: state.path, editable: edited, manifests };
+  const error = findManifestError(source.manifests, manifests, checksValue ? edit : undefined);
+  return error ?? { path: source.path, editable: edited, manifests };
 }
 
 /**

@@ -69,7 +69,7 @@ const LIVE_CONTROL_KEYS: ReadonlySet<string> = new Set([
 const LIVE_CONTROL_PREFIXES: readonly string[] = Object.values(CONTROL_PREFIXES);
 
 /** Whether Lockstep writes this label or annotation, or reads it only from the live object. */
-function isControlKey(name: string): boolean {
+function isLiveControlKey(name: string): boolean {
   return (
     LIVE_CONTROL_KEYS.has(name) || LIVE_CONTROL_PREFIXES.some((prefix) => name.startsWith(prefix))
   );
@@ -79,10 +79,10 @@ function isControlKey(name: string): boolean {
  * Keys that configure Lockstep from Git. On a live object they have no effect, but adopting them
  * would activate them.
  */
-const CONTROL_NAME = /^(?:(?:[^/]+\.)?lockstep\.dev|applyset\.kubernetes\.io)\//;
+const ANY_CONTROL_KEY = /^(?:(?:[^/]+\.)?lockstep\.dev|applyset\.kubernetes\.io)\//;
 
 function isNeverAdopted(name: string): boolean {
-  return name === LAST_APPLIED || CONTROL_NAME.test(name);
+  return name === LAST_APPLIED || ANY_CONTROL_KEY.test(name);
 }
 
 /** Whether a path goes through a label or annotation that controls Lockstep. */
@@ -96,7 +96,7 @@ export function pathHasControlKey(path: FieldPath): boolean {
  */
 export function changesControlKeys(live: Json | undefined, desired: Json | undefined): boolean {
   const [after, before] = [live, desired].map((value) => controlMembers(value ?? null));
-  return !isJsonEqual(after, before) || (after ?? []).some(([name]) => isControlKey(name));
+  return !isJsonEqual(after, before) || (after ?? []).some(([name]) => isLiveControlKey(name));
 }
 
 function controlMembers(value: Json): readonly (readonly [name: string, value: Json])[] {
@@ -114,7 +114,7 @@ export function withoutControlKeys(value: Json): Json {
   if (!isJsonObject(value)) return value;
   return Object.fromEntries(
     Object.entries(value)
-      .filter(([key]) => !isControlKey(key))
+      .filter(([key]) => !isLiveControlKey(key))
       .map(([key, member]) => [key, withoutControlKeys(member)]),
   );
 }

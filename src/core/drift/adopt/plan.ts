@@ -25,8 +25,8 @@ const FILE_LENGTH_MAX = 1024 * 1024;
  */
 export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<D>): Adoption<D> {
   const manifests = new Map(request.manifests.map((each) => [objectKey(each.id), each]));
-  const requests = request.drifts.map((drift) => driftEditOf(drift, request, manifests));
-  const driftEdits = requests.flatMap((each) => ("edit" in each ? [each] : []));
+  const editsOrRefusals = request.drifts.map((drift) => driftEditOf(drift, request, manifests));
+  const driftEdits = editsOrRefusals.flatMap((each) => ("edit" in each ? [each] : []));
   const byFile = groupBy(driftEdits, ({ manifest }) => manifest.location.file);
   const files = new Map<string, string>();
   const edited = new Map<D, AdoptedDrift<D>>();
@@ -44,7 +44,7 @@ export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<
       else edited.set(result.drift, result);
     }
   }
-  for (const each of requests) if ("reason" in each) refused.set(each.drift, each);
+  for (const each of editsOrRefusals) if ("reason" in each) refused.set(each.drift, each);
   return {
     files,
     edited: request.drifts.flatMap((drift) => edited.get(drift) ?? []),
@@ -149,10 +149,10 @@ function locationOf(
   id: ObjectId,
   byName: ReadonlyMap<ObjectKey, readonly ParsedManifest[]>,
 ): ParsedManifest["location"] | undefined {
-  const found = (byName.get(keyWithoutNamespace(id)) ?? []).filter((each) =>
+  const matches = (byName.get(keyWithoutNamespace(id)) ?? []).filter((each) =>
     matchesId(each.id, id),
   );
-  return found.length === 1 ? found[0]?.location : undefined;
+  return matches.length === 1 ? matches[0]?.location : undefined;
 }
 
 function keyWithoutNamespace(id: ObjectId): ObjectKey {

@@ -8,7 +8,7 @@ export interface FightRules {
 }
 
 /** The fight rules and the current time. */
-export interface FightClock {
+export interface FightContext {
   readonly rules: FightRules;
   readonly nowMs: number;
 }
@@ -90,15 +90,15 @@ const SLOWDOWN_FRACTIONS = [1 / 10, 1 / 5, 1 / 2] as const;
 /** Whether the budget has run out, and no full window has passed without a change since then. */
 export function isContested(
   fight: Fight | undefined,
-  clock: FightClock,
+  context: FightContext,
 ): fight is Fight & { readonly delayedCount: number } {
-  return fight?.delayedCount !== undefined && !isQuiet(fight, clock);
+  return fight?.delayedCount !== undefined && !isQuiet(fight, context);
 }
 
 /** Whether the path has stayed unchanged for a whole window. */
 export function isQuiet(
   { isDrifted, lastActivityMs }: Fight,
-  { rules, nowMs }: FightClock,
+  { rules, nowMs }: FightContext,
 ): boolean {
   return !isDrifted && nowMs - lastActivityMs >= rules.windowMs;
 }
@@ -137,23 +137,24 @@ export interface RevertTime {
 export function chooseRevertTime(
   fights: ObjectFights,
   foreignChanges: readonly ForeignChange[],
-  clock: FightClock,
+  context: FightContext,
 ): RevertTime {
-  const objectDueMs = dueTimeOf(fights.whole, { ...clock, rules: objectRules(clock.rules) });
+  const objectDueMs = dueTimeOf(fights.whole, { ...context, rules: objectRules(context.rules) });
   const contested = new Set<string>();
   const stopped = new Set<string>();
   const times: number[] = [];
   for (const { path, isNeverStopped } of foreignChanges) {
-    const pathDueMs = dueTimeOf(fights.paths.get(fightKeyOf(path)), clock);
+    const pathDueMs = dueTimeOf(fights.paths.get(fightKeyOf(path)), context);
     if (pathDueMs !== undefined || objectDueMs !== undefined) contested.add(path);
-    const isStopped = pathDueMs !== undefined && clock.rules.onBudget === "stop" && !isNeverStopped;
+    const isStopped =
+      pathDueMs !== undefined && context.rules.onBudget === "stop" && !isNeverStopped;
     if (isStopped) stopped.add(path);
-    else times.push(Math.max(pathDueMs ?? clock.nowMs, objectDueMs ?? clock.nowMs));
+    else times.push(Math.max(pathDueMs ?? context.nowMs, objectDueMs ?? context.nowMs));
   }
   return { contested, stopped, atMs: times.length === 0 ? undefined : Math.min(...times) };
 }
 
 /** When a contested path is due for a revert. Returns `undefined` if it is not contested. */
-function dueTimeOf(fight: Fight | undefined, clock: FightClock): number | undefined {
-  return isContested(fight, clock) ? nextRevertMs(fight, clock.rules) : undefined;
+function dueTimeOf(fight: Fight | undefined, context: FightContext): number | undefined {
+  return isContested(fight, context) ? nextRevertMs(fight, context.rules) : undefined;
 }

@@ -1,6 +1,6 @@
 import {
   type Fight,
-  type FightClock,
+  type FightContext,
   type ForeignChange,
   fightKeyOf,
   isQuiet,
@@ -20,7 +20,7 @@ const PATHS_MAX = 100;
 export function recordForeignChanges(
   fights: ObjectFights,
   foreignChanges: readonly ForeignChange[],
-  clock: FightClock,
+  context: FightContext,
 ): ObjectFights {
   const managersByPath = new Map(
     foreignChanges.map((each) => [fightKeyOf(each.path), each.managers] as const),
@@ -28,13 +28,13 @@ export function recordForeignChanges(
   const paths = new Map<string, Fight>();
   let isSame = true;
   for (const [path, before] of fights.paths) {
-    const after = observeFight(before, managersByPath.get(path), clock);
+    const after = observeFight(before, managersByPath.get(path), context);
     isSame = isSame && after === before;
     paths.set(path, after);
   }
   const managers = foreignChanges.flatMap((each) => each.managers);
   const currentManagers = foreignChanges.length === 0 ? undefined : managers;
-  const whole = fights.whole && observeFight(fights.whole, currentManagers, clock);
+  const whole = fights.whole && observeFight(fights.whole, currentManagers, context);
   return isSame && whole === fights.whole ? fights : { whole, paths };
 }
 
@@ -59,16 +59,16 @@ function clampToNow(fight: Fight, nowMs: number): Fight {
 function observeFight(
   previous: Fight,
   managers: readonly string[] | undefined,
-  clock: FightClock,
+  context: FightContext,
 ): Fight {
-  const fight = clampToNow(previous, clock.nowMs);
+  const fight = clampToNow(previous, context.nowMs);
   if (managers === undefined) return fight.isDrifted ? { ...fight, isDrifted: false } : fight;
   return {
     ...fight,
-    ...(isQuiet(fight, clock) ? FULL_BUDGET : {}),
+    ...(isQuiet(fight, context) ? FULL_BUDGET : {}),
     managers: joinManagers(fight.managers, managers),
     isDrifted: true,
-    lastActivityMs: clock.nowMs,
+    lastActivityMs: context.nowMs,
   };
 }
 
@@ -78,24 +78,24 @@ const FULL_BUDGET = { recentMs: [], delayedCount: undefined } as const;
 export function recordReverts(
   fights: ObjectFights,
   foreignChanges: readonly ForeignChange[],
-  clock: FightClock,
+  context: FightContext,
 ): ObjectFights {
   if (foreignChanges.length === 0) return fights;
-  const paths = new Map([...fights.paths].filter(([, fight]) => isWorthKeeping(fight, clock)));
+  const paths = new Map([...fights.paths].filter(([, fight]) => isWorthKeeping(fight, context)));
   for (const change of foreignChanges) {
     const key = fightKeyOf(change.path);
-    const after = countRevert(paths.get(key), change, clock);
+    const after = countRevert(paths.get(key), change, context);
     // Move the path to the end, because the oldest paths are dropped first.
     paths.delete(key);
     paths.set(key, after);
   }
   const managers = foreignChanges.flatMap((each) => each.managers);
   const previous =
-    fights.whole !== undefined && isWorthKeeping(fights.whole, clock) ? fights.whole : undefined;
+    fights.whole !== undefined && isWorthKeeping(fights.whole, context) ? fights.whole : undefined;
   const whole = countRevert(
     previous,
     { managers, isNeverStopped: true },
-    { ...clock, rules: objectRules(clock.rules) },
+    { ...context, rules: objectRules(context.rules) },
   );
   return { whole, paths: new Map([...paths].slice(-PATHS_MAX)) };
 }
@@ -104,17 +104,17 @@ export function recordReverts(
  * Whether to keep a path's history. A single revert followed by a window without changes is
  * dropped.
  */
-function isWorthKeeping(fight: Fight, clock: FightClock): boolean {
-  return fight.count > 1 || !isQuiet(fight, clock);
+function isWorthKeeping(fight: Fight, context: FightContext): boolean {
+  return fight.count > 1 || !isQuiet(fight, context);
 }
 
 function countRevert(
   before: Fight | undefined,
   change: Omit<ForeignChange, "path">,
-  clock: FightClock,
+  context: FightContext,
 ): Fight {
-  const { nowMs } = clock;
-  const budgetState = spendBudget(before, clock);
+  const { nowMs } = context;
+  const budgetState = spendBudget(before, context);
   return {
     ...budgetState,
     managers: joinManagers(before?.managers ?? [], change.managers),
@@ -132,10 +132,10 @@ function countRevert(
 /** Counts one revert against the budget, which resets after a window without changes. */
 function spendBudget(
   before: Fight | undefined,
-  clock: FightClock,
+  context: FightContext,
 ): Pick<Fight, "recentMs" | "delayedCount"> {
-  const { rules, nowMs } = clock;
-  const isBudgetReset = before === undefined || isQuiet(before, clock);
+  const { rules, nowMs } = context;
+  const isBudgetReset = before === undefined || isQuiet(before, context);
   if (!isBudgetReset && before.delayedCount !== undefined) {
     return { recentMs: [], delayedCount: before.delayedCount + 1 };
   }

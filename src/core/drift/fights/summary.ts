@@ -1,6 +1,6 @@
 import {
   type Fight,
-  type FightClock,
+  type FightContext,
   isContested,
   nextRevertMs,
   type ObjectFights,
@@ -44,7 +44,7 @@ type FightState = "in-budget" | "contested" | "stopped" | "quiet" | "again" | "l
 /** The reason why each path is no longer enforced. The empty path means the whole object. */
 export type UnenforcedPaths = ReadonlyMap<string, string>;
 
-interface SummaryOptions extends FightClock {
+interface SummaryOptions extends FightContext {
   readonly unenforced?: UnenforcedPaths;
 }
 
@@ -64,11 +64,12 @@ export function listFights(
     [...paths]
       .filter(([, fight]) => fight.count > 1)
       .map(
-        ([path, fight]) => [path, listFight({ path, fight, objectNextRevertMs }, options)] as const,
+        ([path, fight]) =>
+          [path, toListedFight({ path, fight, objectNextRevertMs }, options)] as const,
       ),
   );
   if (whole?.hasExhaustedBudget === true) {
-    const row = listFight({ path: "", fight: whole, objectNextRevertMs }, objectOptions);
+    const row = toListedFight({ path: "", fight: whole, objectNextRevertMs }, objectOptions);
     rows.set("", isAllStopped(paths, options) ? { ...row, nextRevertMs: undefined } : row);
   }
   return [...rows.values()];
@@ -79,12 +80,14 @@ function isAllStopped(paths: ObjectFights["paths"], options: SummaryOptions): bo
   const driftedFights = [...paths.values()].filter((fight) => fight.isDrifted);
   return (
     driftedFights.length > 0 &&
-    driftedFights.every((fight) => isContested(fight, options) && isStopped(fight, options))
+    driftedFights.every(
+      (fight) => isContested(fight, options) && stopsWhenContested(fight, options),
+    )
   );
 }
 
 /** Whether reverts stop once this path is contested. */
-function isStopped(fight: Fight, { rules }: SummaryOptions): boolean {
+function stopsWhenContested(fight: Fight, { rules }: SummaryOptions): boolean {
   return rules.onBudget === "stop" && !fight.isNeverStopped;
 }
 
@@ -94,7 +97,7 @@ interface FightAtPath {
   readonly objectNextRevertMs: number | undefined;
 }
 
-function listFight(entry: FightAtPath, options: SummaryOptions): ListedFight {
+function toListedFight(entry: FightAtPath, options: SummaryOptions): ListedFight {
   const { path, fight } = entry;
   const { managers, count, firstMs, lastMs } = fight;
   const unenforcedReason = options.unenforced?.get("") ?? options.unenforced?.get(path);
@@ -104,13 +107,13 @@ function listFight(entry: FightAtPath, options: SummaryOptions): ListedFight {
     return { ...common, ...NOT_CONTESTED, state: uncontestedState(fight) };
   }
   const nextMs = Math.max(nextRevertMs(fight, options.rules), entry.objectNextRevertMs ?? 0);
-  const isPaused = isStopped(fight, options);
+  const isStopped = stopsWhenContested(fight, options);
   return {
     ...common,
     isContested: true,
-    state: isPaused ? "stopped" : "contested",
-    isStopped: isPaused,
-    nextRevertMs: fight.isDrifted && !isPaused ? nextMs : undefined,
+    state: isStopped ? "stopped" : "contested",
+    isStopped,
+    nextRevertMs: fight.isDrifted && !isStopped ? nextMs : undefined,
     endsMs: fight.isDrifted ? undefined : fight.lastActivityMs + options.rules.windowMs,
   };
 }

@@ -26,8 +26,11 @@ export function planObjectRelease(input: ReleaseInput): readonly Operation[] {
   const { live } = input;
   const operations = [...removeControlKeys(live), ...removeOwnEntries(input)];
   if (operations.length === 0) return [];
-  const value = resourceVersionOf(live);
-  return [...operations, { op: "replace", path: "/metadata/resourceVersion", value }];
+  const resourceVersion = resourceVersionOf(live);
+  return [
+    ...operations,
+    { op: "replace", path: "/metadata/resourceVersion", value: resourceVersion },
+  ];
 }
 
 /**
@@ -67,11 +70,11 @@ function metadataPointer(field: "labels" | "annotations"): (key: string) => stri
  * with unparsable fields is removed too.
  */
 function removeOwnEntries({ live, managers, time }: ReleaseInput): readonly Operation[] {
-  const list = listAt(live, "metadata", "managedFields");
-  const ownEntries = list.filter((raw) => isLockstepEntry(raw, managers));
+  const rawEntries = listAt(live, "metadata", "managedFields");
+  const ownEntries = rawEntries.filter((raw) => isLockstepEntry(raw, managers));
   if (ownEntries.length === 0) return [];
   const markers = readManagerEntries(live).entries.filter(isReleaseMarker);
-  const others = list.filter(
+  const others = rawEntries.filter(
     (raw) => !ownEntries.includes(raw) && !markers.some((marker) => marker.raw === raw),
   );
   const releaseMarker = renderReleaseMarker(textAt(ownEntries[0], "apiVersion") ?? "", time);

@@ -95,12 +95,15 @@ export function planTransfer(input: TransferInput): TransferPlan {
   ]);
   const newOwnEntry = updatedOwnEntry(ownEntry, transferredPaths, input);
   if (newOwnEntry === undefined) return { patch: [], skipped };
-  const list = replaceEntries(input.live, [
+  const rawEntries = replaceEntries(input.live, [
     ...entryChanges,
     { raw: ownEntry?.raw, after: newOwnEntry },
   ]);
   return {
-    patch: guardedPatch(input.live, ownEntry === undefined ? [newOwnEntry, ...list] : list),
+    patch: guardedPatch(
+      input.live,
+      ownEntry === undefined ? [newOwnEntry, ...rawEntries] : rawEntries,
+    ),
     skipped,
   };
 }
@@ -141,11 +144,11 @@ function ownEntryVersion(
   { apiVersion, live }: TransferInput,
 ): string {
   if (ownEntry === undefined || ownEntry.apiVersion === apiVersion) return apiVersion;
-  const canMove =
+  const canSwitchVersion =
     !isBuiltInKind(live) &&
     live["apiVersion"] === apiVersion &&
     leavesOf(ownEntry.fields).every((path) => resolvePath(live, path).kind !== "missing");
-  return canMove ? apiVersion : ownEntry.apiVersion;
+  return canSwitchVersion ? apiVersion : ownEntry.apiVersion;
 }
 
 /** Lockstep's entry after the transfer, or `undefined` if it does not change. */

@@ -5,7 +5,7 @@ import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { redactStored, withoutSetItem } from "../../report/documents/redaction.ts";
 import type { DriftStatus, StackStatus } from "../../report/documents/status-document.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../adopt/adoption.ts";
-import { findComputedReason } from "../adopt/eligibility.ts";
+import { findComputedFieldReason } from "../adopt/eligibility.ts";
 import { followPath } from "../adopt/paths.ts";
 import { parsePath } from "../ownership/fields/path.ts";
 
@@ -20,14 +20,14 @@ const HIDDEN = "(hidden)";
 export class PrivateValues {
   readonly #manifests: readonly Manifest[];
   readonly #secrets: SecretValues;
-  readonly #variables: readonly string[];
-  readonly #statuses = new WeakMap<StackStatus, StackStatus>();
+  readonly #variableValues: readonly string[];
+  readonly #maskedStatusCache = new WeakMap<StackStatus, StackStatus>();
 
   /** @param manifests Sorted by key. */
   constructor(manifests: readonly Manifest[], secrets: SecretValues, variables: readonly string[]) {
     this.#manifests = manifests;
     this.#secrets = secrets;
-    this.#variables = variables.filter(({ length }) => length >= VARIABLE_LENGTH_MIN);
+    this.#variableValues = variables.filter(({ length }) => length >= VARIABLE_LENGTH_MIN);
   }
 
   /**
@@ -40,8 +40,8 @@ export class PrivateValues {
     if (strings.some((text) => this.#secrets.mask(text) !== text)) return "encrypted";
     if (this.#secrets.isPasted(live, desired)) return "credential";
     const manifest = this.#manifests[indexOfKey(this.#manifests, objectKey(id))];
-    const computedReason = manifest && findComputedReason(manifest, path);
-    const containedVariables = this.#variables.filter((value) =>
+    const computedReason = manifest && findComputedFieldReason(manifest, path);
+    const containedVariables = this.#variableValues.filter((value) =>
       strings.some((text) => text.includes(value)),
     );
     if (computedReason !== undefined || containedVariables.length === 0) return computedReason;
@@ -64,14 +64,15 @@ export class PrivateValues {
    * variables.
    */
   hideInBlockers(status: StackStatus): StackStatus {
-    if (this.#variables.length === 0) return status;
-    const hidden = this.#statuses.get(status) ?? mapBlockers(status, (text) => this.#hide(text));
-    this.#statuses.set(status, hidden);
+    if (this.#variableValues.length === 0) return status;
+    const hidden =
+      this.#maskedStatusCache.get(status) ?? mapBlockers(status, (text) => this.#hide(text));
+    this.#maskedStatusCache.set(status, hidden);
     return hidden;
   }
 
   #hide(text: string): string {
-    return this.#variables.reduce((masked, value) => masked.replaceAll(value, HIDDEN), text);
+    return this.#variableValues.reduce((masked, value) => masked.replaceAll(value, HIDDEN), text);
   }
 }
 

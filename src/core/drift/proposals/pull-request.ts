@@ -39,7 +39,7 @@ interface PullRequestContent {
     readonly path: string;
     readonly branch: string;
     /** The URL of its web page, if known. */
-    readonly page: string | undefined;
+    readonly url: string | undefined;
   };
   /** The forge's limit on the length of a body, in characters. */
   readonly bodyMax: number;
@@ -56,8 +56,8 @@ export function renderPullRequest(content: PullRequestContent): RenderedPullRequ
     count === 0
       ? `Report ${countText(adoption.refused.length, "change")} made in ${cluster} to stack ${stack}`
       : `Adopt ${countText(count, "change")} made in ${cluster} into stack ${stack}`;
-  const bodies = ROW_LIMITS.map((rows) =>
-    (count === 0 ? renderReportBody : renderBody)(content, rows),
+  const bodies = ROW_LIMITS.map((rowLimit) =>
+    (count === 0 ? renderReportBody : renderBody)(content, rowLimit),
   );
   const body = bodies.find((text) => text.length <= content.bodyMax) ?? bodies.at(-1) ?? "";
   const lines = (count === 0 ? adoption.refused.slice(0, ROW_LIMITS[0]) : adoption.edited).map(
@@ -69,27 +69,27 @@ export function renderPullRequest(content: PullRequestContent): RenderedPullRequ
 }
 
 /** The body of a pull request with edits: the changes first, then how to respond to them. */
-function renderBody(content: PullRequestContent, rows: number): string {
+function renderBody(content: PullRequestContent, rowLimit: number): string {
   const { adoption, report } = content;
   const refusedCount = adoption.refused.length;
   return `${[
     renderIntro(content),
-    ...markdownSection("Changes", renderTable(editedTable(content), rows)),
+    ...markdownSection("Changes", renderTable(editedTable(content), rowLimit)),
     ...renderDeferred(content),
     ...markdownSection("What to do", [renderChoices(content)]),
     `These values come from the cluster, so review them like an untrusted contribution: never merge automatically, and let CI treat the branch as untrusted. The full drift report is ${linkTo(report)} on branch ${markdownCode(report.branch)}.`,
     ...markdownSection(
       `Not included: ${countText(refusedCount, "more difference")}`,
-      renderTable(unadoptedTable(adoption), rows),
+      renderTable(unadoptedTable(adoption), rowLimit),
     ),
   ].join("\n\n")}\n`;
 }
 
-function renderReportBody(content: PullRequestContent, rows: number): string {
+function renderReportBody(content: PullRequestContent, rowLimit: number): string {
   const { adoption, report, stack, cluster } = content;
   return `${[
     `Stack ${markdownCode(stack)} was changed in cluster ${markdownCode(cluster)}, and Lockstep has no edit to propose. This pull request holds only the drift report.`,
-    ...markdownSection("Changes", renderTable(unadoptedTable(adoption), rows)),
+    ...markdownSection("Changes", renderTable(unadoptedTable(adoption), rowLimit)),
     ...renderDeferred(content),
     ...markdownSection("What to do", [
       "- To keep a change, commit it yourself.\n- **Close** or **merge** to acknowledge the report. Neither changes the cluster, and the same changes open no new pull request.",
@@ -98,8 +98,8 @@ function renderReportBody(content: PullRequestContent, rows: number): string {
   ].join("\n\n")}\n`;
 }
 
-function linkTo({ path, page }: PullRequestContent["report"]): string {
-  return page === undefined ? markdownCode(path) : `[${markdownCode(path)}](${page})`;
+function linkTo({ path, url }: PullRequestContent["report"]): string {
+  return url === undefined ? markdownCode(path) : `[${markdownCode(path)}](${url})`;
 }
 
 function renderIntro(content: PullRequestContent): string {
@@ -128,8 +128,10 @@ function renderChoices(content: PullRequestContent): string {
   const revertedCount = countReverted(content);
   const reapplyNote =
     revertedCount === 0 ? "" : " Lockstep then reapplies the values that it reverted.";
-  const isOpen = revertedCount < content.adoption.edited.length;
-  const remainingDriftNote = isOpen ? " Values that were not reverted remain as drift." : "";
+  const hasUnrevertedChanges = revertedCount < content.adoption.edited.length;
+  const remainingDriftNote = hasUnrevertedChanges
+    ? " Values that were not reverted remain as drift."
+    : "";
   return [
     `- **Merge** to adopt the cluster's values into Git.${reapplyNote}`,
     `- **Close** to keep the values in Git. The same changes are not proposed again.${remainingDriftNote}`,
@@ -184,11 +186,13 @@ function renderUnadoptedReason({ reason, file, line }: UnadoptedDrift<ProposedDr
   return `${explainUnadopted(reason)}${where}`;
 }
 
-function renderTable(table: MarkdownTable, rows: number): readonly string[] {
-  return markdownTable(table, rows, (more) =>
-    more === 0
+function renderTable(table: MarkdownTable, rowLimit: number): readonly string[] {
+  return markdownTable(table, rowLimit, (omittedCount) =>
+    omittedCount === 0
       ? []
-      : [`${countText(more, "more row")} ${more === 1 ? "does" : "do"} not fit here.`],
+      : [
+          `${countText(omittedCount, "more row")} ${omittedCount === 1 ? "does" : "do"} not fit here.`,
+        ],
   );
 }
 
@@ -207,17 +211,17 @@ export function planNewest(
   request: AdoptionRequest<ProposedDrift>,
   budget: ProposalBudget,
 ): NewestAdoption {
-  const all = planAdoption(request);
-  const newest = all.edited.map(({ drift }) => drift).toReversed();
+  const fullAdoption = planAdoption(request);
+  const newestFirst = fullAdoption.edited.map(({ drift }) => drift).toReversed();
   const deferredCount =
-    all.edited.length -
-    takeFitting(newest.slice(0, budget.count), budget.bytes, serializeAtMaxSize).length;
-  if (deferredCount === 0) return { adoption: all, deferredCount };
-  const chosen = new Set(all.edited.slice(deferredCount).map(({ drift }) => drift));
+    fullAdoption.edited.length -
+    takeFitting(newestFirst.slice(0, budget.count), budget.bytes, serializeAtMaxSize).length;
+  if (deferredCount === 0) return { adoption: fullAdoption, deferredCount };
+  const chosen = new Set(fullAdoption.edited.slice(deferredCount).map(({ drift }) => drift));
   const drifts = request.drifts.filter((drift) => chosen.has(drift));
   const adoption = planAdoption({ ...request, drifts });
   return {
-    adoption: { ...adoption, refused: [...all.refused, ...adoption.refused] },
+    adoption: { ...adoption, refused: [...fullAdoption.refused, ...adoption.refused] },
     deferredCount,
   };
 }

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { takeFitting, utf8Size } from "../../model/base/encoding.ts";
-import { canonicalText, type Json, parseJsonText } from "../../model/object/json.ts";
+import { canonicalText, type Json, parseStrictJson } from "../../model/object/json.ts";
 import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { unadoptedReason } from "../../report/documents/published-schemas.ts";
 import {
@@ -87,13 +87,13 @@ export function serializeProposals({ proposals, notes }: StoredProposals): strin
   ) {
     return "";
   }
-  const newest = proposals.toReversed();
-  const ranked = newest.toSorted((a, b) => rankOf(b) - rankOf(a));
+  const newestFirst = proposals.toReversed();
+  const ranked = newestFirst.toSorted((a, b) => rankOf(b) - rankOf(a));
   const budget = SERIALIZED_LENGTH_MAX - JSON.stringify({ notes, offers: [] }).length;
   const kept = new Set(takeFitting(ranked, budget, serializeProposal));
   return JSON.stringify({
     notes,
-    offers: proposals.filter((each) => kept.has(each)).map(toStoredProposal),
+    offers: proposals.filter((entry) => kept.has(entry)).map(toStoredProposal),
   });
 }
 
@@ -149,9 +149,11 @@ function serializeProposal(proposal: ProposedChange): string {
  * Parses the stored text. Users can edit the ConfigMap, so malformed entries and values that may
  * not be proposed are dropped.
  */
-export function parseProposals(text: string): StoredProposals {
-  const hasValidLength = text !== "" && text.length <= SERIALIZED_LENGTH_MAX;
-  const parsed = storedProposals.safeParse(hasValidLength ? parseJsonText(text)?.value : undefined);
+export function parseProposals(stored: string): StoredProposals {
+  const hasValidLength = stored !== "" && stored.length <= SERIALIZED_LENGTH_MAX;
+  const parsed = storedProposals.safeParse(
+    hasValidLength ? parseStrictJson(stored)?.value : undefined,
+  );
   if (!parsed.success) return { proposals: [], notes: EMPTY_PULL_REQUEST_RECORD };
   const { notes, offers } = parsed.data;
   return { proposals: offers.flatMap(parseProposal).slice(-TRACKED_PROPOSALS_MAX), notes };
@@ -161,12 +163,12 @@ function toStoredProposal({
   drift,
   ...proposalFields
 }: ProposedChange): z.input<typeof storedProposal> {
-  const { id, class: kind, path, desired, live, manager, withheld } = drift;
+  const { id, class: driftClass, path, desired, live, manager, withheld } = drift;
   return {
     id: objectKey(id),
     // A withheld change is stored with the class `missing`, which earlier releases skip. They would
     // otherwise read an entry without values as a removal.
-    ...(withheld === undefined ? { class: kind } : { class: "missing", withheld }),
+    ...(withheld === undefined ? { class: driftClass } : { class: "missing", withheld }),
     path,
     ...(desired === undefined ? {} : { desired: canonicalText(desired) }),
     ...(live === undefined ? {} : { live: canonicalText(live) }),
@@ -175,20 +177,20 @@ function toStoredProposal({
   };
 }
 
-function readValue(text: string | undefined): Json | undefined {
-  return text === undefined ? undefined : parseJsonText(text)?.value;
+function readValue(stored: string | undefined): Json | undefined {
+  return stored === undefined ? undefined : parseStrictJson(stored)?.value;
 }
 
-function parseProposal(text: unknown): readonly ProposedChange[] {
-  const { data: each } = storedProposal.safeParse(text);
-  const id = each === undefined ? undefined : parseObjectId(each.id);
-  if (each === undefined || id === undefined) return [];
-  const { id: _, class: kind, path, manager, withheld, ...remainingFields } = each;
+function parseProposal(stored: unknown): readonly ProposedChange[] {
+  const { data: entry } = storedProposal.safeParse(stored);
+  const id = entry === undefined ? undefined : parseObjectId(entry.id);
+  if (entry === undefined || id === undefined) return [];
+  const { id: _, class: driftClass, path, manager, withheld, ...remainingFields } = entry;
   const { desired: desiredText, live: liveText, ...proposalFields } = remainingFields;
   const [desired, live] = [desiredText, liveText].map(readValue);
   // Invalid JSON would otherwise be read as a removal, and propose to delete the field from Git.
   if ((live === undefined) !== (liveText === undefined)) return [];
-  const drift = { id, class: kind, path, desired, live, manager };
+  const drift = { id, class: driftClass, path, desired, live, manager };
   if (withheld !== undefined && isReportable(drift)) {
     const withheldDrift: ProposedDrift = {
       ...drift,

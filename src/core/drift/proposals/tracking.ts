@@ -163,7 +163,7 @@ export function applyPullRequestState(
     return proposals;
   }
   const isDeclined = pullRequest.state !== "open";
-  return mapChanged(proposals, (proposal) =>
+  return mapOrReuse(proposals, (proposal) =>
     proposal.pullRequest === pullRequest.number && proposal.isDeclined !== isDeclined
       ? { ...proposal, isDeclined }
       : proposal,
@@ -172,7 +172,7 @@ export function applyPullRequestState(
 
 /** Replaces `OPENING` with the number of the new pull request. */
 export function setOpenedNumber(proposals: ProposalList, number: number): ProposalList {
-  return mapChanged(proposals, (proposal) =>
+  return mapOrReuse(proposals, (proposal) =>
     proposal.pullRequest === OPENING ? { ...proposal, pullRequest: number } : proposal,
   );
 }
@@ -188,7 +188,7 @@ export function assignPullRequest(
   number: number,
   proposed: ReadonlySet<string>,
 ): ProposalList {
-  return mapChanged(proposals, (proposal) => {
+  return mapOrReuse(proposals, (proposal) => {
     const isInThisPullRequest = proposal.pullRequest === number || proposal.pullRequest === OPENING;
     const otherNumber = isInThisPullRequest ? 0 : proposal.pullRequest;
     const next = proposed.has(driftIdentity(proposal.drift)) ? number : otherNumber;
@@ -206,7 +206,7 @@ export function markReported(
   number: number,
   reported: ReadonlySet<string>,
 ): ProposalList {
-  return mapChanged(proposals, (proposal) =>
+  return mapOrReuse(proposals, (proposal) =>
     proposal.reportedIn === undefined && reported.has(driftIdentity(proposal.drift))
       ? { ...proposal, reportedIn: number }
       : proposal,
@@ -219,7 +219,7 @@ export function dropProposals(proposals: ProposalList, dropped: ReadonlySet<stri
     : proposals.filter(({ drift }) => !dropped.has(driftIdentity(drift)));
 }
 
-function mapChanged(
+function mapOrReuse(
   proposals: ProposalList,
   change: (proposal: ProposedChange) => ProposedChange,
 ): ProposalList {

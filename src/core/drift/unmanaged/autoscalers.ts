@@ -70,12 +70,15 @@ function hasNumber(value: Json | undefined): boolean {
 }
 
 export function isAutoscaler(id: ObjectId, configured?: readonly AutoscalerEntry[]): boolean {
-  return usesScale(id) || autoscalerEntries(configured).some(({ kind }) => kind === kindKey(id));
+  return (
+    usesScaleSubresource(id) ||
+    autoscalerEntries(configured).some(({ kind }) => kind === kindKey(id))
+  );
 }
 
 const SCALE_SUBRESOURCE_KINDS = Object.values(AUTOSCALERS);
 
-function usesScale(id: ObjectId): boolean {
+function usesScaleSubresource(id: ObjectId): boolean {
   return SCALE_SUBRESOURCE_KINDS.some(({ group, kind }) => kind === id.kind && group === id.group);
 }
 
@@ -112,7 +115,7 @@ export function indexAutoscalers(
  */
 function findScaleTarget(body: JsonObject): ObjectKey | undefined {
   const id = idOf(body);
-  if (!usesScale(id)) return undefined;
+  if (!usesScaleSubresource(id)) return undefined;
   const target = objectAt(body, "spec", "scaleTargetRef");
   const name = textAt(target, "name");
   const isKeda = id.kind === AUTOSCALERS.keda.kind;

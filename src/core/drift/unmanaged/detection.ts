@@ -31,7 +31,7 @@ export interface UnmanagedPathInputs {
   /** The autoscalers in Git and in the cluster, by target. See `indexAutoscalers`. */
   readonly autoscalers: ReadonlyMap<ObjectKey, readonly Scaler[]>;
   /** Namespaces in which live autoscalers cannot be listed, with the reason. */
-  readonly listFailed: ReadonlyMap<string, string>;
+  readonly autoscalerListErrors: ReadonlyMap<string, string>;
   readonly ignore: readonly IgnoreRule[];
   readonly nowMs: number;
   /** The `specReplicasPath` of each CRD's scale subresource, as a pointer, by `Kind.group`. */
@@ -44,9 +44,9 @@ export interface UnmanagedPathInputs {
  * an apply.
  */
 interface AtomicAncestor {
-  readonly rule: string;
+  readonly ignoredPath: string;
   /** The atomic field's path, as `formatPath` writes it. */
-  readonly location: string;
+  readonly ancestorPath: string;
   /**
    * The field is a list whose items can be matched by name, so the live value can be copied
    * instead.
@@ -56,12 +56,12 @@ interface AtomicAncestor {
 
 export interface UnmanagedPaths {
   readonly paths: readonly UnmanagedPath[];
-  readonly atomic: readonly AtomicAncestor[];
+  readonly atomicAncestors: readonly AtomicAncestor[];
   /** Autoscaled paths that Lockstep reverts anyway, because `ownership.strict` is set. */
-  readonly overruled?: readonly UnmanagedPath[];
+  readonly strictlyReverted?: readonly UnmanagedPath[];
 }
 
-const NO_UNMANAGED_PATHS: UnmanagedPaths = { paths: [], atomic: [] };
+const NO_UNMANAGED_PATHS: UnmanagedPaths = { paths: [], atomicAncestors: [] };
 
 const REPLICAS_PATH = "/spec/replicas";
 
@@ -91,7 +91,7 @@ export function findUnmanagedPaths(
 ): UnmanagedPaths {
   const rules = inputs.ignore.filter((rule) => appliesTo(rule, object.id, inputs.nowMs));
   const scalers = inputs.autoscalers.get(objectKey(object.id)) ?? [];
-  const autoscalerListFailed = inputs.listFailed.has(object.id.namespace);
+  const autoscalerListFailed = inputs.autoscalerListErrors.has(object.id.namespace);
   const controllerPaths = [
     ...findInjectedPaths(object.id, object.body),
     ...findFilledPlaceholders(object, inputs.ownership),
@@ -120,7 +120,7 @@ function unmanagedPathsOf(object: UnmanagedSubject, objectInputs: ObjectInputs):
   const owned = entries.map((entry) => entry.fields).reduce(unionSets, EMPTY_SET);
   const atomic = ignored.flatMap((each) => findAtomicAncestors(each, { owned, body: object.body }));
   const effectiveIgnored = ignored.flatMap((each): readonly UnmanagedPath[] => {
-    const atomicAncestors = atomic.filter(({ rule }) => rule === each.path);
+    const atomicAncestors = atomic.filter(({ ignoredPath }) => ignoredPath === each.path);
     if (atomicAncestors.length === 0) return [each];
     return atomicAncestors.every(({ hasNamedItems }) => hasNamedItems)
       ? [{ ...each, kind: "copied" }]
@@ -130,15 +130,15 @@ function unmanagedPathsOf(object: UnmanagedSubject, objectInputs: ObjectInputs):
   const effectiveAutoscaled = objectInputs.isStrict
     ? autoscaled.filter(({ path }) => path === REPLICAS_PATH)
     : autoscaled;
-  const overruled = autoscaled.filter(
+  const strictlyReverted = autoscaled.filter(
     (each) =>
       !effectiveAutoscaled.includes(each) &&
       !effectiveIgnored.some(({ path }) => matchesPattern(path, each.path)),
   );
   return {
     paths: [...effectiveIgnored, ...effectiveAutoscaled, ...controllerPaths],
-    ...(overruled.length > 0 && { overruled }),
-    atomic: atomic.filter(({ hasNamedItems }) => !hasNamedItems),
+    ...(strictlyReverted.length > 0 && { strictlyReverted }),
+    atomicAncestors: atomic.filter(({ hasNamedItems }) => !hasNamedItems),
   };
 }
 
@@ -232,7 +232,7 @@ function findAtomicAncestors(
     const isByName = /^(?:\*$|\[name=)/.test(patternSegments[leaf.length + 1] ?? "");
     const hasNamedItems =
       isByName && isJsonList(found.value) && itemsByName(found.value) !== undefined;
-    return [{ rule: path, location: leafPointer, hasNamedItems }];
+    return [{ ignoredPath: path, ancestorPath: leafPointer, hasNamedItems }];
   });
 }
 

@@ -20,8 +20,11 @@ export function findReplacedPorts(
   { body, live }: PlaceholderSubject,
 ): readonly UnmanagedPath[] {
   if (live === undefined || kindKey(id) !== "Service") return [];
-  const numbers = new Set(listAt(live, "spec", "ports").map((each) => valueAt(each, "port")));
-  if (listAt(body, "spec", "ports").every((each) => numbers.has(valueAt(each, "port")))) return [];
+  const livePortNumbers = new Set(
+    listAt(live, "spec", "ports").map((each) => valueAt(each, "port")),
+  );
+  if (listAt(body, "spec", "ports").every((each) => livePortNumbers.has(valueAt(each, "port"))))
+    return [];
   const isReplaced = readManagerEntries(live).entries.some(({ manager, fields }) => {
     const ports = manager === "flagger" ? nodeAt(fields, PORTS) : undefined;
     const items = ports === undefined ? [] : sortedNodes(ports.children);

@@ -35,11 +35,12 @@ export function findFilledPlaceholders(
   rules: OwnershipRules | undefined,
 ): readonly UnmanagedPath[] {
   const kind = kindKey(idOf(body));
-  const hasDataFromBoth = kind === "Secret" && dataWriters.length > 0 && !declaresNoData(body);
-  const pattern = hasDataFromBoth || declaresNoData(body) ? "/data/*" : CA_BUNDLE_PATHS.get(kind);
+  const hasGitAndFilledData = kind === "Secret" && dataWriters.length > 0 && !declaresNoData(body);
+  const pattern =
+    hasGitAndFilledData || declaresNoData(body) ? "/data/*" : CA_BUNDLE_PATHS.get(kind);
   if (pattern === undefined || live === undefined || rules === undefined) return [];
   const entries = readManagerEntries(live).entries.filter(
-    ({ manager }) => !hasDataFromBoth || dataWriters.includes(manager),
+    ({ manager }) => !hasGitAndFilledData || dataWriters.includes(manager),
   );
   return entries.flatMap((entry) =>
     leavesOf(entry.fields).flatMap((leaf): readonly UnmanagedPath[] => {

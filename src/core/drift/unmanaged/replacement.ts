@@ -46,8 +46,10 @@ export function replaceUnmanaged(
   // Whether to keep a map that became empty. In a custom resource, omitting it could make the
   // server remove other managers' fields in it too.
   function keepsEmpty(cursor: Cursor): boolean {
-    const isLive = shape === undefined || cursor.shape !== undefined;
-    return isLive && !isBuiltInKind(body) && formatPath(cursor.path.slice(0, 1)) !== "/metadata";
+    const mayExistLive = shape === undefined || cursor.shape !== undefined;
+    return (
+      mayExistLive && !isBuiltInKind(body) && formatPath(cursor.path.slice(0, 1)) !== "/metadata"
+    );
   }
   const walk: Walk = { unmanagedValues, choose, unmanaged, keepsEmpty };
   const replaced = replaceFields(body, { path: [], partialMatches, shape, keys: NO_KEYS }, walk);
@@ -99,8 +101,8 @@ function replaceFields(value: JsonObject, cursor: Cursor, walk: Walk): JsonObjec
     const fieldValue = valueAt(value, name) ?? null;
     const element: PathElement = { kind: "field", name };
     const next = cursor.keys.has(name) ? undefined : stepInto(cursor, element);
-    const changed = next === undefined ? fieldValue : replaceAt(fieldValue, next, walk);
-    return changed === undefined ? [] : [[name, changed]];
+    const replacedValue = next === undefined ? fieldValue : replaceAt(fieldValue, next, walk);
+    return replacedValue === undefined ? [] : [[name, replacedValue]];
   });
   const isEmptied = kept.length === 0 && names.length > 0;
   return isEmptied && !walk.keepsEmpty(cursor) ? undefined : Object.fromEntries(kept);
@@ -113,8 +115,9 @@ function replaceItems(
 ): readonly Json[] | undefined {
   const kept = list.flatMap((item) => {
     const element = itemElementOf(item, cursor);
-    const changed = element === undefined ? item : replaceAt(item, stepInto(cursor, element), walk);
-    return changed === undefined ? [] : [changed];
+    const replacedValue =
+      element === undefined ? item : replaceAt(item, stepInto(cursor, element), walk);
+    return replacedValue === undefined ? [] : [replacedValue];
   });
   return kept.length === 0 && list.length > 0 ? undefined : kept;
 }

@@ -12,7 +12,7 @@ import { replaceUnmanaged, type UnmanagedValue } from "./replacement.ts";
  */
 export function warnOfUnmanagedPaths(
   { id, location }: Manifest,
-  { atomic, overruled = [] }: UnmanagedPaths,
+  { atomicAncestors, strictlyReverted = [] }: UnmanagedPaths,
   unmanagedValues: readonly UnmanagedValue[],
 ): readonly Warning[] {
   const where = formatLocation(location);
@@ -27,11 +27,11 @@ export function warnOfUnmanagedPaths(
           : `${unmanagedPath.controllerOrRule} sets it; ${unmanagedPath.advice ?? "remove it from the manifest"}`;
       return `${subject} is applied only when the object is created: ${reason}`;
     });
-  const atomicMessages = atomic.map(
-    ({ rule, location: ancestorPath }) =>
-      `ignoring ${readablePath(rule)} has no effect on ${object}: ${readablePath(ancestorPath)} is an atomic field; ignore the whole field`,
+  const atomicMessages = atomicAncestors.map(
+    ({ ignoredPath, ancestorPath }) =>
+      `ignoring ${readablePath(ignoredPath)} has no effect on ${object}: ${readablePath(ancestorPath)} is an atomic field; ignore the whole field`,
   );
-  const strictMessages = overruled.map(
+  const strictMessages = strictlyReverted.map(
     ({ path, controllerOrRule }) =>
       `ownership.strict reverts what ${controllerOrRule} sets on ${object}: to keep it, add an ignore rule for ${path}`,
   );
@@ -42,10 +42,10 @@ export function warnOfUnmanagedPaths(
 
 /** Warns about namespaces whose autoscalers cannot be listed. */
 export function warnOfUnlistedAutoscalers(
-  listFailed: ReadonlyMap<string, string>,
+  listErrors: ReadonlyMap<string, string>,
 ): readonly Warning[] {
   const kind = kindKey(AUTOSCALERS.horizontal);
-  return [...listFailed].map(([namespace, reason]) => ({
+  return [...listErrors].map(([namespace, reason]) => ({
     where: `${kind}/${namespace}`,
     what: `cannot list autoscalers (${reason}): unless the autoscaler is in Git, replicas are preserved only where kube-controller-manager scaled them`,
   }));
@@ -63,7 +63,12 @@ export function warnOfAutoscaledReplicas(
     manifests.map(({ body }) => body),
     configured,
   );
-  const inputs = { autoscalers, listFailed: new Map<string, string>(), ignore: [], nowMs: 0 };
+  const inputs = {
+    autoscalers,
+    autoscalerListErrors: new Map<string, string>(),
+    ignore: [],
+    nowMs: 0,
+  };
   return manifests.flatMap((manifest) => {
     const { id, body } = manifest;
     const unmanaged = findUnmanagedPaths({ id, body, live: undefined }, inputs);

@@ -17,7 +17,7 @@ export const OVERRIDE_FILE = /(?:^|\/)\.argocd-source(?:-[^/]+)?\.yaml$/;
 /** Argo CD ignores these keys in an override file. */
 const IGNORED_KEYS: ReadonlySet<string> = new Set(["chart", "path", "repoURL", "targetRevision"]);
 
-const DESTINATIONS: ReadonlyMap<string, string> = new Map([
+const NEW_LOCATION_BY_KEY: ReadonlyMap<string, string> = new Map([
   ["kustomize", "kustomization.yaml"],
   ["helm", "a values file or the stack's helm settings"],
   ["directory", ".lockstepignore"],
@@ -33,7 +33,8 @@ export function checkOverrideFile(path: string, text: string): readonly Problem[
     .filter(([key, value]) => !IGNORED_KEYS.has(key) && hasSetting(value))
     .map(([key]) => key);
   if (keys.length === 0 && document?.isBroken !== true) return [];
-  const destination = keys.flatMap((key) => DESTINATIONS.get(key) ?? [])[0] ?? "the manifests";
+  const destination =
+    keys.flatMap((key) => NEW_LOCATION_BY_KEY.get(key) ?? [])[0] ?? "the manifests";
   return [
     {
       where: path,

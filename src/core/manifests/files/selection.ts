@@ -113,7 +113,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
     target.kind === "file" ? [{ path, entry: target.entry }] : [],
   );
   const builtFolderPaths = builtFolders(files, options);
-  const { kustomizations, others } = findBuilds(files, builtFolderPaths, options);
+  const { kustomizations, others: otherBuildFiles } = findBuilds(files, builtFolderPaths, options);
   const limitErrors = [
     ...checkLimit(files.filter(isManifest).length, FILES_MAX, "files"),
     ...checkLimit(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
@@ -124,7 +124,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   const fault = "the kustomization in a parent folder does not refer to this one";
   const builds = [
     ...files.filter(({ path }) => KUSTOMIZATION_FILE.test(path) && roots.includes(folderOf(path))),
-    ...others,
+    ...otherBuildFiles,
   ];
   const buildFolders = new Set(builds.map(({ path }) => folderOf(path)));
   return {
@@ -138,7 +138,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
     unrecognized: standaloneFiles.filter(
       (file) => !isManifest(file) && !isNonManifestFile(file.path),
     ),
-    unread: [...found.flatMap(findUnreadEntries), ...unused.map((where) => ({ where, fault }))],
+    unread: [...found.flatMap(describeUnreadEntry), ...unused.map((where) => ({ where, fault }))],
     problems: found.flatMap(findLinkProblem),
   };
 }
@@ -180,7 +180,7 @@ function findBuilds(
  * Ignore rules match the path that a checkout shows (`shownAs`), not the link's target.
  */
 function walk(start: string, tree: SourceTree, options: SelectOptions): readonly WalkedEntry[] {
-  const reports = normalizeFolder(options.reportsPath);
+  const reportsFolder = normalizeFolder(options.reportsPath);
   const ignoreFiles = new Map<string, string>();
   const visitedPaths = new Set<string>();
   const found: WalkedEntry[] = [];
@@ -188,7 +188,7 @@ function walk(start: string, tree: SourceTree, options: SelectOptions): readonly
   for (const { folder, shownAs } of folders) {
     const listedEntries = tree
       .list(folder)
-      .filter(({ path }) => reports === "." || !isWithin(path, reports))
+      .filter(({ path }) => reportsFolder === "." || !isWithin(path, reportsFolder))
       .map((entry) => ({
         path: entry.path,
         kind: entry.kind,
@@ -223,7 +223,7 @@ function walk(start: string, tree: SourceTree, options: SelectOptions): readonly
   return found;
 }
 
-function findUnreadEntries({ path, target }: WalkedEntry): readonly SkippedInput[] {
+function describeUnreadEntry({ path, target }: WalkedEntry): readonly SkippedInput[] {
   if (target.kind === "submodule") return [{ where: path, fault: SUBMODULE_ERROR }];
   if (target.kind === "folder") {
     const fault = `the symlink points to a parent of the stack, or more than ${LINKED_FOLDERS_MAX} folders are linked`;

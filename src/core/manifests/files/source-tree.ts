@@ -31,8 +31,8 @@ export class SourceTree {
     const resolved: string[] = [];
     const remaining = segmentsOf(path);
     let hops = 0;
-    for (let step = remaining.shift(); step !== undefined; step = remaining.shift()) {
-      if (step !== "..") resolved.push(step);
+    for (let segment = remaining.shift(); segment !== undefined; segment = remaining.shift()) {
+      if (segment !== "..") resolved.push(segment);
       else if (resolved.pop() === undefined) return { kind: "outside" };
       const entry = this.#entries.get(resolved.join("/"));
       if (entry?.kind === "submodule") return { kind: "submodule" };
@@ -55,7 +55,7 @@ export class SourceTree {
 }
 
 function segmentsOf(path: string): string[] {
-  return path.split("/").filter((step) => step !== "" && step !== ".");
+  return path.split("/").filter((segment) => segment !== "" && segment !== ".");
 }
 
 /** One entry of a Git tree. */

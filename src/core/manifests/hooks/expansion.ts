@@ -67,7 +67,7 @@ function withPhaseName(manifest: Manifest, hook: Hook, usedKeys: Set<ObjectKey>)
   usedKeys.add(objectKey(id));
   const { generateName: _, ...metadata } = objectAt(manifest.body, "metadata") ?? {};
   const body = { ...manifest.body, metadata: { ...metadata, name: id.name } };
-  return { ...manifest, id, body, hook: { ...hook, writtenAs: objectKey(manifest.id) } };
+  return { ...manifest, id, body, hook: { ...hook, keyInGit: objectKey(manifest.id) } };
 }
 
 function findProblems(manifests: readonly Manifest[]): readonly Problem[] {

@@ -33,15 +33,20 @@ export function orderHooks(manifests: readonly Manifest[], graphEdges: readonly 
     (edge) => objectKey(edge.dependent),
   );
   const unplaced = new Map(positions.map((position) => [position.key, position]));
-  const early = new Set<ObjectKey>();
+  const hookPrerequisites = new Set<ObjectKey>();
   const stagedPositions = positions.flatMap((root) => {
     const dependencyOrder = takeWithDependencies(root, unplaced, dependencies);
     for (const { key, hook, stage } of dependencyOrder) {
-      if (root.hook !== undefined && hook === undefined && stage > root.stage) early.add(key);
+      if (root.hook !== undefined && hook === undefined && stage > root.stage)
+        hookPrerequisites.add(key);
     }
     return dependencyOrder.map((position) => ({ ...position, stage: root.stage }));
   });
-  return { stages: [...groupBy(stagedPositions, ({ stage }) => stage).values()], early, edges };
+  return {
+    stages: [...groupBy(stagedPositions, ({ stage }) => stage).values()],
+    hookPrerequisites,
+    edges,
+  };
 }
 
 function rankPositions(manifests: readonly Manifest[]): readonly RolloutPosition[] {
@@ -107,10 +112,10 @@ function findBindingEdges(edges: readonly Edge[], hooks: ReadonlySet<ObjectKey>)
   );
   return serviceAccountEdges
     .filter(({ dependent }) => hooks.has(objectKey(dependent)) && !isBinding(dependent))
-    .flatMap((use) =>
-      (bindings.get(objectKey(use.target)) ?? []).map(({ dependent: target }) =>
+    .flatMap((accountEdge) =>
+      (bindings.get(objectKey(accountEdge.target)) ?? []).map(({ dependent: target }) =>
         makeEdge({
-          dependent: use.dependent,
+          dependent: accountEdge.dependent,
           target,
           gate: { kind: "exists" },
           origin: `structure:${target.kind}`,

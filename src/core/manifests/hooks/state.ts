@@ -12,7 +12,7 @@ export interface Run {
   /** The run annotation of the Job or Pod, or its uid if it was applied without that annotation. */
   readonly id: string;
   /** Digest of the desired content that the run is for. */
-  readonly content: string;
+  readonly contentDigest: string;
   /** When the outcome was first seen; 0 until then. */
   readonly endedAtMs: number;
 }
@@ -21,9 +21,9 @@ export interface Run {
 export interface HookState {
   readonly operation: HookOperation;
   /** Digest of all desired content. */
-  readonly content: string;
+  readonly contentDigest: string;
   /** Digest of the last retry request. */
-  readonly retry: string;
+  readonly retryDigest: string;
   /** The latest run of each hook, by object key. */
   readonly runs: ReadonlyMap<string, Run>;
 }
@@ -33,17 +33,22 @@ export function hasFailed(run: Run | undefined): boolean {
 }
 
 /** Serializes the state as a header line and one line for each run, with space-separated fields. */
-export function renderHookState({ operation, content, retry, runs }: HookState): string {
+export function serializeHookState({
+  operation,
+  contentDigest,
+  retryDigest,
+  runs,
+}: HookState): string {
   const lines = [...runs].map(
-    ([key, run]) => `${key} ${run.status} ${run.id} ${run.content} ${run.endedAtMs}`,
+    ([key, run]) => `${key} ${run.status} ${run.id} ${run.contentDigest} ${run.endedAtMs}`,
   );
-  return [`${operation} ${content} ${retry}`, ...lines].join("\n");
+  return [`${operation} ${contentDigest} ${retryDigest}`, ...lines].join("\n");
 }
 
-/** Parses the result of `renderHookState`. Malformed lines are ignored. */
+/** Parses the result of `serializeHookState`. Malformed lines are ignored. */
 export function parseHookState(text: string): HookState | undefined {
   const [header = [], ...lines] = text.split("\n").map((line) => line.split(" "));
-  const [operation, content = "", retry = ""] = header;
+  const [operation, contentDigest = "", retryDigest = ""] = header;
   if (operation !== "install" && operation !== "upgrade") return undefined;
   const runs = lines.flatMap(
     ([key = "", statusText, id = "", digest = "", time]): [string, Run][] => {
@@ -51,8 +56,8 @@ export function parseHookState(text: string): HookState | undefined {
       const endedAtMs = Number(time);
       return status === undefined || Number.isNaN(endedAtMs)
         ? []
-        : [[key, { status, id, content: digest, endedAtMs }]];
+        : [[key, { status, id, contentDigest: digest, endedAtMs }]];
     },
   );
-  return { operation, content, retry, runs: new Map(runs) };
+  return { operation, contentDigest, retryDigest, runs: new Map(runs) };
 }

@@ -19,7 +19,7 @@ import { SecretValues } from "./secret-values.ts";
  * Records on each manifest of a file which fields are generated, and whether it holds secret
  * values.
  */
-export function markRendering(
+export function withRenderingInfo(
   file: RenderedFile,
   first: ParsedFile,
   second: ParsedFile,
@@ -34,7 +34,7 @@ export function markRendering(
   if (counterparts === undefined) {
     return { ok: false, problems: [unstableNamesError(file.path)], readableManifests: manifests };
   }
-  const values = new SecretValues(withoutIdentities(secrets ?? [], manifests));
+  const values = new SecretValues(withoutKindsAndNames(secrets ?? [], manifests));
   const markedManifests = manifests.map((manifest, index) => {
     const other = counterparts[index] ?? manifest;
     const stable = withStableName(manifest, other);
@@ -58,7 +58,7 @@ export function markRendering(
  * Removes kinds, names and namespaces from a list of decrypted values. SOPS may encrypt them, but
  * they appear in every output.
  */
-export function withoutIdentities(
+export function withoutKindsAndNames(
   secrets: readonly string[],
   manifests: readonly ParsedManifest[],
 ): readonly string[] {

@@ -78,10 +78,12 @@ export function assembleManifests(
   }
   const definedScopes = findDefinedScopes(parsed);
   const scopeOf = combineScopes(definedScopes, options.scopeOf);
-  const namespaced = parsed
+  const namespaceResults = parsed
     .toSorted((a, b) => compareLocations(a.location, b.location))
     .map((manifest) => withNamespace(manifest, scopeOf, options.defaultNamespace));
-  const { manifests, skipped, ...hooks } = expandHooks(namespaced.map(({ manifest }) => manifest));
+  const { manifests, skipped, ...hooks } = expandHooks(
+    namespaceResults.map(({ manifest }) => manifest),
+  );
   const problems = [
     ...hooks.problems,
     ...findDuplicates(manifests),
@@ -96,7 +98,7 @@ export function assembleManifests(
       manifests: sortedByKey(manifests),
       skipped,
       definedScopes,
-      warnings: [...namespaced, hooks].flatMap(({ warnings }) => warnings),
+      warnings: [...namespaceResults, hooks].flatMap(({ warnings }) => warnings),
     },
   };
 }

@@ -61,13 +61,13 @@ function* readDocuments(
 ): Generator<void, ParsedFile> {
   const results: DocumentResult[] = [];
   let errorCount = 0;
-  let objects = 0;
+  let objectCount = 0;
   for (const document of parseManifestYaml(file.text)) {
     const result = readDocument(document, file, hasObjectKeys, variables);
     results.push(result);
     errorCount += result.problems.length;
-    objects += result.manifests.length;
-    if (objects > OBJECTS_MAX) {
+    objectCount += result.manifests.length;
+    if (objectCount > OBJECTS_MAX) {
       return { ok: false, problems: [tooManyObjects(file.path)], readableManifests: [] };
     }
     if (errorCount > PROBLEMS_MAX || (document.isBroken && !hasObjectKeys)) break;
@@ -82,7 +82,7 @@ function mergeResults(results: readonly DocumentResult[], path: string): ParsedF
   if (problems.length > 0) {
     return { ok: false, problems: problems.slice(0, PROBLEMS_MAX), readableManifests: manifests };
   }
-  const unreadInput = results.find((result) => result.fault !== undefined)?.fault;
+  const unreadInput = results.find((result) => result.unreadInput !== undefined)?.unreadInput;
   // A file without objects is skipped silently. A non-object document among objects gets a warning.
   if (results.every((result) => result.isNonObject)) {
     return skipFile(unreadInput ?? { where: path, fault: null });
@@ -90,12 +90,12 @@ function mergeResults(results: readonly DocumentResult[], path: string): ParsedF
   const warnings = results.flatMap((result) => result.warnings);
   return {
     ok: true,
-    value: { manifests, warnings, leftOut: unreadInput === undefined ? [] : [unreadInput] },
+    value: { manifests, warnings, skippedInputs: unreadInput === undefined ? [] : [unreadInput] },
   };
 }
 
 function skipFile(file: SkippedInput): ParsedFile {
-  return { ok: true, value: { manifests: [], warnings: [], leftOut: [file] } };
+  return { ok: true, value: { manifests: [], warnings: [], skippedInputs: [file] } };
 }
 
 /**
@@ -113,7 +113,7 @@ interface DocumentResult extends ParsedObjects {
   /**
    * The document and why it was not understood, if that blocks pruning instead of being an error.
    */
-  readonly fault?: SkippedInput;
+  readonly unreadInput?: SkippedInput;
 }
 
 const NON_OBJECT: DocumentResult = { manifests: [], warnings: [], problems: [], isNonObject: true };
@@ -138,11 +138,11 @@ function readDocument(
   if (document.isBroken) {
     const [first] = problems;
     if (hasObjectKeys || first === undefined) return { ...NON_OBJECT, problems };
-    return { ...NON_OBJECT, fault: { where: first.where, fault: first.what } };
+    return { ...NON_OBJECT, unreadInput: { where: first.where, fault: first.what } };
   }
   const { value } = document;
   if (!isObjectLike(value)) return readNonObject(document, file);
-  const objects = parseObject(value, {
+  const objectCount = parseObject(value, {
     file: file.path,
     isBuilt: file.isBuilt,
     positionOf: document.positionOf,
@@ -150,13 +150,13 @@ function readDocument(
   });
   const pasteIssues = document.problems.filter(({ isPasted }) => isPasted === true);
   const pasteErrors =
-    objects.problems.length > 0 ? pasteIssues.map((each) => problemOf(each, file, value)) : [];
+    objectCount.problems.length > 0 ? pasteIssues.map((each) => problemOf(each, file, value)) : [];
   return {
-    ...objects,
-    warnings: [...documentWarnings(document, file), ...objects.warnings],
+    ...objectCount,
+    warnings: [...documentWarnings(document, file), ...objectCount.warnings],
     // Invalid values were replaced with null, which could cause misleading errors later.
-    manifests: problems.length === 0 ? objects.manifests : [],
-    problems: [...problems, ...(pasteErrors.length > 0 ? pasteErrors : objects.problems)],
+    manifests: problems.length === 0 ? objectCount.manifests : [],
+    problems: [...problems, ...(pasteErrors.length > 0 ? pasteErrors : objectCount.problems)],
     isNonObject: false,
   };
 }
@@ -198,7 +198,7 @@ function readNonObject({ value, positionOf }: YamlDocument, file: SourceFile): D
     return { ...NON_OBJECT, problems: [{ where, what, expected }] };
   }
   const fault = explainUnreadDocument(value);
-  if (fault !== undefined) return { ...NON_OBJECT, fault: { where, fault } };
+  if (fault !== undefined) return { ...NON_OBJECT, unreadInput: { where, fault } };
   return {
     ...NON_OBJECT,
     warnings: [{ where, what: "skipped a document that is not a Kubernetes object" }],

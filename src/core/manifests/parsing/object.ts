@@ -1,6 +1,6 @@
 import { didYouMean, type Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
-import { pathText, quoted, truncate, visibleText } from "../../model/base/text.ts";
+import { pathText, quoted, truncate, escapeInvisibleCharacters } from "../../model/base/text.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -81,7 +81,7 @@ export function parseObject(written: JsonObject, parent: ParseContext): ParsedOb
   return { ...parsed, problems: [...problems, ...parsed.problems] };
 }
 
-const LABEL_LENGTH_MAX = 400;
+const DESCRIPTION_LENGTH_MAX = 400;
 
 /** `Kind/namespace/name` as written, without the parts that are missing. */
 export function describeObject(value: Json): string {
@@ -90,7 +90,9 @@ export function describeObject(value: Json): string {
     textAt(value, "metadata", "namespace"),
     textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName"),
   ];
-  return visibleText(truncate(parts.filter(Boolean).join("/"), LABEL_LENGTH_MAX));
+  return escapeInvisibleCharacters(
+    truncate(parts.filter(Boolean).join("/"), DESCRIPTION_LENGTH_MAX),
+  );
 }
 
 /** Maps a path back to the misspelt key that is in the file. */
@@ -327,9 +329,9 @@ function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
   if (!isJsonObject(metadata)) {
     return [{ path: ["metadata"], what: "metadata is not a map", expected: "a map with a name" }];
   }
-  const isGenerated = (metadata["generateName"] ?? "") !== "";
+  const hasGenerateName = (metadata["generateName"] ?? "") !== "";
   const fields = IDENTITY_FIELDS.flatMap((field) => fieldProblems(field, body));
-  if (!isGenerated) return fields;
+  if (!hasGenerateName) return fields;
   if (hookEventsOf(body).length > 0) {
     const name = metadata["name"] ?? metadata["generateName"] ?? null;
     return IDENTITY_FIELDS.flatMap((field) =>

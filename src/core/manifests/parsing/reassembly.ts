@@ -48,12 +48,12 @@ export function reassemble(
  * of other objects, and a hook's generated name depends on all other names.
  */
 function assembleInIsolation(
-  written: readonly ParsedManifest[],
+  parsedManifests: readonly ParsedManifest[],
   options: AssembleOptions,
 ): AssembledManifests | undefined {
-  if (written.some(({ id }) => id.kind === "CustomResourceDefinition")) return undefined;
-  const assembly = assembleManifests(written, options);
-  return assembly.ok && assembly.value.manifests.every(({ hook }) => hook?.writtenAs === undefined)
+  if (parsedManifests.some(({ id }) => id.kind === "CustomResourceDefinition")) return undefined;
+  const assembly = assembleManifests(parsedManifests, options);
+  return assembly.ok && assembly.value.manifests.every(({ hook }) => hook?.keyInGit === undefined)
     ? assembly.value
     : undefined;
 }

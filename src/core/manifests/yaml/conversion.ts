@@ -63,9 +63,9 @@ interface AnchorEntry {
 interface WalkState {
   readonly problems: ContentProblem[];
   readonly anchors: Map<string, AnchorEntry>;
-  values: number;
-  aliases: number;
-  aliasedValues: number;
+  valueCount: number;
+  aliasCount: number;
+  aliasedValueCount: number;
   /** The total length of the strings and keys so far. */
   length: number;
   remainingAliasedLength: number;
@@ -89,9 +89,9 @@ export function convertYaml(
   const walk: WalkState = {
     problems: [],
     anchors: new Map(),
-    values: 0,
-    aliases: 0,
-    aliasedValues: 0,
+    valueCount: 0,
+    aliasCount: 0,
+    aliasedValueCount: 0,
     length: 0,
     remainingAliasedLength: aliasedLengthMax,
     hasTooManyAliases: false,
@@ -100,10 +100,10 @@ export function convertYaml(
 }
 
 function valueOf(node: unknown, path: Path | undefined, walk: WalkState): Json {
-  walk.values += 1;
+  walk.valueCount += 1;
   if (isAlias(node)) return aliasValue(node, path, walk);
   if (!isMap(node) && !isSeq(node) && !isScalar(node)) return null;
-  const { values, length } = walk;
+  const { valueCount, length } = walk;
   if (node.anchor !== undefined) {
     walk.anchors.set(node.anchor, { value: undefined, size: 0, length: 0 });
   }
@@ -112,7 +112,7 @@ function valueOf(node: unknown, path: Path | undefined, walk: WalkState): Json {
   if (node.anchor !== undefined) {
     walk.anchors.set(node.anchor, {
       value,
-      size: walk.values - values + 1,
+      size: walk.valueCount - valueCount + 1,
       length: walk.length - length,
     });
   }
@@ -134,16 +134,16 @@ function convertNode(
 }
 
 function aliasValue(alias: Alias, path: Path | undefined, walk: WalkState): Json {
-  walk.aliases += 1;
+  walk.aliasCount += 1;
   const anchored = walk.anchors.get(alias.source);
   const { size, length } = anchored ?? { size: 0, length: 0 };
-  walk.values += size;
-  walk.aliasedValues += size;
+  walk.valueCount += size;
+  walk.aliasedValueCount += size;
   walk.length += length;
   walk.remainingAliasedLength -= length;
   if (
-    walk.aliases > ALIASES_MAX ||
-    walk.aliasedValues > ALIASED_VALUES_MAX ||
+    walk.aliasCount > ALIASES_MAX ||
+    walk.aliasedValueCount > ALIASED_VALUES_MAX ||
     walk.remainingAliasedLength < 0
   ) {
     reportTooManyAliases(alias, walk);
@@ -260,7 +260,7 @@ function keyOf(key: unknown, path: Path | undefined, walk: WalkState): string | 
     if (key.anchor !== undefined) {
       walk.anchors.set(key.anchor, { value: anchoredKey(scalar), size: 1, length });
     }
-    if (text === undefined) report(walk, key, unusableKey(scalar, path));
+    if (text === undefined) report(walk, key, unusableKeyError(scalar, path));
     return text;
   }
   const value = isAlias(key) ? aliasValue(key, path, walk) : null;
@@ -276,7 +276,7 @@ function anchoredKey(scalar: PlainScalar): Json {
   return "value" in scalar ? scalar.value : null;
 }
 
-function unusableKey(scalar: PlainScalar, path: Path | undefined): YamlIssue {
+function unusableKeyError(scalar: PlainScalar, path: Path | undefined): YamlIssue {
   const kind = scalar.kind === "null" ? "null" : "a number with no exact string form";
   return withPathPrefix(path, { what: `a key that is ${kind}`, expected: "quotes around the key" });
 }

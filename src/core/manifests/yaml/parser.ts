@@ -65,13 +65,13 @@ export function* parseYaml(
       return;
     }
     for (const document of composer.next(token)) {
-      yield readDocument(document, { ...context, needsMarker: count > 0 && !isJson });
+      yield readDocument(document, { ...context, needsStartMarker: count > 0 && !isJson });
       count += 1;
     }
     if (isUnsupportedDirective(token)) yield brokenDocument(unsupportedDirective(token, lines));
   }
   for (const document of composer.end()) {
-    yield readDocument(document, { ...context, needsMarker: count > 0 && !isJson });
+    yield readDocument(document, { ...context, needsStartMarker: count > 0 && !isJson });
     count += 1;
   }
   const { errors } = composer.streamInfo();
@@ -124,7 +124,7 @@ interface ParseContext {
   readonly text: string;
   readonly lines: LineCounter;
   readonly aliasedLengthMax: number;
-  readonly needsMarker: boolean;
+  readonly needsStartMarker: boolean;
 }
 
 function readDocument(document: Document.Parsed, context: ParseContext): YamlDocument {
@@ -146,8 +146,8 @@ function readDocument(document: Document.Parsed, context: ParseContext): YamlDoc
     return brokenDocument({ ...first, expected });
   }
   const { value, problems } = convertYaml(document.contents, context.aliasedLengthMax);
-  const hasRequiredMarker = !context.needsMarker || document.directives.docStart === true;
-  if (!hasRequiredMarker && value !== null) return brokenDocument(droppedDocument(start));
+  const hasRequiredMarker = !context.needsStartMarker || document.directives.docStart === true;
+  if (!hasRequiredMarker && value !== null) return brokenDocument(droppedDocumentError(start));
   return {
     value,
     isBroken: false,
@@ -197,7 +197,7 @@ function syntaxProblems(
   }));
 }
 
-function droppedDocument(start: TextPosition): YamlProblem {
+function droppedDocumentError(start: TextPosition): YamlProblem {
   return {
     ...start,
     what: "a document after `...`, which kubectl drops",

@@ -1,5 +1,9 @@
 /** Sets an entry, or deletes it for `undefined`. @returns whether the map changed. */
-export function put<Key, Value>(map: Map<Key, Value>, key: Key, value: Value | undefined): boolean {
+export function setOrDelete<Key, Value>(
+  map: Map<Key, Value>,
+  key: Key,
+  value: Value | undefined,
+): boolean {
   if (map.get(key) === value) return false;
   if (value === undefined) map.delete(key);
   else map.set(key, value);
@@ -7,7 +11,7 @@ export function put<Key, Value>(map: Map<Key, Value>, key: Key, value: Value | u
 }
 
 /** Adds or removes an item. @returns whether the set changed. */
-export function toggle<Item>(set: Set<Item>, item: Item, isMember: boolean): boolean {
+export function setMembership<Item>(set: Set<Item>, item: Item, isMember: boolean): boolean {
   if (set.has(item) === isMember) return false;
   if (isMember) set.add(item);
   else set.delete(item);

@@ -68,18 +68,18 @@ export function maskCredentials(text: string): string {
   return maskAfter(maskAfter(masked, ASSIGNMENT), PAIR);
 }
 
-const SHORT_TEXT_MAX = 40;
+const EXCERPT_LENGTH_MAX = 40;
 
 /** Masks and shortens an untrusted value for use in a message. */
 export function maskedExcerpt(text: string): string {
   const masked = maskCredentials(text);
-  return truncate(masked, SHORT_TEXT_MAX);
+  return truncate(masked, EXCERPT_LENGTH_MAX);
 }
 
-const TEXT_MAX = 1024;
+const NAME_LENGTH_MAX = 1024;
 
 /** Masks an untrusted name and limits its length. */
 export function maskedName(text: string): string {
   const masked = maskCredentials(text);
-  return truncate(masked, TEXT_MAX);
+  return truncate(masked, NAME_LENGTH_MAX);
 }

@@ -98,13 +98,15 @@ export function memoizeScan<Item extends object, Result>(
     // Drop the cache entry of any item that used to be first, which would keep its old list alive.
     if (cached === undefined) for (const item of items) scansByFirstItem.delete(item);
     const stale = new Set(
-      findReplaced(cached?.items ?? [], items).map((index) => Math.floor(index / SLICE_LENGTH)),
+      findDifferingIndexes(cached?.items ?? [], items).map((index) =>
+        Math.floor(index / SLICE_LENGTH),
+      ),
     );
     const slices = Array.from(
       { length: Math.ceil(items.length / SLICE_LENGTH) },
-      (_, at) =>
-        (stale.has(at) ? undefined : cached?.slices[at]) ??
-        scan(items.slice(at * SLICE_LENGTH, (at + 1) * SLICE_LENGTH)),
+      (_, sliceIndex) =>
+        (stale.has(sliceIndex) ? undefined : cached?.slices[sliceIndex]) ??
+        scan(items.slice(sliceIndex * SLICE_LENGTH, (sliceIndex + 1) * SLICE_LENGTH)),
     );
     scansByFirstItem.set(first, { items, slices });
     return slices.flat();
@@ -112,7 +114,10 @@ export function memoizeScan<Item extends object, Result>(
 }
 
 /** The indexes at which two lists differ by identity, including those that only one list has. */
-export function findReplaced(a: readonly object[], b: readonly object[]): readonly number[] {
+export function findDifferingIndexes(
+  a: readonly object[],
+  b: readonly object[],
+): readonly number[] {
   const positions: number[] = [];
   if (a === b) return positions;
   const commonLength = Math.min(a.length, b.length);

@@ -73,7 +73,7 @@ function stepText(step: string | number): string {
  * overrides, zero-width and tag characters, and line separators.
  * @see https://www.unicode.org/reports/tr36/#Bidirectional_Text_Spoofing
  */
-export function visibleText(text: string): string {
+export function escapeInvisibleCharacters(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Cf}\p{Co}\p{Cs}\u2028\u2029]/gu, escapeInvisible);
 }
 

@@ -9,11 +9,11 @@ const RFC_3339 =
 export function parseTime(text: string): number | undefined {
   const found = RFC_3339.exec(text);
   if (found === null) return undefined;
-  const [, date = "", day, minute, second, fraction = "", offset = ""] = found;
+  const [, date = "", day, hourAndMinute, second, fraction = "", offset = ""] = found;
   // Date reads February 30 as a day in March.
   if (new Date(date).getUTCDate() !== Number(day)) return undefined;
   // The seconds are added separately, because Date rejects a leap second.
-  const minuteMs = Date.parse(`${date}T${minute}${offset.toUpperCase()}`);
+  const minuteMs = Date.parse(`${date}T${hourAndMinute}${offset.toUpperCase()}`);
   const epochMs = minuteMs + Number(second) * 1000 + Number(fraction.padEnd(3, "0").slice(0, 3));
   return Number.isNaN(epochMs) ? undefined : epochMs;
 }

@@ -18,18 +18,25 @@ export function claimNameOf(claim: Json): string {
  * claims, including those left behind by a scale-down.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#pod-identity
  */
-export function findPodOfClaim(set: JsonObject, template: Json, name: string): string | undefined {
-  const setName = idOf(set).name;
+export function findPodOfClaim(
+  statefulSet: JsonObject,
+  template: Json,
+  name: string,
+): string | undefined {
+  const setName = idOf(statefulSet).name;
   const prefix = `${claimNameOf(template)}-${setName}-`;
   const ordinal = name.startsWith(prefix) ? name.slice(prefix.length) : "";
-  const { start, count } = ordinalsOf(set);
+  const { start, count } = ordinalsOf(statefulSet);
   const index = /^\d+$/.test(ordinal) ? Number(ordinal) - start : -1;
   return index >= 0 && index < count ? `${setName}-${ordinal}` : undefined;
 }
 
-export function ordinalsOf(set: JsonObject): { readonly start: number; readonly count: number } {
+export function ordinalsOf(statefulSet: JsonObject): {
+  readonly start: number;
+  readonly count: number;
+} {
   return {
-    start: numberAt(set, "spec", "ordinals", "start") ?? 0,
-    count: numberAt(set, "spec", "replicas") ?? 1,
+    start: numberAt(statefulSet, "spec", "ordinals", "start") ?? 0,
+    count: numberAt(statefulSet, "spec", "replicas") ?? 1,
   };
 }

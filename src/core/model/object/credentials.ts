@@ -13,7 +13,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-  parseJsonText,
+  parseStrictJson,
   textAt,
 } from "./json.ts";
 import { pointerSegments } from "./pointer.ts";
@@ -142,7 +142,7 @@ function isEntryReference(object: JsonObject, name: string): boolean {
 
 function maskString(text: string, depth: number): string {
   if (!CREDENTIAL_HINT.test(text)) return maskCredentials(text);
-  const parsed = /^\s*[[{]/.test(text) ? parseJsonText(text)?.value : undefined;
+  const parsed = /^\s*[[{]/.test(text) ? parseStrictJson(text)?.value : undefined;
   if (!isJsonObject(parsed) && !isJsonList(parsed)) return maskLines(maskCredentials(text));
   const masked = maskInScope("plain", parsed, depth + 1);
   if (isJsonEqual(masked, parsed)) return text;

@@ -119,7 +119,7 @@ const STRING = /"(?:[^"\\]|\\.)*"/g;
  * beyond 2^53.
  * @see https://www.rfc-editor.org/rfc/rfc8259
  */
-export function parseJsonText(text: string): { readonly value: Json } | undefined {
+export function parseStrictJson(text: string): { readonly value: Json } | undefined {
   const value = parseJson(text);
   if (value === undefined || !isWithinLimits(value, DEPTH_MAX)) return undefined;
   // Detect repeated keys: outside of strings a colon follows each key, but `JSON.parse` keeps a

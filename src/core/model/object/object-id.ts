@@ -45,8 +45,13 @@ export function versionOf(apiVersion: string): string {
 }
 
 /** A group and a version as an `apiVersion`. */
-export function apiVersionOf(at: { readonly group: string; readonly version: string }): string {
-  return at.group === "" ? at.version : `${at.group}/${at.version}`;
+export function apiVersionOf(groupVersion: {
+  readonly group: string;
+  readonly version: string;
+}): string {
+  return groupVersion.group === ""
+    ? groupVersion.version
+    : `${groupVersion.group}/${groupVersion.version}`;
 }
 
 /** The group of an `apiVersion`: `apps` of `apps/v1`, empty for `v1`. */

@@ -51,10 +51,10 @@ export function findResource(
 }
 
 /** Text as a DNS label of at most `length` characters. Empty if it has no letter or digit. */
-export function dnsLabelOf(text: string, length: number): string {
+export function dnsLabelOf(text: string, lengthMax: number): string {
   return text
     .toLowerCase()
     .replaceAll(/[^a-z0-9]+/g, "-")
-    .slice(0, length)
+    .slice(0, lengthMax)
     .replaceAll(/^-|-$/g, "");
 }

@@ -71,8 +71,9 @@ function decideFirstDryRun(input: PreflightInput, context: PlanContext): Preflig
   const { item, areGatesOpen } = input;
   // A stack that this one `dependsOn` may still create the object's Namespace, a new schema or an
   // admission webhook.
-  const stacks = findChangeBlockers(item, context);
-  if (stacks.value.length + stacks.queries.length > 0) return WITHOUT_DRY_RUN.deferred;
+  const stackBlockers = findChangeBlockers(item, context);
+  if (stackBlockers.value.length + stackBlockers.queries.length > 0)
+    return WITHOUT_DRY_RUN.deferred;
   const arePrerequisitesApplied = hasPrerequisites(item, context);
   // Its Namespace or CRD is written earlier in this plan, so it cannot be dry-run before its own
   // apply.
@@ -109,11 +110,11 @@ function findDryRunOutcome(input: PreflightInput, context: PlanContext): Preflig
  */
 function outcomeOf(
   result: DryRunResult,
-  hasMoves: () => boolean,
+  transfersFields: () => boolean,
 ): "passed" | "unverified" | WriteError {
   if (result.kind === "accepted") return "passed";
   const { code } = result.error;
-  const isInconclusive = code === "webhook-failed" || (code !== "immutable" && hasMoves());
+  const isInconclusive = code === "webhook-failed" || (code !== "immutable" && transfersFields());
   return isInconclusive ? "unverified" : result.error;
 }
 

@@ -154,7 +154,7 @@ function planOwnershipMoves(
   // A dropped field that lost its owner would stay for ever, so we claim it before the apply that
   // removes it.
   const ownerlessPaths = ownEntry === undefined ? differenceSets(removed, foreignOwned) : EMPTY_SET;
-  const claims = unionAll([
+  const pathsToClaim = unionAll([
     drift.claims,
     ownerlessPaths,
     differenceSets(blockingDefaults, filterUnmanaged(blockingDefaults, unmanagedPaths)),
@@ -168,7 +168,7 @@ function planOwnershipMoves(
       manager,
       apiVersion,
       moves,
-      claims,
+      claims: pathsToClaim,
       byVersion,
       releases,
     }).patch,
@@ -255,9 +255,13 @@ function findBlockingDefaults(live: JsonObject, desired: JsonObject, removed: Fi
   ];
   return fieldSetOf(
     candidates.flatMap((path) => {
-      const [have, want] = [resolvePath(live, path), resolvePath(desired, path)];
-      if (have.kind === "missing" || (want.kind !== "missing" && want.value !== null)) return [];
-      const members = isJsonObject(have.value) ? Object.keys(have.value) : [];
+      const [liveField, desiredField] = [resolvePath(live, path), resolvePath(desired, path)];
+      if (
+        liveField.kind === "missing" ||
+        (desiredField.kind !== "missing" && desiredField.value !== null)
+      )
+        return [];
+      const members = isJsonObject(liveField.value) ? Object.keys(liveField.value) : [];
       return [path, ...members.map((name) => [...path, ...fieldPath([name])])];
     }),
   );

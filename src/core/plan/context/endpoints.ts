@@ -43,7 +43,9 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
     desired: isUnenforced ? undefined : item?.wanted.expected,
     change: change === "none" && templateChange === "pending" ? templateChange : change,
     operatorLag:
-      templateChange === "sent" ? TEMPLATE_LAG : findLag(item, observed.rollout, context.snapshot),
+      templateChange === "sent"
+        ? TEMPLATE_LAG
+        : findOperatorLag(item, observed.rollout, context.snapshot),
     isRecreated: item?.isRecreated === true,
     isFinishedJob: item?.jobOutcome === "complete",
     hookVerdict: item?.hook?.verdict,
@@ -70,7 +72,7 @@ function findTemplateChange(
   return isSyncedExternally(item, context.snapshot.memos) ? "none" : findChange(item, plan);
 }
 
-function findLag(
+function findOperatorLag(
   item: ObjectState | undefined,
   rollout: EdgeEndpoint["rollout"],
   snapshot: Snapshot,

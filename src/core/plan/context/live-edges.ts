@@ -17,7 +17,7 @@ import { findLiveEdges } from "../../rollout/graph/edges.ts";
 import { type GraphInput, indexManifests } from "../../rollout/graph/input.ts";
 import { type Edge, edgeKey } from "../../rollout/graph/model/edge.ts";
 import { isFoundByLabels, isPodSetup } from "../../rollout/graph/structure/edges.ts";
-import { findOwners, MEMBER_PATH, metadataPath } from "../inventory/membership.ts";
+import { findOwners, PART_OF_LABEL_PATH, metadataPath } from "../inventory/membership.ts";
 import { belongsToStack, findLive } from "../model/snapshot.ts";
 import type { PlanContext } from "./plan-context.ts";
 
@@ -104,9 +104,9 @@ function findOtherStackEdges({ states, snapshot }: PlanContext): readonly Edge[]
 function findDroppedEdges(bodies: readonly ObjectBody[], input: GraphInput): readonly Edge[] {
   const annotated = bodies.filter(({ body }) => annotationOf(body, CONTROL_KEYS.after));
   if (annotated.length === 0) return [];
-  const set = indexManifests(input);
+  const manifestIndex = indexManifests(input);
   return annotated.flatMap(
-    ({ id, body }) => findAfterEdges({ id, body, where: objectKey(id) }, set).edges,
+    ({ id, body }) => findAfterEdges({ id, body, where: objectKey(id) }, manifestIndex).edges,
   );
 }
 
@@ -142,17 +142,17 @@ function findUnmanagedEdges(context: PlanContext): readonly Edge[] {
 function edgesOf(objects: readonly JsonObject[], input: GraphInput): readonly Edge[] {
   const bodies = objects.map((body) => ({ id: idOf(body), body }));
   const references = findLiveEdges(bodies, input);
-  const ordered = bodies.filter(({ body }) => isAfterAppliedByAgent(body));
-  if (ordered.length === 0) return references;
-  const set = indexManifests(input);
-  const orderAnnotations = ordered.map(({ id, body }) =>
-    findAfterEdges({ id, body, where: objectKey(id) }, set),
+  const annotatedBodies = bodies.filter(({ body }) => isAfterAppliedByAgent(body));
+  if (annotatedBodies.length === 0) return references;
+  const manifestIndex = indexManifests(input);
+  const orderAnnotations = annotatedBodies.map(({ id, body }) =>
+    findAfterEdges({ id, body, where: objectKey(id) }, manifestIndex),
   );
   const after = orderAnnotations.flatMap(({ edges }) => edges);
-  const replaced = new Set(
+  const replacedEdgeKeys = new Set(
     [...after, ...orderAnnotations.flatMap(({ disabled }) => disabled)].map(edgeKey),
   );
-  return [...references.filter((edge) => !replaced.has(edgeKey(edge))), ...after];
+  return [...references.filter((edge) => !replacedEdgeKeys.has(edgeKey(edge))), ...after];
 }
 
 /**
@@ -161,13 +161,13 @@ function edgesOf(objects: readonly JsonObject[], input: GraphInput): readonly Ed
  */
 function isAfterAppliedByAgent(object: JsonObject): boolean {
   if (annotationOf(object, CONTROL_KEYS.after) === undefined) return false;
-  return findOwners(object, ORDER_PATH).some(
+  return findOwners(object, AFTER_ANNOTATION_PATH).some(
     ({ operation, subresource, fields }) =>
-      operation === "Apply" && subresource === "" && hasPath(fields, MEMBER_PATH),
+      operation === "Apply" && subresource === "" && hasPath(fields, PART_OF_LABEL_PATH),
   );
 }
 
-const ORDER_PATH = metadataPath("annotations", CONTROL_KEYS.after);
+const AFTER_ANNOTATION_PATH = metadataPath("annotations", CONTROL_KEYS.after);
 
 /**
  * A live object without the order annotations that our Apply entry does not own, and that therefore

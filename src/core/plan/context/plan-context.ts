@@ -52,7 +52,7 @@ export interface PlanContext {
    * Caches a result under `cacheKey`, for as long as `inputs` keep their identity. They must cover
    * all that `compute` reads.
    */
-  reuse<Value>(owner: object, inputs: readonly unknown[], compute: () => Value): Value;
+  reuse<Value>(cacheKey: object, inputs: readonly unknown[], compute: () => Value): Value;
 }
 
 /**

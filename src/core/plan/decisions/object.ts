@@ -100,11 +100,11 @@ function decideWrites(item: ObjectState, drift: DriftDecision, context: PlanCont
   requestQueries(context, queries);
   requestExternals(context, externals);
   const fight = decideFights(item, drift, context.snapshot);
-  const start = { drift, fight, overrides, scope: revertScopeOf(item), error: drift.error };
+  const initialFields = { drift, fight, overrides, scope: revertScopeOf(item), error: drift.error };
   return listCandidateWrites(item, { drift, fight }).reduce<Decision>(
     (before, candidate) =>
       isDecided(before) ? before : decideWrite({ item, ...candidate, before }, context),
-    { ...NOTHING_DECIDED, ...start, hasQueries: drift.hasQueries },
+    { ...NOTHING_DECIDED, ...initialFields, hasQueries: drift.hasQueries },
   );
 }
 
@@ -238,7 +238,7 @@ function isOpen({ blockers, waitsForNextPass }: GateDecision): boolean {
  */
 function acceptWrite(
   { item, write, drift }: WriteAttempt,
-  checked: { readonly decision: Decision; readonly gates: GateDecision },
+  checkResults: { readonly decision: Decision; readonly gates: GateDecision },
   context: PlanContext,
 ): Decision {
   const isAbsenceCached = item.live === undefined && !context.snapshot.freshlyRead.has(item.key);
@@ -248,11 +248,11 @@ function acceptWrite(
   ];
   requestQueries(context, queries);
   return {
-    ...checked.decision,
+    ...checkResults.decision,
     // An error about the last applied state no longer matters once a change replaces it.
-    error: write.kind === "change" ? undefined : checked.decision.error,
-    hasQueries: checked.decision.hasQueries || queries.length > 0,
-    step: planStep(item, { ...write, drift, after: checked.gates.after }, context.snapshot),
+    error: write.kind === "change" ? undefined : checkResults.decision.error,
+    hasQueries: checkResults.decision.hasQueries || queries.length > 0,
+    step: planStep(item, { ...write, drift, after: checkResults.gates.after }, context.snapshot),
   };
 }
 
@@ -279,6 +279,10 @@ function decideRecreation(
   } = runRules(RECREATE_RULES, { item, write, drift, updateError: rejection.error, context });
   if (hold !== undefined) return { ...held, ...hold, hasQueries: held.hasQueries || hasQueries };
   const step = planStep(item, { ...write, drift, after: gates.after }, context.snapshot);
-  const pods = canKeepPods(item) ? { keepsPods: true } : {};
-  return { ...held, error: undefined, step: { ...step, why: "recreate", transfer: [], ...pods } };
+  const keepsPodsField = canKeepPods(item) ? { keepsPods: true } : {};
+  return {
+    ...held,
+    error: undefined,
+    step: { ...step, why: "recreate", transfer: [], ...keepsPodsField },
+  };
 }

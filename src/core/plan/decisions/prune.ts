@@ -23,30 +23,30 @@ export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
   const plans = decideOrphans(orphans, new Set(), context);
   // Orphans that pods still use lose their place in the delete order. A PersistentVolumeClaim keeps
   // its place, because deleting it may need a storage driver that is pruned after it.
-  const inUse = new Set(
+  const inUseKeys = new Set(
     plans.flatMap(({ ref: { id }, user }) =>
       user === undefined || id.kind === "PersistentVolumeClaim" ? [] : objectKey(id),
     ),
   );
-  const isInUseAwaited = plans.some(
-    ({ waits, step }) => (waits ?? step?.after)?.some((key) => inUse.has(key)) === true,
+  const waitsForOrphanInUse = plans.some(
+    ({ waits, step }) => (waits ?? step?.after)?.some((key) => inUseKeys.has(key)) === true,
   );
   return [
-    ...(isInUseAwaited ? decideOrphans(orphans, inUse, context) : plans),
+    ...(waitsForOrphanInUse ? decideOrphans(orphans, inUseKeys, context) : plans),
     ...holdUnreadable(context),
   ];
 }
 
-/** @param inUse Orphans that pods still use. */
+/** @param inUseKeys Orphans that pods still use. */
 function decideOrphans(
   orphans: readonly Orphan[],
-  inUse: ReadonlySet<ObjectKey>,
+  inUseKeys: ReadonlySet<ObjectKey>,
   context: PlanContext,
 ): readonly OrphanPlan[] {
   // Lazy, because this builds graphs of the whole stack, and kept orphans such as claims may stay
   // for years.
   const inputs = once(() => {
-    const pruneInputs = buildPruneInputs(orphans, inUse, context);
+    const pruneInputs = buildPruneInputs(orphans, inUseKeys, context);
     requestQueries(context, pruneInputs.queries);
     return pruneInputs;
   });

@@ -176,7 +176,7 @@ export interface CandidateWrite {
 
 interface DataObject {
   readonly live: JsonObject | undefined;
-  readonly git: JsonObject;
+  readonly manifestBody: JsonObject;
   /** The last applied manifest, if it is known. */
   readonly applied: JsonObject | undefined;
 }
@@ -186,20 +186,20 @@ interface DataObject {
  * keys would look like drift, so the apply of Git's first key records their names on the object.
  */
 export function findDataWriters(
-  { live, git, applied }: DataObject,
+  { live, manifestBody, applied }: DataObject,
   rules: OwnershipRules,
 ): readonly string[] {
-  if (live === undefined || !isDataKind(git) || declaresNoData(git)) return [];
+  if (live === undefined || !isDataKind(manifestBody) || declaresNoData(manifestBody)) return [];
   const { entries } = readManagerEntries(live);
   const wasEmpty =
     applied === undefined
       ? entries.some((each) => isOwnEntry(each, rules.manager) && !ownsData(each))
       : declaresNoData(applied);
   if (!wasEmpty) return readDataWriters(live);
-  const programs = entries.filter(
+  const writerEntries = entries.filter(
     (each) => ownsData(each) && mayInferAllowance(each, "/data", rules),
   );
-  return [...new Set(programs.map(({ manager }) => manager))].toSorted();
+  return [...new Set(writerEntries.map(({ manager }) => manager))].toSorted();
 }
 
 /**
@@ -211,10 +211,10 @@ export function withDataWriters(
   dataWriters: readonly string[],
 ): DesiredObject {
   if (dataWriters.length === 0) return desired;
-  const record = { [CONTROL_KEYS.filledBy]: JSON.stringify(dataWriters) };
+  const annotations = { [CONTROL_KEYS.filledBy]: JSON.stringify(dataWriters) };
   return {
     ...desired,
-    body: withMetadata(desired.body, "annotations", record),
-    expected: withMetadata(desired.expected, "annotations", record),
+    body: withMetadata(desired.body, "annotations", annotations),
+    expected: withMetadata(desired.expected, "annotations", annotations),
   };
 }

@@ -1,6 +1,6 @@
 import type { Hook } from "../../manifests/hook-annotations.ts";
 import { findHookEdges } from "../../manifests/hooks/order.ts";
-import { type HookState, type Run, renderHookState } from "../../manifests/hooks/state.ts";
+import { type HookState, type Run, serializeHookState } from "../../manifests/hooks/state.ts";
 import { belongsToRun, buildRunTask, shortTtlMsOf } from "../../manifests/hooks/task.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
@@ -56,7 +56,11 @@ export function describeHookRollout(snapshot: Snapshot, states: ObjectStates): H
     hookStates.filter((item) => isUnfinished(item, snapshot)).map(({ key }) => key),
   );
   const isRecorded = state !== undefined && !hooks.every(isReadOnly);
-  return { states: hookStates, unfinished, state: isRecorded ? renderHookState(state) : undefined };
+  return {
+    states: hookStates,
+    unfinished,
+    state: isRecorded ? serializeHookState(state) : undefined,
+  };
 }
 
 /** The edges to enforce while these hooks are unfinished. */
@@ -65,17 +69,17 @@ export function findGatedEdges(
   unfinished: ReadonlySet<ObjectKey>,
 ): readonly Edge[] {
   if (order === undefined) return edges.filter((edge) => !edge.informational);
-  const added = mergeEdges(findHookEdges(order, (key) => unfinished.has(key)));
+  const hookEdges = mergeEdges(findHookEdges(order, (key) => unfinished.has(key)));
   const existingPairs = new Set(
-    added.length === 0 ? [] : order.edges.filter((edge) => !edge.informational).map(edgeKey),
+    hookEdges.length === 0 ? [] : order.edges.filter((edge) => !edge.informational).map(edgeKey),
   );
   return [
     ...order.edges,
-    ...added.filter((edge) => edge.gate.kind !== "exists" || !existingPairs.has(edgeKey(edge))),
+    ...hookEdges.filter((edge) => edge.gate.kind !== "exists" || !existingPairs.has(edgeKey(edge))),
   ].filter((edge) => !edge.informational);
 }
 
-function findUsedByMain({ stages, edges }: HookOrder): ReadonlySet<ObjectKey> {
+function findTargetsOfNonHooks({ stages, edges }: HookOrder): ReadonlySet<ObjectKey> {
   const hooks = new Set(
     stages
       .flat()
@@ -102,14 +106,14 @@ function describeHooks(
     isInstalling: unfinishedTasks.some(
       ({ manifest }) => manifest.hook?.operations.includes("upgrade") === false,
     ),
-    nonHookTargets: snapshot.memos.call(findUsedByMain, order),
+    nonHookTargets: snapshot.memos.call(findTargetsOfNonHooks, order),
   };
-  const supports = hooks.flatMap((item) =>
+  const supportHooks = hooks.flatMap((item) =>
     item.manifest.hook?.isTask === false
-      ? [describeSupport(item, item.manifest.hook, context)]
+      ? [describeSupportHook(item, item.manifest.hook, context)]
       : [],
   );
-  return [...tasks, ...supports];
+  return [...tasks, ...supportHooks];
 }
 
 function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapshot): ObjectState {
@@ -165,7 +169,7 @@ interface SupportContext {
   readonly nonHookTargets: ReadonlySet<ObjectKey>;
 }
 
-function describeSupport(item: ObjectState, hook: Hook, context: SupportContext): ObjectState {
+function describeSupportHook(item: ObjectState, hook: Hook, context: SupportContext): ObjectState {
   const isUsed = context.nonHookTargets.has(item.key);
   const isDisposable =
     hook.deleteWhen.complete && DISPOSABLE_KINDS.has(kindKey(item.ref.id)) && !isUsed;

@@ -21,7 +21,7 @@ import type { ObjectState } from "./object-state.ts";
 export interface ObjectStates {
   readonly hooks: readonly ObjectState[];
   /** An object that is not a hook has a change to apply. */
-  readonly hasMainChange: boolean;
+  readonly hasNonHookChange: boolean;
   get(key: ObjectKey): ObjectState | undefined;
   some(test: (item: ObjectState) => boolean): boolean;
 }
@@ -44,14 +44,15 @@ const PREREQUISITES: ReadonlySet<string> = new Set(["Secret", "ConfigMap", "Serv
  */
 export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState | undefined {
   const before = parseHookState(snapshot.hooks?.state ?? "");
-  const content = digestsOf(snapshot).all;
-  const isSameContent = before?.content === content;
+  const contentDigest = digestsOf(snapshot).all;
+  const isSameContent = before?.contentDigest === contentDigest;
   const operation = isSameContent ? before.operation : findOperation(snapshot, states, before);
   if (operation === undefined) return undefined;
   const request = snapshot.hooks?.retry;
   // A digest of the retry annotation, or "-" if it was never set.
-  const retry = request === undefined ? (before?.retry ?? "-") : shortDigest(snapshot, request);
-  const isRetry = !isSameContent || before.retry !== retry;
+  const retryDigest =
+    request === undefined ? (before?.retryDigest ?? "-") : shortDigest(snapshot, request);
+  const isRetry = !isSameContent || before.retryDigest !== retryDigest;
   const context = { snapshot, states, before, operation, isRetry };
   const runs = new Map<string, Run>();
   for (const item of states.hooks) {
@@ -59,7 +60,7 @@ export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState
     const run = hook && findRun(item, hook, context);
     if (run !== undefined) runs.set(item.key, run);
   }
-  return { operation, content, retry, runs };
+  return { operation, contentDigest, retryDigest, runs };
 }
 
 /** Whether the object has a desired change to apply, as opposed to drift. */
@@ -97,45 +98,50 @@ function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
   if (object === undefined) return false;
   if (isProtectedKind(idOf(object)) || hookEventsOf(object).length > 0) return false;
   if (annotationOf(object, "meta.helm.sh/release-name") !== undefined) return true;
-  if (snapshot.desired.graph.hooks?.early.has(key) === true) return false;
+  if (snapshot.desired.graph.hooks?.hookPrerequisites.has(key) === true) return false;
   return snapshot.members.has(key) || !PREREQUISITES.has(kindKey(idOf(object)));
 }
 
 function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undefined {
   const recorded = context.before?.runs.get(item.key);
-  const last = recorded && observeRun(recorded, item, context.snapshot);
+  const lastRun = recorded && observeRun(recorded, item, context.snapshot);
   // An install hook that never completed is still due after the next commit.
   const isOutstanding =
-    last !== undefined && last.status !== "complete" && hook.operations.includes("install");
+    lastRun !== undefined && lastRun.status !== "complete" && hook.operations.includes("install");
   if (!hook.operations.includes(context.operation) && !isOutstanding) {
-    return last?.status === "complete" ? last : undefined;
+    return lastRun?.status === "complete" ? lastRun : undefined;
   }
-  return findDueRun(item, last, context);
+  return findDueRun(item, lastRun, context);
 }
 
-function findDueRun(item: ObjectState, last: Run | undefined, context: RunInputs): Run | undefined {
+function findDueRun(
+  item: ObjectState,
+  lastRun: Run | undefined,
+  context: RunInputs,
+): Run | undefined {
   const { snapshot } = context;
-  const content = contentFor(item.manifest, snapshot);
-  if (last?.content === content && !(context.isRetry && hasFailed(last))) return last;
-  if (isReadOnly(item) && !context.states.hasMainChange) return undefined;
+  const contentDigest = contentDigestOf(item.manifest, snapshot);
+  if (lastRun?.contentDigest === contentDigest && !(context.isRetry && hasFailed(lastRun)))
+    return lastRun;
+  if (isReadOnly(item) && !context.states.hasNonHookChange) return undefined;
   // Including the previous id distinguishes runs when Git returns to earlier content.
-  const id = shortDigest(snapshot, `${last?.id} ${content}`);
-  const run: Run = { status: "pending", id, content, endedAtMs: 0 };
+  const id = shortDigest(snapshot, `${lastRun?.id} ${contentDigest}`);
+  const run: Run = { status: "pending", id, contentDigest, endedAtMs: 0 };
   return observeRun(
-    context.before === undefined ? adoptRun(run, item, context) : run,
+    context.before === undefined ? reuseAppliedTask(run, item, context) : run,
     item,
     snapshot,
   );
 }
 
 /** Without recorded state, a task that was already applied for this content counts as its run. */
-function adoptRun(run: Run, item: ObjectState, { states, snapshot }: RunInputs): Run {
+function reuseAppliedTask(run: Run, item: ObjectState, { states, snapshot }: RunInputs): Run {
   // `writtenAs` is the key in Git of a hook that Lockstep renamed.
-  const applied = states.get(item.manifest.hook?.writtenAs ?? item.key) ?? item;
+  const applied = states.get(item.manifest.hook?.keyInGit ?? item.key) ?? item;
   const { lastApplied, live, jobOutcome } = applied;
   const isFromActiveRevision =
     lastApplied.kind === "known" && lastApplied.desired.revision === snapshot.desired.revision;
-  if (applied.isPending || (states.hasMainChange && !isFromActiveRevision)) return run;
+  if (applied.isPending || (states.hasNonHookChange && !isFromActiveRevision)) return run;
   return live !== undefined && applied === item
     ? { ...run, id: uidOf(live) }
     : { ...run, status: jobOutcome ?? "complete", endedAtMs: snapshot.nowMs };
@@ -168,15 +174,15 @@ function observeStatus(run: Run, item: ObjectState, snapshot: Snapshot): Run["st
  * The digest that makes a hook run again when it changes. For an install-only hook it omits the
  * other objects, so the hook runs once however often they change during the install.
  */
-function contentFor(manifest: Manifest, snapshot: Snapshot): string {
+function contentDigestOf(manifest: Manifest, snapshot: Snapshot): string {
   const main =
-    manifest.hook?.operations.includes("upgrade") === true ? digestsOf(snapshot).main : "";
+    manifest.hook?.operations.includes("upgrade") === true ? digestsOf(snapshot).nonTask : "";
   return shortDigest(snapshot, main + serializeManifest(manifest));
 }
 
 interface Digests {
   /** The digest of all manifests except hook Jobs and Pods. */
-  readonly main: string;
+  readonly nonTask: string;
   readonly all: string;
 }
 
@@ -187,8 +193,8 @@ function digestsOf({ desired, digest, memos }: Snapshot): Digests {
 function digestManifests(manifests: readonly Manifest[], digest: Digest, memos: Memos): Digests {
   const others = manifests.filter(({ hook }) => hook?.isTask !== true);
   const tasks = manifests.filter(({ hook }) => hook?.isTask === true);
-  const main = digest(others.map((each) => memos.call(digestManifest, each, digest)).join());
-  return { main, all: shortDigest({ digest }, main + tasks.map(serializeManifest).join()) };
+  const nonTask = digest(others.map((each) => memos.call(digestManifest, each, digest)).join());
+  return { nonTask, all: shortDigest({ digest }, nonTask + tasks.map(serializeManifest).join()) };
 }
 
 function digestManifest(manifest: Manifest, digest: Digest): string {

@@ -229,8 +229,11 @@ function buildDesiredObjects(
   inputs: UnmanagedPathInputs,
 ): DesiredObjects {
   const { manifest, applied, live } = object;
-  const before = applied?.kind === "known" ? applied.manifest.body : undefined;
-  const dataWriters = findDataWriters({ live, git: manifest.body, applied: before }, rules);
+  const appliedBody = applied?.kind === "known" ? applied.manifest.body : undefined;
+  const dataWriters = findDataWriters(
+    { live, manifestBody: manifest.body, applied: appliedBody },
+    rules,
+  );
   const subject = { id: manifest.id, body: manifest.body, live, dataWriters };
   const unmanaged = findUnmanagedPaths(subject, inputs);
   const { desired, warnings, ownsUnmanagedPaths } = withoutUnmanagedPaths(
@@ -248,14 +251,17 @@ function buildDesiredObjects(
   // Placeholders (empty values in Git) that a controller has filled stay unmanaged in the last
   // applied state. Otherwise a revert would blank them while Git's change is held.
   const filledPlaceholders = findFilledPlaceholders({ body: applied.manifest.body, live }, rules);
-  const last = withoutUnmanagedPaths(
+  const lastAppliedObject = withoutUnmanagedPaths(
     applied.manifest,
     { rules, revision: applied.revision, digest, memos },
     { live, unmanaged: { ...unmanaged, paths: [...unmanaged.paths, ...filledPlaceholders] } },
   );
   return {
     ...current,
-    lastApplied: { kind: "known", desired: withDataWriters(last.desired, readDataWriters(live)) },
+    lastApplied: {
+      kind: "known",
+      desired: withDataWriters(lastAppliedObject.desired, readDataWriters(live)),
+    },
   };
 }
 
@@ -315,35 +321,35 @@ function queryIf(isMissing: boolean, query: Query): readonly Query[] {
  * The commit of the last apply, from the annotation of our live object. If the object is gone, or
  * the annotation was removed or overwritten, it comes from the history.
  */
-function findAppliedRevision(seen: OwnedObject, { rules }: Snapshot): string {
-  const { appliedRevision } = seen.history;
-  if (seen.live === undefined) return appliedRevision;
+function findAppliedRevision(observed: OwnedObject, { rules }: Snapshot): string {
+  const { appliedRevision } = observed.history;
+  if (observed.live === undefined) return appliedRevision;
   // An object that was released from the stack is taken over like a new one, because others may
   // have changed it since.
-  if (seen.owner.kind === "nobody") return wasReleased(seen.live) ? "" : appliedRevision;
-  if (seen.owner.kind === "other") return "";
-  return readWrittenRevision(seen.live, appliedRevision, rules) ?? appliedRevision;
+  if (observed.owner.kind === "nobody") return wasReleased(observed.live) ? "" : appliedRevision;
+  if (observed.owner.kind === "other") return "";
+  return readWrittenRevision(observed.live, appliedRevision, rules) ?? appliedRevision;
 }
 
 /** The manifest that was last applied; `undefined` until its commit has been queried. */
 function findAppliedManifest(
   manifest: Manifest,
-  seen: {
+  observed: {
     readonly revision: string;
     readonly digest: string | undefined;
   },
   snapshot: Snapshot,
 ): AppliedManifest | undefined {
-  const { revision } = seen;
+  const { revision } = observed;
   if (revision === "") return { kind: "none" };
   const key = objectKey(manifest.id);
   const isCurrent =
-    seen.digest === undefined
+    observed.digest === undefined
       ? revision === snapshot.desired.revision
-      : seen.digest === manifest.digest;
+      : observed.digest === manifest.digest;
   const appliedManifest = isCurrent
     ? manifest
-    : snapshot.earlierManifests.get(manifestAtKey(key, revision, seen.digest));
+    : snapshot.earlierManifests.get(manifestAtKey(key, revision, observed.digest));
   if (appliedManifest === undefined) return undefined;
   if (appliedManifest === "unreachable") return { kind: "unreachable", revision };
   // A manifest in another API version can be neither compared with the live object nor applied at
@@ -353,7 +359,7 @@ function findAppliedManifest(
   }
   // The applied manifest was rendered from other inputs. Using the current
   // rendering for a revert would apply a change without checking its gates.
-  if (appliedManifest.digest !== seen.digest) return { kind: "lost", revision };
+  if (appliedManifest.digest !== observed.digest) return { kind: "lost", revision };
   return { kind: "known", manifest: appliedManifest, revision };
 }
 

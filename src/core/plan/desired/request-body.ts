@@ -57,22 +57,26 @@ export function withoutAllocatedAddresses(desired: JsonObject, live: JsonObject)
   const spec = objectAt(desired, "spec");
   if (spec === undefined || kindKey(idOf(live)) !== "Service") return desired;
   const allocatedAddresses = new Set(
-    ADDRESSES.flatMap((name) => addressesIn(objectAt(live, "spec")?.[name])),
+    ADDRESS_FIELDS.flatMap((name) => addressesIn(objectAt(live, "spec")?.[name])),
   );
   const allocatedNodePorts = new Set(portsOf(live).flatMap(({ nodePort = null }) => nodePort));
   function isFree(name: string, value: Json): boolean {
     return (
-      !ADDRESSES.includes(name) || addressesIn(value).every((text) => !allocatedAddresses.has(text))
+      !ADDRESS_FIELDS.includes(name) ||
+      addressesIn(value).every((text) => !allocatedAddresses.has(text))
     );
   }
-  const rest = Object.entries(spec).filter(([name, value]) => isFree(name, value));
+  const remaining = Object.entries(spec).filter(([name, value]) => isFree(name, value));
   const ports = portsOf(desired).map(({ nodePort = null, ...port }) =>
     nodePort === null || allocatedNodePorts.has(nodePort) ? port : { ...port, nodePort },
   );
-  return { ...desired, spec: { ...Object.fromEntries(rest), ...(ports.length > 0 && { ports }) } };
+  return {
+    ...desired,
+    spec: { ...Object.fromEntries(remaining), ...(ports.length > 0 && { ports }) },
+  };
 }
 
-const ADDRESSES: readonly string[] = ["clusterIP", "clusterIPs", "healthCheckNodePort"];
+const ADDRESS_FIELDS: readonly string[] = ["clusterIP", "clusterIPs", "healthCheckNodePort"];
 
 /** The addresses in a field, as strings. `None` is left out, because it allocates no address. */
 function addressesIn(value: Json | undefined): readonly string[] {
@@ -89,8 +93,8 @@ function portsOf(service: JsonObject): readonly JsonObject[] {
  * would set it.
  */
 export function withoutPaths(body: JsonObject, paths: readonly FieldPath[]): JsonObject {
-  return paths.reduce<JsonObject>((rest, path) => {
-    const remainder = removePath(rest, path);
+  return paths.reduce<JsonObject>((remaining, path) => {
+    const remainder = removePath(remaining, path);
     return isJsonObject(remainder) ? remainder : {};
   }, body);
 }
@@ -112,9 +116,9 @@ function replaceItem(
   item: Json,
   remainder: Json | undefined,
 ): readonly Json[] {
-  const at = list.indexOf(item);
+  const itemIndex = list.indexOf(item);
   return list.flatMap((each, index) => {
-    if (index !== at) return [each];
+    if (index !== itemIndex) return [each];
     return remainder === undefined ? [] : [remainder];
   });
 }

@@ -42,8 +42,8 @@ export function withoutUnmanagedPaths(
   const fullDesired = buildDesiredObject(manifest, inputs);
   if (
     unmanaged.paths.length === 0 &&
-    unmanaged.atomic.length === 0 &&
-    unmanaged.overruled === undefined
+    unmanaged.atomicAncestors.length === 0 &&
+    unmanaged.strictlyReverted === undefined
   ) {
     return { desired: fullDesired, warnings: [], ownsUnmanagedPaths: false };
   }
@@ -60,8 +60,9 @@ export function withoutUnmanagedPaths(
     ...options,
     unmanaged: unmanaged.paths,
   });
-  const labelled = withStackLabels(body, inputs.rules);
-  const applied = live === undefined ? labelled : withLiveValues(labelled, live, unmanaged.paths);
+  const labelledBody = withStackLabels(body, inputs.rules);
+  const applyBody =
+    live === undefined ? labelledBody : withLiveValues(labelledBody, live, unmanaged.paths);
   function expectedOn(object: JsonObject): JsonObject {
     const withLiveUnmanaged = replaceUnmanaged(fullDesired.created, {
       ...options,
@@ -71,9 +72,9 @@ export function withoutUnmanagedPaths(
   }
   const desired: DesiredObject = {
     ...fullDesired,
-    body: withRevisionAnnotations(applied, fullDesired.revision, manifest.digest),
+    body: withRevisionAnnotations(applyBody, fullDesired.revision, manifest.digest),
     expected: live === undefined ? fullDesired.created : expectedOn(live),
-    hash: inputs.digest(canonicalText(withoutCopiedValues(labelled, unmanaged.paths))),
+    hash: inputs.digest(canonicalText(withoutCopiedValues(labelledBody, unmanaged.paths))),
   };
   const ownEntry = entries.find((each) => isOwnEntry(each, inputs.rules.manager));
   return {
@@ -100,7 +101,7 @@ export function findUnmanagedPathInputs({
   const inGit = desired.manifests.map(({ body }) => body);
   return {
     autoscalers: indexAutoscalers([...inGit, ...autoscalers.live], rules.autoscalers),
-    listFailed: autoscalers.listFailed,
+    autoscalerListErrors: autoscalers.listFailed,
     replicasPaths: autoscalers.replicasPaths,
     ignore: rules.ignore,
     ownership: rules,

@@ -302,15 +302,15 @@ function findConfirmedDrift(
   subject: DriftSubject,
 ): Pick<DriftDecision, "found" | "ignored" | "allowedPaths" | "byVersion"> | PendingQueries {
   const { item, live } = subject;
-  const first = findDrift(input);
-  const reported = first.allowed.filter(({ by }) => by !== "serialization");
-  const ignored = [...first.ignored, ...reported.map(({ drift }) => drift)];
+  const initialResult = findDrift(input);
+  const reportedAllowances = initialResult.allowed.filter(({ by }) => by !== "serialization");
+  const ignored = [...initialResult.ignored, ...reportedAllowances.map(({ drift }) => drift)];
   // The first sync applies all of Git, except values that a known operator manages.
-  const allowedPaths = first.allowed
+  const allowedPaths = initialResult.allowed
     .filter(({ by }) => item.lastApplied.kind === "known" || by === "integration")
     .map(({ location: path }) => path);
-  const byVersion = readVersions(subject, first.found);
-  const probe = first.needsProbe ? findProbe(subject) : undefined;
+  const byVersion = readVersions(subject, initialResult.found);
+  const probe = initialResult.needsProbe ? findProbe(subject) : undefined;
   if (isPendingQueries(byVersion) || isPendingQueries(probe)) {
     return {
       queries: [byVersion, probe].filter(isPendingQueries).flatMap(({ queries }) => queries),
@@ -318,7 +318,9 @@ function findConfirmedDrift(
   }
   const dryRunCreated = probe?.kind === "created" ? probe.object : undefined;
   const isFirstResultFinal = byVersion.size === 0 && dryRunCreated === undefined;
-  const { found } = isFirstResultFinal ? first : findDrift({ ...input, dryRunCreated, byVersion });
+  const { found } = isFirstResultFinal
+    ? initialResult
+    : findDrift({ ...input, dryRunCreated, byVersion });
   if (probe?.kind !== "rejected") return { found, ignored, allowedPaths, byVersion };
   const certainDrift = found.filter(
     (each) => each.drift.class !== "added" || isCertainlyAdded(each, live),
@@ -349,14 +351,16 @@ function readVersions(
   const results = apiVersions.map((apiVersion) => findAtVersion(subject, apiVersion));
   const queries = results.filter(isPendingQueries).flatMap((each) => each.queries);
   if (queries.length > 0) return { queries };
-  const read = results.flatMap((observation, index): readonly (readonly [string, JsonObject])[] => {
-    const isUsable =
-      !isPendingQueries(observation) &&
-      observation.kind === "present" &&
-      isSameState(observation.object, live);
-    return isUsable ? [[apiVersions[index] ?? "", observation.object]] : [];
-  });
-  return new Map([[item.ref.apiVersion, live], ...read]);
+  const versionEntries = results.flatMap(
+    (observation, index): readonly (readonly [string, JsonObject])[] => {
+      const isUsable =
+        !isPendingQueries(observation) &&
+        observation.kind === "present" &&
+        isSameState(observation.object, live);
+      return isUsable ? [[apiVersions[index] ?? "", observation.object]] : [];
+    },
+  );
+  return new Map([[item.ref.apiVersion, live], ...versionEntries]);
 }
 
 function findAtVersion(

@@ -52,8 +52,10 @@ export function planRevert(
   scope: RevertScope,
 ): { readonly write: CandidateWrite; readonly drift: DriftDecision } {
   if (scope === "all") return { write: { kind: "revert", desired }, drift };
-  const unenforced = drift.found.filter((each) => needsRevert(each) && !isInScope(each, scope));
-  const omittedPaths = unenforced.filter(isNoLongerOwned).map(({ location: path }) => path);
+  const outOfScopeDrift = drift.found.filter(
+    (each) => needsRevert(each) && !isInScope(each, scope),
+  );
+  const omittedPaths = outOfScopeDrift.filter(isNoLongerOwned).map(({ location: path }) => path);
   const body = withoutPaths(desired.body, omittedPaths);
   return {
     write: { kind: "revert", desired: { ...desired, body }, isPartial: true },
@@ -136,9 +138,9 @@ export function withoutAllowedPaths(
   if (lastApplied.kind === "lost" || live === undefined || allowedPaths.length === 0) {
     return { body, expected };
   }
-  const before = lastApplied.kind === "known" ? lastApplied.desired.body : body;
+  const lastAppliedBody = lastApplied.kind === "known" ? lastApplied.desired.body : body;
   const unmanaged = allowedPaths
-    .filter((path) => hasSameValueAt(before, body, path))
+    .filter((path) => hasSameValueAt(lastAppliedBody, body, path))
     .map(asUnmanagedPath);
   const options = { unmanaged, shape: undefined };
   return {
@@ -168,6 +170,6 @@ function asUnmanagedPath(path: FieldPath): UnmanagedPath {
  */
 export function isWritable(item: ObjectState): boolean {
   const { mode } = item.mode;
-  const isCreated = mode === "create-only" && item.live === undefined;
-  return mode === "enforce" || isCreated || isRevertRequested(item);
+  const isCreate = mode === "create-only" && item.live === undefined;
+  return mode === "enforce" || isCreate || isRevertRequested(item);
 }

@@ -61,11 +61,12 @@ function waitsForDependent({ blockers }: ObjectPlan): boolean {
  * Keeps the stuck objects: those that wait for another stuck object. Targets come first, so a chain
  * that is not stuck is removed in one round.
  */
-function filterStuck(found: Waits, context: PlanContext): Waits {
-  const stuck = new Map(found);
+function filterStuck(candidateWaits: Waits, context: PlanContext): Waits {
+  const stuck = new Map(candidateWaits);
   for (let size = -1; size !== stuck.size; ) {
     size = stuck.size;
-    for (const [key, objectWaits] of found) if (!objectWaits.some(isPermanent)) stuck.delete(key);
+    for (const [key, objectWaits] of candidateWaits)
+      if (!objectWaits.some(isPermanent)) stuck.delete(key);
   }
   return new Map(
     [...stuck].map(([key, objectWaits]) => [
@@ -108,15 +109,15 @@ type Waits = ReadonlyMap<ObjectKey, readonly PermanentWait[]>;
  * object ends.
  */
 function findPermanentWaits(context: PlanContext, orphans: readonly OrphanPlan[]): Waits {
-  const held = context.findPlans(isBlocked).map((plan) => {
+  const heldObjectWaits = context.findPlans(isBlocked).map((plan) => {
     const key = objectKey(plan.ref.id);
     return [key, waitsOf(key, plan, context)] as const;
   });
   const ids = new Map(orphans.map(({ ref }) => [objectKey(ref.id), ref.id] as const));
-  const prunable = orphans.map(
+  const orphanWaits = orphans.map(
     (orphan) => [objectKey(orphan.ref.id), waitsOfOrphan(orphan, ids, context)] as const,
   );
-  return new Map([...held, ...prunable].filter(([, waits]) => waits.length > 0));
+  return new Map([...heldObjectWaits, ...orphanWaits].filter(([, waits]) => waits.length > 0));
 }
 
 function waitsOf(key: ObjectKey, plan: ObjectPlan, context: PlanContext): readonly PermanentWait[] {

@@ -144,10 +144,10 @@ function findDependentEdges(
   return mayLower ? findLockstepEdgesTo(context, key) : findGitLockstepEdgesTo(context, key);
 }
 
-function resolveEdge(context: PlanContext, edge: Edge, other: ObjectId): ResolvedEdge {
+function resolveEdge(context: PlanContext, edge: Edge, endpointId: ObjectId): ResolvedEdge {
   return {
     edge: withUnknownVersionPolicy(context, edge),
-    endpoint: resolveEndpoint(context, other),
+    endpoint: resolveEndpoint(context, endpointId),
   };
 }
 
@@ -166,10 +166,10 @@ function findEarlierWaveEdges(
   const { waves } = context.snapshot.desired.graph;
   const ownWave = waves?.byObject.get(key);
   if (waves === undefined || ownWave === undefined) return [];
-  const direct = (context.edgesFrom.get(key) ?? []).filter(
+  const directEdges = (context.edgesFrom.get(key) ?? []).filter(
     ({ gate }) => gate.kind !== "exists" && gate.kind !== "ready",
   );
-  const awaitedKeys = new Set(direct.map(({ target }) => objectKey(target)));
+  const awaitedKeys = new Set(directEdges.map(({ target }) => objectKey(target)));
   const earlierWaveTargets = [...awaitedKeys].filter(
     (target) => (waves.byObject.get(target) ?? ownWave) < ownWave,
   );

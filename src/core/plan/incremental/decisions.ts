@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
 import { isQuiet } from "../../drift/fights/fight.ts";
-import { put, toggle } from "../../model/base/collections.ts";
+import { setOrDelete, setMembership } from "../../model/base/collections.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import { rateLimitRules } from "../../rollout/restart/rate-limit.ts";
 import { type PlanContext, requestQueries } from "../context/plan-context.ts";
@@ -111,7 +111,7 @@ export class DecisionTable {
       requests,
     } = this.#context.run(rank, key, () => decideEntry(entry, this.#context));
     this.#readers.set(entry, inputs);
-    put(this.#requests, entry, requests);
+    setOrDelete(this.#requests, entry, requests);
     this.#classify(entry, plan);
     const hasChanged = !isSamePlan(before, plan);
     if (hasChanged) {
@@ -128,7 +128,11 @@ export class DecisionTable {
   #classify(entry: Entry, plan: ObjectPlan): void {
     const { snapshot } = this.#context;
     const hasNewHistory = !isSameHistory(snapshot.history.get(entry.key), plan.nextHistory);
-    toggle(this.#active, entry, hasNewHistory || this.#requests.has(entry) || isActive(plan));
+    setMembership(
+      this.#active,
+      entry,
+      hasNewHistory || this.#requests.has(entry) || isActive(plan),
+    );
     // These plans are recomputed whenever time passes. A history update may contain the current
     // time, a hook's delete time replaces its other timers, and a failed list is retried 30 s from now.
     const dependsOnNow =
@@ -137,7 +141,7 @@ export class DecisionTable {
       plan.blockers.some(isUnlistedKind) ||
       isRateLimited(plan, snapshot);
     const expiryMs = dependsOnNow ? snapshot.nowMs : findExpiry(plan, snapshot);
-    put(this.#expiriesMs, entry, expiryMs === Infinity ? undefined : expiryMs);
+    setOrDelete(this.#expiriesMs, entry, expiryMs === Infinity ? undefined : expiryMs);
   }
 }
 

@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
 import type { Manifest } from "../../manifests/manifest.ts";
-import { Index, toggle } from "../../model/base/collections.ts";
-import { findReplaced } from "../../model/base/memoize.ts";
+import { Index, setMembership } from "../../model/base/collections.ts";
+import { findDifferingIndexes } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
@@ -18,7 +18,7 @@ export interface Entry {
   /** Position in planning order. */
   rank: number;
   /** The manifest at the revision that the live object was applied from, kept when a newer revision became active. */
-  applied: { readonly revision: string; readonly manifest: Manifest } | undefined;
+  retainedManifest: { readonly revision: string; readonly manifest: Manifest } | undefined;
   initialState: ObjectState | undefined;
   /** `initialState`, plus the progress of a hook. */
   stateWithHooks: ObjectState | undefined;
@@ -35,7 +35,7 @@ export function byRank(a: Entry, b: Entry): number {
 export class Entries {
   readonly #byKey = new Map<string, Entry>();
   /** By the revision that the live object was applied from. */
-  readonly #byApplied = new Index<Entry>();
+  readonly #byAppliedRevision = new Index<Entry>();
   /** Objects whose desired state is not applied yet. */
   readonly #pending = new Set<Entry>();
   #listed: readonly Entry[] = [];
@@ -59,16 +59,16 @@ export class Entries {
    * Stores an object's state and updates the indexes. The state is `undefined` if Git no longer has
    * the object.
    */
-  setInitialState(entry: Entry, described: ObjectState | undefined): void {
-    const [before, applied] = [appliedRevisionOf(entry.initialState), appliedRevisionOf(described)];
-    if (before !== undefined && before !== applied) this.#byApplied.delete(before, entry);
-    if (applied !== undefined) this.#byApplied.add(applied, entry);
-    toggle(
+  setInitialState(entry: Entry, state: ObjectState | undefined): void {
+    const [before, applied] = [appliedRevisionOf(entry.initialState), appliedRevisionOf(state)];
+    if (before !== undefined && before !== applied) this.#byAppliedRevision.delete(before, entry);
+    if (applied !== undefined) this.#byAppliedRevision.add(applied, entry);
+    setMembership(
       this.#pending,
       entry,
-      described !== undefined && (applied === undefined || described.isPending),
+      state !== undefined && (applied === undefined || state.isPending),
     );
-    entry.initialState = described;
+    entry.initialState = state;
   }
 
   /**
@@ -77,9 +77,9 @@ export class Entries {
    */
   findRetainedManifest(key: string): Manifest | undefined {
     const entry = this.#byKey.get(subjectOf(key) ?? "");
-    if (entry?.applied === undefined) return undefined;
-    return manifestAtKey(entry.key, entry.applied.revision) === key
-      ? entry.applied.manifest
+    if (entry?.retainedManifest === undefined) return undefined;
+    return manifestAtKey(entry.key, entry.retainedManifest.revision) === key
+      ? entry.retainedManifest.manifest
       : undefined;
   }
 
@@ -94,7 +94,7 @@ export class Entries {
     let hasNewTier = false;
     const listed = this.#listed.slice(0, manifests.length);
     for (const index of graph === before?.graph
-      ? findReplaced(before.manifests, manifests)
+      ? findDifferingIndexes(before.manifests, manifests)
       : manifests.keys()) {
       const [previousEntry, manifest] = [listed[index], manifests[index]];
       if (manifest === undefined) break;
@@ -108,7 +108,9 @@ export class Entries {
       listed[index] = entry;
     }
     const removed =
-      hasNewTier || findReplaced(listed, this.#listed).length > 0 ? this.#reorder(listed) : [];
+      hasNewTier || findDifferingIndexes(listed, this.#listed).length > 0
+        ? this.#reorder(listed)
+        : [];
     return { changed: [...changed, ...removed.map(({ key }) => key)], removed };
   }
 
@@ -119,7 +121,7 @@ export class Entries {
       manifest,
       tier: -1,
       rank: -1,
-      applied: undefined,
+      retainedManifest: undefined,
       initialState: undefined,
       stateWithHooks: undefined,
       stateWithRestarts: undefined,
@@ -148,21 +150,19 @@ export class Entries {
     const changed = [...findGraphChanges(before.graph, snapshot.desired.graph)].flatMap(
       (key) => this.get(String(key))?.key ?? [],
     );
-    for (const entry of this.#byApplied.get(revision)) {
+    for (const entry of this.#byAppliedRevision.get(revision)) {
       if (entry.manifest.digest === undefined) {
-        entry.applied = { revision, manifest: entry.manifest };
+        entry.retainedManifest = { revision, manifest: entry.manifest };
       }
     }
     const next = snapshot.desired.revision;
-    const appliedAtNextRevision = next === revision ? [] : this.#byApplied.get(next);
+    const appliedAtNextRevision = next === revision ? [] : this.#byAppliedRevision.get(next);
     return [...changed, ...[...this.#pending, ...appliedAtNextRevision].map(({ key }) => key)];
   }
 }
 
-function appliedRevisionOf(described: ObjectState | undefined): string | undefined {
-  return described?.lastApplied.kind === "known"
-    ? described.lastApplied.desired.revision
-    : undefined;
+function appliedRevisionOf(state: ObjectState | undefined): string | undefined {
+  return state?.lastApplied.kind === "known" ? state.lastApplied.desired.revision : undefined;
 }
 
 /**

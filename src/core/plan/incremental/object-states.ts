@@ -96,10 +96,10 @@ export class StateTable {
     // A hook keeps its progress until `#updateHooks` replaces it, so that its readers are not replanned for nothing.
     const isStillHook =
       entry.manifest.hook !== undefined && entry.stateWithHooks?.manifest.hook !== undefined;
-    return !isStillHook && this.#setBase(entry, value);
+    return !isStillHook && this.#setStateWithHooks(entry, value);
   }
 
-  #setBase(entry: Entry, item: ObjectState): boolean {
+  #setStateWithHooks(entry: Entry, item: ObjectState): boolean {
     const hasChanged = !isSameState(entry.stateWithHooks, item);
     entry.stateWithHooks = item;
     if (hasChanged) this.#context.invalidateObject(entry.key);
@@ -143,12 +143,12 @@ export class StateTable {
         this.#entries.listed.some(
           ({ initialState }) => initialState !== undefined && test(initialState),
         ),
-      hasMainChange: hooks.length > 0 && this.#context.select(selectMainChange).size > 0,
+      hasNonHookChange: hooks.length > 0 && this.#context.select(selectNonHookChange).size > 0,
     });
     this.#hookState = rollout.state;
     const changed = rollout.states.flatMap((item) => {
       const entry = this.#entries.get(item.key);
-      return entry !== undefined && this.#setBase(entry, item) ? [item.key] : [];
+      return entry !== undefined && this.#setStateWithHooks(entry, item) ? [item.key] : [];
     });
     const edgeInputs = [graph.edges, graph.hooks, ...rollout.unfinished];
     if (haveSameItems(edgeInputs, this.#edgeInputs)) return changed;
@@ -167,7 +167,7 @@ export function isSameState(a: ObjectState | undefined, b: ObjectState): boolean
   return a?.observation === b.observation && a?.history === b.history && dequal(a, b);
 }
 
-function selectMainChange(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {
+function selectNonHookChange(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {
   const item = states.get(key);
   return item !== undefined && item.manifest.hook === undefined && hasChange(item, snapshot.memos)
     ? true

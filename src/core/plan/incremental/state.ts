@@ -41,19 +41,22 @@ export class PlanState {
    * Loads a snapshot: rebuilds the states of the affected objects, and marks their decisions as out
    * of date.
    */
-  *observe(given: Snapshot, changed: Iterable<ObjectKey>): Generator<void, void> {
+  *observe(newSnapshot: Snapshot, changed: Iterable<ObjectKey>): Generator<void, void> {
     const previousDesired = this.#desired;
-    const isSame =
-      previousDesired?.revision === given.desired.revision &&
-      dequal(previousDesired, given.desired);
-    const snapshot = { ...given, desired: isSame ? previousDesired : given.desired };
+    const isSameDesired =
+      previousDesired?.revision === newSnapshot.desired.revision &&
+      dequal(previousDesired, newSnapshot.desired);
+    const snapshot = {
+      ...newSnapshot,
+      desired: isSameDesired ? previousDesired : newSnapshot.desired,
+    };
     const hasTimePassed = snapshot.nowMs !== this.#snapshot.raw.nowMs;
-    const fields = this.#snapshot.update(snapshot);
-    if (!isSame) this.#activate(snapshot);
+    const changedFields = this.#snapshot.update(snapshot);
+    if (!isSameDesired) this.#activate(snapshot);
     if (hasTimePassed) {
       for (const entry of this.#decisions.findExpired(snapshot.nowMs)) this.#invalidate(entry);
     }
-    for (const input of [UNTRACKED, ...fields]) this.#invalidateReaders(input);
+    for (const input of [UNTRACKED, ...changedFields]) this.#invalidateReaders(input);
     for (const key of changed) this.#invalidateKey(key);
     for (const input of yield* this.#states.update(snapshot)) {
       const entry = typeof input === "string" ? this.#entries.get(input) : undefined;

@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { put } from "../../model/base/collections.ts";
+import { setOrDelete } from "../../model/base/collections.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { haveSameItems } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
@@ -43,11 +43,11 @@ export class TrackedContext implements PlanContext {
   readonly #snapshot: TrackedSnapshot;
   #position = BEFORE_ALL;
   #requests: Requests | undefined;
-  #gated: readonly Edge[] = [];
+  #gatedEdges: readonly Edge[] = [];
   #edgesFrom: PlanContext["edgesFrom"] = new Map();
   readonly #selections = new Map<Selector<unknown>, Selection<unknown>>();
   readonly #groups = new Map<PlanClassifier, PlanGroups>();
-  readonly #reused = new Map<
+  readonly #cachedResults = new Map<
     object,
     { readonly inputs: readonly unknown[]; readonly value: unknown }
   >();
@@ -93,7 +93,7 @@ export class TrackedContext implements PlanContext {
 
   get gatedEdges(): readonly Edge[] {
     this.#log.recordRead(ALL_EDGES);
-    return this.#gated;
+    return this.#gatedEdges;
   }
 
   select<Value>(selector: Selector<Value>): ReadonlyMap<ObjectKey, Value> {
@@ -125,12 +125,12 @@ export class TrackedContext implements PlanContext {
     return value as Value;
   }
 
-  reuse<Value>(owner: object, inputs: readonly unknown[], compute: () => Value): Value {
-    const cached = this.#reused.get(owner);
+  reuse<Value>(cacheKey: object, inputs: readonly unknown[], compute: () => Value): Value {
+    const cached = this.#cachedResults.get(cacheKey);
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made it
     if (cached !== undefined && haveSameItems(cached.inputs, inputs)) return cached.value as Value;
     const value = compute();
-    this.#reused.set(owner, { inputs, value });
+    this.#cachedResults.set(cacheKey, { inputs, value });
     return value;
   }
 
@@ -154,12 +154,12 @@ export class TrackedContext implements PlanContext {
   }
 
   /** @returns The dependents whose edges changed. */
-  setEdges(gated: readonly Edge[]): readonly ObjectKey[] {
-    const isSame = dequal(gated, this.#gated);
-    this.#gated = gated;
+  setEdges(edges: readonly Edge[]): readonly ObjectKey[] {
+    const isSame = dequal(edges, this.#gatedEdges);
+    this.#gatedEdges = edges;
     if (isSame) return [];
     const before = this.#edgesFrom;
-    this.#edgesFrom = groupBy(gated, (edge) => objectKey(edge.dependent));
+    this.#edgesFrom = groupBy(edges, (edge) => objectKey(edge.dependent));
     return findDifferentKeys(before, this.#edgesFrom);
   }
 
@@ -188,7 +188,7 @@ export class TrackedContext implements PlanContext {
 
   resetForRevision(hasSameGraph: boolean): void {
     if (!hasSameGraph) this.#groups.clear();
-    this.#reused.clear();
+    this.#cachedResults.clear();
   }
 
   #computeShared(compute: (context: PlanContext) => unknown): Result<unknown> {
@@ -247,7 +247,7 @@ class Selection<Value> {
       // tracked.
       if (inputs.length > 0) this.#stale.add(key);
       if (dequal(value, this.#values.get(key))) continue;
-      put(this.#values, key, value);
+      setOrDelete(this.#values, key, value);
       this.#sorted = undefined;
     }
     this.#sorted ??= new Map([...this.#values].toSorted(([a], [b]) => compareText(a, b)));
@@ -283,10 +283,10 @@ class PlanGroups {
   }
 
   #groupOf(plan: ObjectPlan | undefined): Set<Entry> | undefined {
-    const name = plan !== undefined && this.#classify(plan, this.#desired);
-    if (name === false) return undefined;
-    const group = this.#groups.get(name) ?? new Set();
-    this.#groups.set(name, group);
+    const groupKey = plan !== undefined && this.#classify(plan, this.#desired);
+    if (groupKey === false) return undefined;
+    const group = this.#groups.get(groupKey) ?? new Set();
+    this.#groups.set(groupKey, group);
     return group;
   }
 }

@@ -29,10 +29,10 @@ export class TrackedSnapshot {
   ) {
     this.#snapshot = snapshot;
     this.#log = log;
-    const direct = { ...commonFields(snapshot), ...this.#keyedFields(findRetainedManifest) };
-    this.view = { ...snapshot, ...direct };
+    const listedFields = { ...commonFields(snapshot), ...this.#keyedFields(findRetainedManifest) };
+    this.view = { ...snapshot, ...listedFields };
     for (const field of fieldsOf(snapshot)) {
-      if (!(field in direct)) {
+      if (!(field in listedFields)) {
         Object.defineProperty(this.view, field, { get: () => this.#read(field) });
       }
     }
@@ -66,17 +66,17 @@ export class TrackedSnapshot {
 
   #keyedFields(findRetainedManifest: (key: string) => Manifest | undefined): Partial<Snapshot> {
     return {
-      observations: this.#map((snapshot) => snapshot.observations),
-      deletedJobs: this.#map((snapshot) => snapshot.deletedJobs),
-      edits: this.#map((snapshot) => snapshot.edits),
-      stackChecks: this.#map((snapshot) => snapshot.stackChecks),
-      dependents: this.#map((snapshot) => snapshot.dependents),
-      dryRuns: this.#map((snapshot) => snapshot.dryRuns),
-      probes: this.#map((snapshot) => snapshot.probes),
-      versions: this.#map((snapshot) => snapshot.versions),
-      history: this.#map((snapshot) => snapshot.history),
-      members: this.#set((snapshot) => snapshot.members),
-      freshlyRead: this.#set((snapshot) => snapshot.freshlyRead),
+      observations: this.#trackedMap((snapshot) => snapshot.observations),
+      deletedJobs: this.#trackedMap((snapshot) => snapshot.deletedJobs),
+      edits: this.#trackedMap((snapshot) => snapshot.edits),
+      stackChecks: this.#trackedMap((snapshot) => snapshot.stackChecks),
+      dependents: this.#trackedMap((snapshot) => snapshot.dependents),
+      dryRuns: this.#trackedMap((snapshot) => snapshot.dryRuns),
+      probes: this.#trackedMap((snapshot) => snapshot.probes),
+      versions: this.#trackedMap((snapshot) => snapshot.versions),
+      history: this.#trackedMap((snapshot) => snapshot.history),
+      members: this.#trackedSet((snapshot) => snapshot.members),
+      freshlyRead: this.#trackedSet((snapshot) => snapshot.freshlyRead),
       rollouts: new TrackedMap(
         this.#log,
         (key) => findStatusWithHealthRule(key, this.#snapshot),
@@ -90,7 +90,7 @@ export class TrackedSnapshot {
     };
   }
 
-  #map<Key extends string, Value>(
+  #trackedMap<Key extends string, Value>(
     pick: (snapshot: Snapshot) => ReadonlyMap<Key, Value> | undefined,
   ): ReadonlyMap<Key, Value> {
     return new TrackedMap(
@@ -100,7 +100,7 @@ export class TrackedSnapshot {
     );
   }
 
-  #set(pick: (snapshot: Snapshot) => ReadonlySet<ObjectKey>): ReadonlySet<ObjectKey> {
+  #trackedSet(pick: (snapshot: Snapshot) => ReadonlySet<ObjectKey>): ReadonlySet<ObjectKey> {
     const log = this.#log;
     const readWholeSet = (): ReadonlySet<ObjectKey> => {
       log.recordRead(UNTRACKED);
@@ -137,8 +137,8 @@ export class TrackedSnapshot {
     ({ sources }: Snapshot): Snapshot["sources"] =>
       sources && {
         ...sources,
-        watched: this.#map((snapshot) => snapshot.sources?.watched),
-        read: this.#map((snapshot) => snapshot.sources?.read),
+        watched: this.#trackedMap((snapshot) => snapshot.sources?.watched),
+        read: this.#trackedMap((snapshot) => snapshot.sources?.read),
       },
   );
 

@@ -10,7 +10,7 @@ import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { labelOf } from "../../model/object/live-object.ts";
 
-export const MEMBER_PATH = metadataPath("labels", CONTROL_KEYS.partOf);
+export const PART_OF_LABEL_PATH = metadataPath("labels", CONTROL_KEYS.partOf);
 
 /**
  * Whether a live object belongs to the stack: it has the `part-of` label, and Lockstep's Apply
@@ -28,11 +28,12 @@ export function isMember(
     readonly renamedFrom: readonly string[];
   },
 ): boolean {
-  const set = labelOf(live, CONTROL_KEYS.partOf) ?? "";
-  if (set !== identity.applySetId && !identity.earlierApplySetIds.has(set)) return false;
+  const partOf = labelOf(live, CONTROL_KEYS.partOf) ?? "";
+  if (partOf !== identity.applySetId && !identity.earlierApplySetIds.has(partOf)) return false;
   const names = [identity.manager, ...identity.renamedFrom];
   return readEntriesOf(live, names).some(
-    (entry) => names.some((name) => isOwnEntry(entry, name)) && hasPath(entry.fields, MEMBER_PATH),
+    (entry) =>
+      names.some((name) => isOwnEntry(entry, name)) && hasPath(entry.fields, PART_OF_LABEL_PATH),
   );
 }
 

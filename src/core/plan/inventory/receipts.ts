@@ -1,4 +1,4 @@
-import { put } from "../../model/base/collections.ts";
+import { setOrDelete } from "../../model/base/collections.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import { encodeBytes } from "../../model/base/encoding.ts";
 import { compareText } from "../../model/base/text.ts";
@@ -96,7 +96,7 @@ export class Receipts {
     const receipt = verification && this.#receiptOf(verification, this.#secret);
     if (receipt === this.#receipts.get(key)) return;
     this.#isSorted &&= this.#receipts.has(key);
-    put(this.#receipts, key, receipt);
+    setOrDelete(this.#receipts, key, receipt);
     this.#text = undefined;
   }
 

@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Fight, ObjectFights } from "../../drift/fights/fight.ts";
 import { takeFitting } from "../../model/base/encoding.ts";
 import { compareText } from "../../model/base/text.ts";
-import { parseJsonText } from "../../model/object/json.ts";
+import { parseStrictJson } from "../../model/object/json.ts";
 
 /** The size limit for stored fights. The most recent objects and paths are kept. */
 const TEXT_BYTES_MAX = 60_000;
@@ -50,7 +50,7 @@ type StoredFight = z.output<typeof fight>;
  */
 export function renderFights(fights: ReadonlyMap<string, ObjectFights>): string {
   const newest = [...fights]
-    .flatMap(([id, each]) => writeObject(id, each))
+    .flatMap(([id, each]) => toStoredObject(id, each))
     .toSorted((a, b) => b.whole.lastMs - a.whole.lastMs || compareText(a.id, b.id))
     .slice(0, OBJECTS_MAX);
   const kept = takeFitting(newest, TEXT_BYTES_MAX);
@@ -60,7 +60,7 @@ export function renderFights(fights: ReadonlyMap<string, ObjectFights>): string 
 
 /** Parses stored fights. Users can edit the ConfigMap, so invalid text counts as no fights. */
 export function readFights(text: string): ReadonlyMap<string, ObjectFights> {
-  const parsed = storedFightsSchema.safeParse(parseJsonText(text)?.value);
+  const parsed = storedFightsSchema.safeParse(parseStrictJson(text)?.value);
   if (!parsed.success) return new Map();
   return new Map(
     parsed.data.slice(0, OBJECTS_MAX).map(({ id, whole, paths }) => [
@@ -73,7 +73,7 @@ export function readFights(text: string): ReadonlyMap<string, ObjectFights> {
   );
 }
 
-function writeObject(id: string, { whole, paths }: ObjectFights): readonly StoredObjectFights[] {
+function toStoredObject(id: string, { whole, paths }: ObjectFights): readonly StoredObjectFights[] {
   if (whole === undefined) return [];
   const newest = [...paths]
     // Skip the items of set lists (`/[=value]`): their paths contain the value, which may be a
@@ -81,15 +81,15 @@ function writeObject(id: string, { whole, paths }: ObjectFights): readonly Store
     .filter(([path]) => !path.includes("/[="))
     .toSorted(([a, left], [b, right]) => right.lastMs - left.lastMs || compareText(a, b))
     .slice(0, PATHS_MAX)
-    .map(([path, each]): [string, StoredFight] => [path, writeFight(each)]);
-  return [{ id, whole: writeFight(whole), paths: takeFitting(newest, PATHS_BYTES_MAX) }];
+    .map(([path, each]): [string, StoredFight] => [path, toStoredFight(each)]);
+  return [{ id, whole: toStoredFight(whole), paths: takeFitting(newest, PATHS_BYTES_MAX) }];
 }
 
 /**
  * The stored form of a fight. `lastActivityMs` changes in every pass, so it is omitted; `lastMs`
  * replaces it after a restart.
  */
-function writeFight(fightState: Fight): StoredFight {
+function toStoredFight(fightState: Fight): StoredFight {
   return {
     count: fightState.count,
     firstMs: fightState.firstMs,

@@ -56,7 +56,7 @@ export function chooseMode(
 }
 
 /** The mode that a manifest asks for, by Lockstep's annotation or else by another tool's mark. */
-export function modeIn(body: JsonObject): Mode | undefined {
+export function modeInManifest(body: JsonObject): Mode | undefined {
   const mark = findModeMark(body);
   return annotatedMode(body) ?? (mark && modeOfMark(mark));
 }

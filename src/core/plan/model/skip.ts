@@ -54,15 +54,15 @@ export function findSkip(
   live: JsonObject | undefined,
   rules: SkipRules,
   nowMs: number,
-  git: JsonObject = {},
+  manifest: JsonObject = {},
 ): SkipFinding {
   if (live === undefined) return NO_SKIP;
   const byLabel = findLabelSkip(live, rules, nowMs);
-  const marks = findLiveProtections(live, git, rules);
+  const marks = findLiveProtections(live, manifest, rules);
   if (byLabel.skip !== undefined || marks.length === 0) return byLabel;
   const unsupported = marks.filter(({ effect }) => effect === "unsupported");
   const notes = [...byLabel.notes, ...unsupported.map(explainUnsupported)];
-  const mark = marks.find(({ effect }) => STOPS_UPDATES.has(effect));
+  const mark = marks.find(({ effect }) => UPDATE_STOPPING_EFFECTS.has(effect));
   if (mark === undefined) return { skip: undefined, notes };
   if (!rules.allowSkip) {
     const disabledNote = `${describeMark(mark)} does not stop updates, because skipping is disabled (allowSkip: false)`;
@@ -72,7 +72,7 @@ export function findSkip(
   return { skip: { label: mark.key, ...setter, until: "", endsAtMs: undefined }, notes };
 }
 
-const STOPS_UPDATES: ReadonlySet<ProtectionMark["effect"]> = new Set([
+const UPDATE_STOPPING_EFFECTS: ReadonlySet<ProtectionMark["effect"]> = new Set([
   "create-once",
   "hands-off",
   "unmanaged",

@@ -8,7 +8,7 @@ import type { StackRules } from "../model/snapshot.ts";
 
 const NEVER_RECREATED = CATALOGUE.flatMap(({ apply }) => apply?.neverRecreate ?? []);
 
-const BUILT_IN: ReadonlyMap<string, string> = new Map([
+const DATA_LOSS_BY_KIND: ReadonlyMap<string, string> = new Map([
   ["CustomResourceDefinition.apiextensions.k8s.io", "all objects of its kind would be deleted too"],
   ["Namespace", "everything in it would be deleted too"],
   ["PersistentVolume", "its storage would be deleted too, unless its reclaim policy is Retain"],
@@ -27,5 +27,5 @@ export function findDataLoss(
   const entry = [...neverRecreate, ...NEVER_RECREATED].find(({ kind }) => kind === key);
   const unless = compileExpression(entry?.unless);
   const isSafe = unless !== undefined && evaluateExpression(unless, live) === "true";
-  return BUILT_IN.get(key) ?? (isSafe ? undefined : entry?.reason);
+  return DATA_LOSS_BY_KIND.get(key) ?? (isSafe ? undefined : entry?.reason);
 }

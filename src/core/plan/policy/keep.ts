@@ -22,8 +22,8 @@ export function findKeepReason(
   if (otherStack !== undefined) return `it is moving to stack ${otherStack.name}`;
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
-  const mark = findPruneBan(object);
-  if (mark !== undefined) return mark;
+  const protection = findPruneBan(object);
+  if (protection !== undefined) return protection;
   const unappliedMark = history.get(objectKey(id))?.unappliedMark;
   if (unappliedMark !== undefined) {
     return `in the last commit that had it, ${unappliedMark}; delete it by hand`;
@@ -57,8 +57,11 @@ export function isProtectedKind(id: Pick<ObjectId, "group" | "kind">): boolean {
  * recreate would; `undefined` if there is none.
  */
 export function findDeleteProtection(object: JsonObject): string | undefined {
-  const mark = findProtection(object, ["confirm"]);
-  return findPruneBan(object) ?? (mark && `${describeMark(mark)} allows only a confirmed prune`);
+  const protection = findProtection(object, ["confirm"]);
+  return (
+    findPruneBan(object) ??
+    (protection && `${describeMark(protection)} allows only a confirmed prune`)
+  );
 }
 
 /**
@@ -69,8 +72,10 @@ export function findUnappliedProtection(
   manifest: JsonObject,
   live: JsonObject,
 ): string | undefined {
-  const mark = findDeleteProtection(manifest);
-  return mark === undefined || mark === findDeleteProtection(live) ? undefined : mark;
+  const protection = findDeleteProtection(manifest);
+  return protection === undefined || protection === findDeleteProtection(live)
+    ? undefined
+    : protection;
 }
 
 /**
@@ -79,13 +84,13 @@ export function findUnappliedProtection(
  */
 function findPruneBan(object: JsonObject): string | undefined {
   const pruneAnnotation = { field: "annotations", key: CONTROL_KEYS.prune } as const;
-  const mark =
+  const protection =
     annotationOf(object, pruneAnnotation.key) === "disabled"
       ? pruneAnnotation
       : findProtection(object, PROTECTING_EFFECTS);
-  return mark === undefined
+  return protection === undefined
     ? findPruneAnnotationError(object)
-    : `${describeMark(mark)} protects it from deletion`;
+    : `${describeMark(protection)} protects it from deletion`;
 }
 
 /** What is wrong with the value of `lockstep.dev/prune`; `undefined` if nothing is. */

@@ -23,7 +23,7 @@ export interface RevertRequest {
   readonly by: string;
 }
 
-const PATH = metadataPath("annotations", CONTROL_KEYS.revert);
+const REVERT_ANNOTATION_PATH = metadataPath("annotations", CONTROL_KEYS.revert);
 
 interface RevertInputs {
   readonly rules: Pick<StackRules, "manager">;
@@ -43,12 +43,12 @@ export function findRevertRequest(
   const text = live === undefined ? undefined : annotationOf(live, CONTROL_KEYS.revert)?.trim();
   if (live === undefined || text === undefined) return undefined;
   const { entries } = readManagerEntries(live);
-  const by = maskCredentials(attributeToOwners(findOwners(live, PATH)).manager);
+  const by = maskCredentials(attributeToOwners(findOwners(live, REVERT_ANNOTATION_PATH)).manager);
   if (text === "all") return { scope: "all", error: "", by };
-  const others = entries.filter(
+  const foreignEntries = entries.filter(
     (entry) => !isOwnEntry(entry, rules.manager) && !isReleaseMarker(entry),
   );
-  const names = [...new Set(others.map(({ manager }) => manager))].toSorted();
+  const names = [...new Set(foreignEntries.map(({ manager }) => manager))].toSorted();
   const isAccepted = mode.mode === "enforce" || text === history.acceptedRevertManager;
   const isKnown = isAccepted || names.includes(text);
   if (text !== "" && isKnown) return { scope: { manager: text }, error: "", by };

@@ -89,7 +89,7 @@ function indexDependents(
         templates,
       }).pairs,
   );
-  const gitPairKeys = new Set(gitPairs.map(pairOf));
+  const gitPairKeys = new Set(gitPairs.map(pairKey));
   const options = { associations, stack: "", isInGit: false, orphans, templates };
   const liveResult = dependentsOf(
     [...live.values()].filter(({ isFinished }) => !isFinished),
@@ -99,7 +99,7 @@ function indexDependents(
   // that stay.
   const orphanResult = dependentsOf(orphanObjects, options);
   const liveOnly = [...liveResult.pairs, ...orphanResult.pairs].filter(
-    (each) => !gitPairKeys.has(pairOf(each)),
+    (each) => !gitPairKeys.has(pairKey(each)),
   );
   const found = [...gitPairs, ...liveOnly];
   const groups = groupBy(found, ({ target }) => target);
@@ -149,7 +149,7 @@ interface Pair {
   readonly dependent: LiveDependent;
 }
 
-function pairOf({ target, dependent }: Pair): string {
+function pairKey({ target, dependent }: Pair): string {
   return `${target}\n${objectKey(dependent.id)}`;
 }
 

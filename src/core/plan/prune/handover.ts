@@ -39,12 +39,12 @@ interface Routes {
  * The object in Git that takes over an orphan's traffic and cannot serve it yet.
  *
  * @param prunable The orphans that are to be deleted.
- * @param waiting Objects whose change waits for a delete, and so cannot hold it.
+ * @param plansAwaitingDelete Objects whose change waits for a delete, and so cannot hold it.
  */
 export function findUnreadySuccessor(
   { object, ref }: Orphan,
   prunable: readonly Orphan[],
-  waiting: ReadonlySet<ObjectPlan>,
+  plansAwaitingDelete: ReadonlySet<ObjectPlan>,
   context: PlanContext,
 ): Queried<ObjectPlan | undefined> {
   if (!isServing(object, context)) return withoutQueries(undefined);
@@ -56,7 +56,7 @@ export function findUnreadySuccessor(
   });
   const successors = manifests
     .flatMap(({ id }) => context.decided.get(objectKey(id)) ?? [])
-    .filter((plan) => !waiting.has(plan) && !needsResourceOf(plan, object, context));
+    .filter((plan) => !plansAwaitingDelete.has(plan) && !needsResourceOf(plan, object, context));
   const unready = findFirstUnready(successors, context);
   const first = unready.value === undefined ? findFirstUnread(successors, context) : unready;
   return { value: first.value, queries: [...queries, ...first.queries] };
@@ -65,15 +65,17 @@ export function findUnreadySuccessor(
 function groupTrafficManifests(
   manifests: readonly Manifest[],
 ): ReadonlyMap<string, readonly Manifest[]> {
-  const routed = manifests.filter(({ body, hook }) => hook === undefined && carriesTraffic(body));
-  return groupBy(routed, ({ id }) => id.namespace);
+  const trafficObjects = manifests.filter(
+    ({ body, hook }) => hook === undefined && carriesTraffic(body),
+  );
+  return groupBy(trafficObjects, ({ id }) => id.namespace);
 }
 
 function groupTrafficOrphans(
   prunable: readonly Orphan[],
 ): ReadonlyMap<string, readonly JsonObject[]> {
-  const routed = prunable.map(({ object }) => object).filter(carriesTraffic);
-  return groupBy(routed, (object) => idOf(object).namespace);
+  const trafficObjects = prunable.map(({ object }) => object).filter(carriesTraffic);
+  return groupBy(trafficObjects, (object) => idOf(object).namespace);
 }
 
 function carriesTraffic(body: JsonObject): boolean {
@@ -195,8 +197,8 @@ function isNewLoadBalancer(
   );
 }
 
-function findSelected(service: JsonObject, wanted: readonly Manifest[]): readonly Manifest[] {
-  return wanted.filter(({ body }) => selects(selectorOf(service), body));
+function findSelected(service: JsonObject, manifests: readonly Manifest[]): readonly Manifest[] {
+  return manifests.filter(({ body }) => selects(selectorOf(service), body));
 }
 
 function selectorOf(service: JsonObject | undefined): JsonObject | undefined {
@@ -216,9 +218,9 @@ function podLabelsOf(body: JsonObject): JsonObject | undefined {
   const family = workloadFamilyOf(body);
   if (family === "Job" || family === "CronJob") return undefined;
   if (isBuiltInKind(body)) return objectAt(podTemplateOrPodOf(body), "metadata", "labels");
-  const selected =
+  const selectorLabels =
     objectAt(body, "spec", "workloadRef") && objectAt(body, "spec", "selector", "matchLabels");
-  return objectAt(podTemplateOf(body), "metadata", "labels") ?? selected;
+  return objectAt(podTemplateOf(body), "metadata", "labels") ?? selectorLabels;
 }
 
 function hostsOf(ingress: JsonObject): readonly string[] {

@@ -45,7 +45,7 @@ export function buildPruneInputs(
   const dependents = findLiveDependents(context, byKey);
   const prunable = orphans.filter(({ keepReason }) => keepReason === undefined);
   const { value: successors, queries } = findAddressSuccessors(prunable, context);
-  const waitsFor = waitForFinalizers(
+  const blockingDependents = waitForFinalizers(
     withoutDependentsAwaitingSuccessor(
       withoutOrderingEdgesOf(inUse, dependents.byOrphan),
       successors,
@@ -54,15 +54,15 @@ export function buildPruneInputs(
     prunable,
   );
   const heldBehindOrphans = once(() => findHeldBehind(context, byKey.keys()));
-  const findRolloutUser = once(() => findUnfinishedRollout(context, heldBehindOrphans()));
+  const rolloutFinder = once(() => findUnfinishedRollout(context, heldBehindOrphans()));
   const graph = {
     context,
     orphans: byKey,
-    dependents: waitsFor,
+    dependents: blockingDependents,
     uses: groupBy(findOtherStackUses(context, byKey), ({ target }) => target),
     cyclicComponents: findOrphanCycles(
       new Map(prunable.map(({ key, ref }) => [key, ref.id])),
-      waitsFor,
+      blockingDependents,
     ),
   };
   return {
@@ -82,7 +82,7 @@ export function buildPruneInputs(
             context,
             findHeldBehind(context, [...byKey.keys(), ...successors.values()]),
           )(object)
-        : findRolloutUser()(object),
+        : rolloutFinder()(object),
     findSuccessor: (orphan) =>
       successors.has(orphan.key)
         ? withoutQueries(undefined)

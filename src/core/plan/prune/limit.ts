@@ -21,8 +21,8 @@ export function explainPruneLimit(
 ): string | undefined {
   const { desired, members, rules } = snapshot;
   if (snapshot.confirmedPrune === desired.revision) return undefined;
-  const deleted = prunable.filter(({ object }) => !isTerminating(object) && !isHookTask(object));
-  const count = withoutReplaced(deleted, snapshot).length;
+  const toDelete = prunable.filter(({ object }) => !isTerminating(object) && !isHookTask(object));
+  const count = withoutReplaced(toDelete, snapshot).length;
   if (count === 0) return undefined;
   const isEmpty = desired.manifests.length === 0;
   const exceedsLimit =

@@ -10,7 +10,7 @@ import {
   selectOrphan,
   withoutQueries,
 } from "../context/plan-context.ts";
-import { type ChosenMode, chooseMode, modeIn, originText } from "../model/mode.ts";
+import { type ChosenMode, chooseMode, modeInManifest, originText } from "../model/mode.ts";
 import { findKeepReason } from "../policy/keep.ts";
 import type { Orphan } from "./dependents.ts";
 
@@ -18,7 +18,7 @@ import type { Orphan } from "./dependents.ts";
 export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
   const members = [...context.select(selectOrphan)];
   if (members.length === 0) return withoutQueries([]);
-  const uidsInGit = context.snapshot.memos.call(toSet, context.select(selectWantedUid));
+  const uidsInGit = context.snapshot.memos.call(toSet, context.select(selectUidInGit));
   const found = members.flatMap(([key, object]) => {
     // Git has the same object under another API group.
     if (uidsInGit.has(uidOf(object))) return [];
@@ -35,7 +35,7 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
   return joinQueried(found);
 }
 
-function selectWantedUid(key: ObjectKey, { states }: PlanContext): string | undefined {
+function selectUidInGit(key: ObjectKey, { states }: PlanContext): string | undefined {
   const live = states.get(key)?.live;
   return live && uidOf(live);
 }
@@ -80,7 +80,7 @@ function explainModeAtAppliedCommit(
   // `lost`: the commit is gone or lacks the object.
   if (manifest === "lost") return withoutQueries(undefined);
   return withoutQueries(
-    explainMode(chooseMode(ref.id, modeIn(manifest.body), context.snapshot.rules)),
+    explainMode(chooseMode(ref.id, modeInManifest(manifest.body), context.snapshot.rules)),
   );
 }
 

@@ -41,13 +41,13 @@ export function findOtherStackUses(
     if (live.length === 0) return [];
     const rollouts = live.map(([, rollout]) => rollout);
     const referenceUses = findReferences(otherStack, rollouts, orphans);
-    const referencePairs = new Set(referenceUses.map(pairOf));
+    const referencePairs = new Set(referenceUses.map(pairKey));
     const rolloutUses = findRolloutUses(otherStack, rollouts, orphans, snapshot.memos);
-    return [...referenceUses, ...rolloutUses.filter((each) => !referencePairs.has(pairOf(each)))];
+    return [...referenceUses, ...rolloutUses.filter((each) => !referencePairs.has(pairKey(each)))];
   });
 }
 
-function pairOf({ target, by }: OtherStackUse): string {
+function pairKey({ target, by }: OtherStackUse): string {
   return `${target}\n${by}`;
 }
 

@@ -45,22 +45,22 @@ import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
  * such a use. For objects that this commit changed, only fresh reads rule it out, and they are
  * queried in one round.
  *
- * @param waiting Objects whose change waits for a delete, and so cannot hold it.
+ * @param plansAwaitingDelete Objects whose change waits for a delete, and so cannot hold it.
  * @returns A function that gives the object that an orphan waits for.
  */
 export function findUnfinishedRollout(
   context: PlanContext,
-  waiting: ReadonlySet<ObjectPlan>,
+  plansAwaitingDelete: ReadonlySet<ObjectPlan>,
 ): (orphan: JsonObject) => Queried<ObjectPlan | undefined> {
   const podOwners = context
     .findPlans(mayRunPods)
-    .filter((plan) => hasOwnPods(plan, context) && !waiting.has(plan));
+    .filter((plan) => hasOwnPods(plan, context) && !plansAwaitingDelete.has(plan));
   const rollingOut = podOwners.filter((plan) => !isAtRest(plan, context));
-  const changed = podOwners.filter(
-    (plan) => isOnlyUnready(plan, context) && mayRunOutdatedSpec(plan, context),
+  const changedPlans = podOwners.filter(
+    (plan) => isUnreadyButUpToDate(plan, context) && mayRunOutdatedSpec(plan, context),
   );
-  const unread = once(() => findUnread(podOwners, context));
-  const observedIds = podOwners.filter(isOnlyObserved).map(({ ref }) => ref.id);
+  const findUnreadOnce = once(() => findUnread(podOwners, context));
+  const observedIds = podOwners.filter(isInObserveMode).map(({ ref }) => ref.id);
   const statusQueries = findStatusQueries(context, observedIds);
   return (orphan) => {
     const { value, queries } = findUser(orphan);
@@ -69,26 +69,26 @@ export function findUnfinishedRollout(
 
   function findUser(orphan: JsonObject): Queried<ObjectPlan | undefined> {
     const id = idOf(orphan);
-    if (isAdmissionKind(id) || RESTRICTIONS.has(kindKey(id))) return withoutQueries(undefined);
+    if (isAdmissionKind(id) || RESTRICTING_KINDS.has(kindKey(id))) return withoutQueries(undefined);
     const isUseKnown =
       UNUSED_BY_PODS.has(kindKey(id)) ||
       (USED_BY_PODS.has(kindKey(id)) && context.snapshot.pods?.get(id.namespace) !== "forbidden");
-    const first = isUseKnown
+    const firstRollingOut = isUseKnown
       ? undefined
       : rollingOut.find((plan) => !needsResourceOf(plan, orphan, context));
-    if (first !== undefined) return withoutQueries(first);
+    if (firstRollingOut !== undefined) return withoutQueries(firstRollingOut);
     // All candidates are checked, so that their queries are sent in one round.
-    const users = [...(isUseKnown ? rollingOut : []), ...changed].flatMap((plan) => {
+    const users = [...(isUseKnown ? rollingOut : []), ...changedPlans].flatMap((plan) => {
       const use = findPossibleUse(plan, orphan, context);
       return use === undefined ? [] : [{ plan, ...use }];
     });
-    if (users.length === 0) return unread();
+    if (users.length === 0) return findUnreadOnce();
     return { value: users[0]?.plan, queries: users.flatMap(({ queries }) => queries) };
   }
 }
 
 /** Kinds that only restrict pods. A rollout may be waiting for their removal. */
-const RESTRICTIONS: ReadonlySet<string> = new Set([
+const RESTRICTING_KINDS: ReadonlySet<string> = new Set([
   "LimitRange",
   "PodDisruptionBudget.policy",
   "ResourceQuota",
@@ -132,9 +132,9 @@ function mayRunPods({ ref }: ObjectPlan): boolean {
 }
 
 function isAtRest(plan: ObjectPlan, context: PlanContext): boolean {
-  if (isOnlyObserved(plan)) return isLiveRolledOut(plan.ref.id, context);
+  if (isInObserveMode(plan)) return isLiveRolledOut(plan.ref.id, context);
   if (plan.step !== undefined) return false;
-  return ["Ready", "Done", "Skipped"].includes(plan.phase) || isOnlyUnready(plan, context);
+  return ["Ready", "Done", "Skipped"].includes(plan.phase) || isUnreadyButUpToDate(plan, context);
 }
 
 function mayRunOutdatedSpec({ ref }: ObjectPlan, { snapshot }: PlanContext): boolean {
@@ -146,7 +146,7 @@ function mayRunOutdatedSpec({ ref }: ObjectPlan, { snapshot }: PlanContext): boo
  * Whether the object is applied and unhealthy, with no older spec or version known to run.
  * `findPossibleUse` checks custom resources further.
  */
-function isOnlyUnready(
+function isUnreadyButUpToDate(
   { ref, phase, error, version }: ObjectPlan,
   { snapshot }: PlanContext,
 ): boolean {
@@ -165,12 +165,13 @@ function findUnread(
   context: PlanContext,
 ): Queried<ObjectPlan | undefined> {
   const { revision } = context.snapshot.desired;
-  const changed = plans.filter(
+  const changedPlans = plans.filter(
     (plan) =>
-      (plan.appliedRevision === revision && plan.phase === "Ready") || isOnlyUnready(plan, context),
+      (plan.appliedRevision === revision && plan.phase === "Ready") ||
+      isUnreadyButUpToDate(plan, context),
   );
   return findFirstUnread(
-    changed.filter((plan) => !isOnlyObserved(plan)),
+    changedPlans.filter((plan) => !isInObserveMode(plan)),
     context,
   );
 }
@@ -188,7 +189,7 @@ export function findFirstUnread(
  * Whether the object is in mode `observe` and not written, so that the live object shows what it
  * uses.
  */
-function isOnlyObserved({ mode, step }: ObjectPlan): boolean {
+function isInObserveMode({ mode, step }: ObjectPlan): boolean {
   return mode.mode === "observe" && step === undefined;
 }
 

@@ -69,9 +69,9 @@ function explainWait(
   graph: OrphanGraph,
 ): string | undefined {
   const key = objectKey(id);
-  const other = graph.orphans.get(key);
-  if (other !== undefined) {
-    return other.keepReason === undefined
+  const dependentOrphan = graph.orphans.get(key);
+  if (dependentOrphan !== undefined) {
+    return dependentOrphan.keepReason === undefined
       ? `waits for ${key}, which must be pruned first`
       : `waits for ${key}, which is kept and depends on it (${origin})`;
   }

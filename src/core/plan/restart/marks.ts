@@ -95,23 +95,23 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
   const timing = findTiming(inputs, context);
   // `recorded` marks leave the pod template alone; `restarted` marks change it.
   const { recorded, restarted } = timing.markDecision;
-  const observed = observeSources(inputs, timing, context);
+  const reportedDecision = decideReportedSources(inputs, timing, context);
   const markOptions = { template, digest: context.snapshot.digest };
   const wanted = withRestartMarks(item.wanted, timing.isDue ? restarted : recorded, markOptions);
   const lastApplied = markLastApplied(item.lastApplied, liveMarks ?? recorded, markOptions);
-  const noted = markLastApplied(item.lastApplied, recorded, markOptions);
+  const withRecordedMarks = markLastApplied(item.lastApplied, recorded, markOptions);
   return {
     ...item,
     wanted,
     lastApplied,
     isPending:
       item.jobOutcome === undefined &&
-      needsApply(wanted, { live: item.live, lastApplied: noted, mode: item.mode }),
+      needsApply(wanted, { live: item.live, lastApplied: withRecordedMarks, mode: item.mode }),
     restart: {
       ...describeTiming(inputs, timing, context),
-      changedSources: keysOf(item, observed.changed),
-      lastAppliedWithMarks: findMarksToWrite(lastApplied, noted),
-      recordedSources: recordSources(observed.recorded, liveMarks),
+      changedSources: keysOf(item, reportedDecision.changed),
+      lastAppliedWithMarks: findMarksToWrite(lastApplied, withRecordedMarks),
+      recordedSources: recordSources(reportedDecision.recorded, liveMarks),
     },
   };
 }
@@ -120,16 +120,16 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
  * Finds the changed sources to report. A workload that was never applied and is not enforced never
  * restarts, but its sources that changed since they were first observed are still reported.
  */
-function observeSources(
+function decideReportedSources(
   inputs: RestartInputs,
   { markDecision }: Timing,
   context: PlanContext,
 ): MarkDecision {
   const { item, observedSources } = inputs;
   if (item.lastApplied.kind === "known" || item.mode.mode === "enforce") return markDecision;
-  const known = chooseKnownMarks(item.history.recordedSources, inputs.liveMarks);
+  const knownMarks = chooseKnownMarks(item.history.recordedSources, inputs.liveMarks);
   const sources = observedSources.map(({ current }) => current);
-  return decideSourceMarks(inputs, sources, known, context);
+  return decideSourceMarks(inputs, sources, knownMarks, context);
 }
 
 interface Timing extends Pick<RestartState, "isRestartOnly" | keyof typeof NOT_DUE> {
@@ -192,8 +192,8 @@ function findKnownMarks({ item, liveMarks }: RestartInputs): RestartMarks | unde
  * Whether this pass writes a source. The restart then waits: reverted content must not cause one,
  * and changed content joins the same restart.
  */
-function isSourceBeingWritten(seen: readonly ObservedSource[]): boolean {
-  return seen.some(
+function isSourceBeingWritten(sources: readonly ObservedSource[]): boolean {
+  return sources.some(
     ({ predicted, isContentUnknown }) => isContentUnknown || predicted !== undefined,
   );
 }
@@ -219,19 +219,24 @@ function describeTiming(
   };
 }
 
-function findMarksToWrite(last: LastApplied, noted: LastApplied): DesiredObject | undefined {
-  if (last.kind !== "known" || noted.kind !== "known") return undefined;
-  return last.desired.hash === noted.desired.hash ? undefined : noted.desired;
+function findMarksToWrite(
+  lastApplied: LastApplied,
+  withRecordedMarks: LastApplied,
+): DesiredObject | undefined {
+  if (lastApplied.kind !== "known" || withRecordedMarks.kind !== "known") return undefined;
+  return lastApplied.desired.hash === withRecordedMarks.desired.hash
+    ? undefined
+    : withRecordedMarks.desired;
 }
 
 function decideSourceMarks(
   { item, template, labelOnly }: RestartInputs,
   sources: readonly ConfigSource[],
-  known: RestartMarks | undefined,
+  knownMarks: RestartMarks | undefined,
   { snapshot }: PlanContext,
 ): MarkDecision {
   return decideMarks(sources, {
-    liveMarks: known,
+    liveMarks: knownMarks,
     labelOnly,
     keys: snapshot.sources?.keys,
     isTemplateChanging: isTemplateChanging(item, template),
@@ -272,13 +277,13 @@ function idOf({ manifest }: ObjectState, source: ConfigSource): ObjectId {
 }
 
 function markLastApplied(
-  last: LastApplied,
+  lastApplied: LastApplied,
   marks: RestartMarks,
   markOptions: Parameters<typeof withRestartMarks>[2],
 ): LastApplied {
-  return last.kind === "known"
-    ? { ...last, desired: withRestartMarks(last.desired, marks, markOptions) }
-    : last;
+  return lastApplied.kind === "known"
+    ? { ...lastApplied, desired: withRestartMarks(lastApplied.desired, marks, markOptions) }
+    : lastApplied;
 }
 
 function isGitUnchanged({ lastApplied, live, wanted }: ObjectState): boolean {

@@ -51,10 +51,15 @@ export function findSource(
   if (prediction === undefined) {
     return { current, predicted: undefined, isContentUnknown: true, queries };
   }
-  const next: ConfigSourceState = isWatched(prediction, consumer.item, context)
+  const predictedState: ConfigSourceState = isWatched(prediction, consumer.item, context)
     ? { kind: "present", object: prediction, isLive: false }
     : { kind: "unwatched" };
-  return { current, predicted: { ...source, state: next }, isContentUnknown: false, queries };
+  return {
+    current,
+    predicted: { ...source, state: predictedState },
+    isContentUnknown: false,
+    queries,
+  };
 }
 
 /** The object after a step: the result of its dry run, or the manifest for a create without one. */
@@ -81,16 +86,17 @@ function findState(
   // Without the keys for content digests, changes cannot be detected.
   if (sources?.keys === undefined) return withoutQueries({ kind: "unknown" });
   const key = objectKey(id);
-  const read = sources.read.get(key);
+  const directRead = sources.read.get(key);
   const cached = findWatched(key, context);
   // A failed read does not override the cache.
-  const isFreshlyRead = read?.isFresh === true && read.observation.kind !== "unreadable";
+  const isFreshlyRead =
+    directRead?.isFresh === true && directRead.observation.kind !== "unreadable";
   if (cached !== undefined && !isFreshlyRead) {
     return withoutQueries(stateOfObject(cached, consumer.item, context));
   }
-  return read === undefined
+  return directRead === undefined
     ? stateOfUnlisted(usedSource, id, consumer, context)
-    : withoutQueries(stateOfRead(read.observation, consumer.item, context));
+    : withoutQueries(stateOfRead(directRead.observation, consumer.item, context));
 }
 
 /** The source as a watch shows it. A source that is in Git is watched whatever its labels are. */

@@ -40,7 +40,7 @@ export function describeConditions(
     ...outdatedConditions(item),
     ...unsettledConditions(item, decision),
     ...skipConditions(item, snapshot.rules),
-    ...requestConditions(item, decision),
+    ...revertRequestConditions(item, decision),
     ...invalidKeyConditions(item),
     ...otherAgentConditions(item),
     ...unmarkedConditions(item, decision),
@@ -70,10 +70,10 @@ export function describeStuckPod(
 function skipConditions(item: ObjectState, rules: StackRules): readonly Condition[] {
   if (item.mode.mode === "off") return [];
   const { skip, notes } = item.skipStatus;
-  const inGit = rules.skipLabels
+  const gitLabelNotes = rules.skipLabels
     .filter((key) => labelOf(item.manifest.body, key) !== undefined)
     .map((key) => `label ${key} is ignored in Git; set it on the live object`);
-  const messages = [...(skip === undefined ? [] : [explainSkip(skip)]), ...notes, ...inGit];
+  const messages = [...(skip === undefined ? [] : [explainSkip(skip)]), ...notes, ...gitLabelNotes];
   if (messages.length === 0) return [];
   const type = skip === undefined ? "SkipIgnored" : "Skipped";
   return [{ type, message: messages.join("; ") }];
@@ -102,8 +102,8 @@ function unmarkedConditions(item: ObjectState, decision: Decision): readonly Con
     mode.mode !== "enforce" || skipStatus.skip !== undefined || owner.kind === "other";
   if (live === undefined || isUnenforced || lastApplied.kind !== "known") return [];
   // A label that was removed later is restored, and reported as drift.
-  const isRestored = decision.step !== undefined || decision.drift.found.length > 0;
-  if (isRestored || labelOf(live, CONTROL_KEYS.partOf) !== undefined) return [];
+  const isBeingRestored = decision.step !== undefined || decision.drift.found.length > 0;
+  if (isBeingRestored || labelOf(live, CONTROL_KEYS.partOf) !== undefined) return [];
   const message =
     "its Lockstep labels are stripped on apply, probably by a mutating admission webhook, so it will not be pruned when removed from Git; exempt these labels in the webhook";
   return [{ type: "Unmarked", message }];
@@ -124,7 +124,7 @@ function unprotectedConditions(
 }
 
 /** The status of a revert request on the live object. */
-function requestConditions(item: ObjectState, decision: Decision): readonly Condition[] {
+function revertRequestConditions(item: ObjectState, decision: Decision): readonly Condition[] {
   const { mode, revertRequest } = item;
   if (mode.mode === "off" || revertRequest?.scope === undefined) return [];
   const requester = revertRequest.by === "" ? "an unknown field manager" : revertRequest.by;
@@ -176,13 +176,13 @@ function unsettledConditions({ history }: ObjectState, { drift }: Decision): rea
 }
 
 function driftConditions(decision: Decision): readonly Condition[] {
-  const values = decision.drift.found.filter(
+  const valueDrifts = decision.drift.found.filter(
     ({ concerns, drift }) =>
       concerns === "value" && !isLastApplied(drift.path) && !isOwnAnnotation(drift),
   );
-  const [first] = values;
+  const [first] = valueDrifts;
   if (first === undefined) return [];
-  const more = values.length > 1 ? ` and ${values.length - 1} more` : "";
+  const more = valueDrifts.length > 1 ? ` and ${valueDrifts.length - 1} more` : "";
   const message = `${readablePath(redactPath(first.drift.path))} is ${first.drift.class}${more}`;
   return [{ type: "Drifted", message }];
 }

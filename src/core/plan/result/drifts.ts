@@ -87,8 +87,8 @@ function isAdopted(
 ): boolean {
   if (concerns !== "value") return false;
   const applied = step?.why === "change" ? step.desired : undefined;
-  const git = findGitBaseline(item) ?? applied;
-  return git !== undefined && isJsonEqual(valueIn(git, path), drift.live);
+  const gitBody = findGitBaseline(item) ?? applied;
+  return gitBody !== undefined && isJsonEqual(valueIn(gitBody, path), drift.live);
 }
 
 /**
@@ -96,10 +96,10 @@ function isAdopted(
  * state may be long outdated, and the manifest is what adopting the drift would edit.
  */
 function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift {
-  const git = findGitBaseline(item);
-  if (found.concerns !== "value" || git === undefined) return found;
+  const gitBody = findGitBaseline(item);
+  if (found.concerns !== "value" || gitBody === undefined) return found;
   const { drift, location: path } = found;
-  const desired = valueIn(git, path);
+  const desired = valueIn(gitBody, path);
   if (isJsonEqual(desired, drift.desired)) return found;
   return { ...found, drift: { ...drift, desired, class: classOf(desired, drift.live) } };
 }

@@ -18,7 +18,7 @@ import {
 import { dryRunBody } from "../desired/request-body.ts";
 import { chooseReceiptKind } from "../drift/detection.ts";
 import { isWritable } from "../drift/revert.ts";
-import { modeIn } from "../model/mode.ts";
+import { modeInManifest } from "../model/mode.ts";
 import {
   earliest,
   isBookkeeping,
@@ -148,7 +148,7 @@ function updateHistory(
     appliedRevision: appliedRevisionOf(item, rules),
     preflight: decision.preflight ?? item.history.preflight,
     ended: recordJobEnd(item),
-    ownMode: modeIn(item.manifest.body) ?? "none",
+    ownMode: modeInManifest(item.manifest.body) ?? "none",
     // A protection against deletion that is in Git, but not on the live object yet.
     unappliedMark: item.live && findUnappliedProtection(item.manifest.body, item.live),
     acceptedRevertManager:
@@ -169,7 +169,7 @@ function chooseAction(item: ObjectState, decision: Decision): ObjectAction {
   if (decision.isSkipped) return "skip";
   const { step } = decision;
   if (step !== undefined && !isBookkeeping(step)) return ACTIONS[step.why];
-  if (!decision.waitsForNextPass) return restartAfter(item) ?? actionWithoutWrite(item, decision);
+  if (!decision.waitsForNextPass) return predictRestart(item) ?? actionWithoutWrite(item, decision);
   return item.restart.waitsForSource ? "apply" : "revert";
 }
 
@@ -177,7 +177,7 @@ function chooseAction(item: ObjectState, decision: Decision): ObjectAction {
  * `restart` if this pass writes the workload's Secrets or ConfigMaps, so that the next pass
  * restarts it.
  */
-function restartAfter({ mode, restart }: ObjectState): ObjectAction | undefined {
+function predictRestart({ mode, restart }: ObjectState): ObjectAction | undefined {
   return mode.mode === "enforce" && restart.predictedSources.length > 0 ? "restart" : undefined;
 }
 

@@ -44,7 +44,7 @@ export function choosePhase(
   context: PlanContext,
 ): PhaseDecision {
   if (decision.isSkipped) return plainPhase("Skipped");
-  if (item.jobOutcome !== undefined) return endedPhase(item.jobOutcome);
+  if (item.jobOutcome !== undefined) return deletedJobPhase(item.jobOutcome);
   if (decision.error !== undefined) return refusedPhase(decision.error);
   if (decision.blockers.length > 0) return plainPhase("DelayingChanges");
   if (item.live === undefined || isTerminating(item.live)) return plainPhase("Pending");
@@ -84,8 +84,8 @@ function plainPhase(phase: Phase): PhaseDecision {
 /**
  * The phase of a finished and deleted Job. A failed one opens no gate until its manifest changes.
  */
-function endedPhase(ended: NonNullable<ObjectState["jobOutcome"]>): PhaseDecision {
-  if (ended === "complete") return plainPhase("Done");
+function deletedJobPhase(jobOutcome: NonNullable<ObjectState["jobOutcome"]>): PhaseDecision {
+  if (jobOutcome === "complete") return plainPhase("Done");
   const message = "it failed and was deleted; it runs again when its manifest changes in Git";
   return { ...plainPhase("Stalled"), cause: { pod: "", reason: "Failed", message } };
 }

@@ -81,6 +81,6 @@ function settingAfter(
  * restarted.
  */
 export function rollsPods({ id, path }: Drift, write: SettingWrite): boolean {
-  const isOfTemplate = path === "/spec/template" || path.startsWith("/spec/template/");
-  return isOfTemplate && replacesPods(id, write) === true;
+  const isInTemplate = path === "/spec/template" || path.startsWith("/spec/template/");
+  return isInTemplate && replacesPods(id, write) === true;
 }

@@ -24,7 +24,7 @@ export function describeRestart(
   if (names.length === 0) return [];
   const cause = `${listNames(names)} changed`;
   const isSuspended = snapshot.isSuspended === true && mode.mode === "enforce";
-  const timeText = isSuspended ? SUSPENDED_TEXT : explainTime(item, decision);
+  const timeText = isSuspended ? SUSPENDED_TEXT : explainRestartTiming(item, decision);
   const message = `${timeText}: ${cause}`;
   return [{ type: "RestartDue", message }];
 }
@@ -40,7 +40,7 @@ function listNames(names: readonly string[]): string {
   return more > 0 ? `${shown} and ${more} more` : shown;
 }
 
-function explainTime({ mode, restart }: ObjectState, decision: Decision): string {
+function explainRestartTiming({ mode, restart }: ObjectState, decision: Decision): string {
   if (mode.mode !== "enforce") return `its pods are not restarted in mode ${mode.mode}`;
   if (decision.isSkipped) return "its pods are not restarted while it is skipped";
   if (restart.changedSources.length === 0) return "its pods restart after this change is applied";
@@ -76,9 +76,9 @@ export function describeRestartRateLimit(
     restart.changedSources,
     rateLimitContext,
   );
-  const slowed = listRateLimitedSources(nextHistory, rateLimitContext);
-  const requeueAtMs = earliest(slowed.map(({ endsMs }) => endsMs));
-  return { conditions: conditionOf(slowed), requeueAtMs, nextHistory };
+  const rateLimitedSources = listRateLimitedSources(nextHistory, rateLimitContext);
+  const requeueAtMs = earliest(rateLimitedSources.map(({ endsMs }) => endsMs));
+  return { conditions: conditionOf(rateLimitedSources), requeueAtMs, nextHistory };
 }
 
 function conditionOf([

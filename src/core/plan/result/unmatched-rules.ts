@@ -42,7 +42,7 @@ export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
   const { rules, desired, nowMs, listForbidden, unparsed, memos } = context.snapshot;
   const configured = memos.call(listRules, rules);
   if (configured.length === 0 || listForbidden.size > 0 || unparsed.length > 0) return [];
-  if (desired.manifests.length === 0 || context.select(selectUncertain).size > 0) return [];
+  if (desired.manifests.length === 0 || context.select(selectUnobserved).size > 0) return [];
   return memos
     .call(warnAboutRules, context.select(selectMatches), configured)
     .filter((_, index) => nowMs < (configured[index]?.untilMs ?? Infinity))
@@ -63,7 +63,7 @@ function listRules(rules: StackRules): readonly PathRule[] {
   ].filter(({ path }) => !path.split("/").some((segment) => FREE_FORM_MAPS.includes(segment)));
 }
 
-function selectUncertain(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {
+function selectUnobserved(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {
   const kind = snapshot.observations.get(key)?.kind;
   return states.has(key) && kind !== "present" && kind !== "absent" ? true : undefined;
 }

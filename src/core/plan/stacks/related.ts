@@ -1,6 +1,6 @@
 import type { StackConfig } from "../../config/agent-config.ts";
 import { describeRef } from "../../config/git/ref.ts";
-import { repositoryOf } from "../../config/values/git.ts";
+import { repositoryOrFolderKey } from "../../config/values/git.ts";
 
 /** The stacks and everything that they depend on, directly or not. */
 export function withDependencies(
@@ -29,5 +29,8 @@ export function findPromotedTogether(
 
 /** Whether two stacks follow the same ref of the same repository. */
 export function haveSameCommits({ source: a }: StackConfig, { source: b }: StackConfig): boolean {
-  return repositoryOf(a.url) === repositoryOf(b.url) && describeRef(a) === describeRef(b);
+  return (
+    repositoryOrFolderKey(a.url) === repositoryOrFolderKey(b.url) &&
+    describeRef(a) === describeRef(b)
+  );
 }

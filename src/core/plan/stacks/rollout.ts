@@ -68,11 +68,13 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
       `it waits for ${cycle.to} of this stack; remove that dependency or dependsOn`,
     );
   }
-  const ahead = reverseWaits.filter(({ reason }) => reason === "VersionAhead").map(({ to }) => to);
-  if (ahead.length === 0) return waitForStack(status.name, ...explainUnfinished(dependency));
+  const tooNewKeys = reverseWaits
+    .filter(({ reason }) => reason === "VersionAhead")
+    .map(({ to }) => to);
+  if (tooNewKeys.length === 0) return waitForStack(status.name, ...explainUnfinished(dependency));
   return {
-    ...waitForStack(status.name, "RollingOut", `its downgrade follows that of ${ahead[0]}`),
-    exempt: findDowngraded(ahead, graph),
+    ...waitForStack(status.name, "RollingOut", `its downgrade follows that of ${tooNewKeys[0]}`),
+    exempt: findDowngraded(tooNewKeys, graph),
   };
 }
 
@@ -116,7 +118,7 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
  * The objects that must be downgraded before the other stack's: those whose version is too high,
  * their targets and their `lockstep` dependents.
  */
-function findDowngraded(ahead: readonly string[], { edges }: Graph): ReadonlySet<string> {
+function findDowngraded(tooNewKeys: readonly string[], { edges }: Graph): ReadonlySet<string> {
   const links = edges
     .filter(({ informational }) => !informational)
     .flatMap((edge): [string, ObjectKey][] => {
@@ -128,8 +130,8 @@ function findDowngraded(ahead: readonly string[], { edges }: Graph): ReadonlySet
           ]
         : [[dependent, target]];
     });
-  const next = groupBy(links, ([from]) => from);
-  const found = new Set(ahead);
-  for (const key of found) for (const [, to] of next.get(key) ?? []) found.add(to);
+  const linksByKey = groupBy(links, ([from]) => from);
+  const found = new Set(tooNewKeys);
+  for (const key of found) for (const [, to] of linksByKey.get(key) ?? []) found.add(to);
   return found;
 }

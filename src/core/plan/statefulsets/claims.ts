@@ -23,7 +23,7 @@ import type { WriteError } from "../model/snapshot.ts";
 /** The most claims that one message names. The others are named once these are fixed. */
 const NAMES_MAX = 10;
 
-const SIZE = ["spec", "resources", "requests", "storage"] as const;
+const SIZE_PATH = ["spec", "resources", "requests", "storage"] as const;
 
 /**
  * Why a claim does not satisfy a template. `size` is set if growing the claim to it would fix that.
@@ -61,16 +61,16 @@ export function findClaimsHold(item: ObjectState, context: PlanContext): WriteEr
           ({ remedy }) => remedy !== "delete",
         );
   if (mismatches.length === 0) return undefined;
-  const replace = replaceCommand(live);
+  const command = replaceCommand(live);
   const isStuck = mismatches.some(({ remedy }) => remedy === "none");
-  const next = isStuck
-    ? `restore the old value in Git, or apply the templates to new claims only: ${replace}`
-    : `then apply the templates, which stops no pod: ${replace}`;
+  const nextStep = isStuck
+    ? `restore the old value in Git, or apply the templates to new claims only: ${command}`
+    : `then apply the templates, which stops no pod: ${command}`;
   const parts = [
     "Git changed spec.volumeClaimTemplates, which does not change existing claims",
     ...(related === undefined ? ["the agent cannot list claims, so it goes by the templates"] : []),
     describe(mismatches, live),
-    ...(isStuck || related === undefined ? [next] : []),
+    ...(isStuck || related === undefined ? [nextStep] : []),
   ];
   return { code: "immutable", message: parts.join("; "), retry: "after-change" };
 }
@@ -85,14 +85,18 @@ export function explainOutdatedClaims(
   const related = context.snapshot.rollouts.get(key)?.related ?? [];
   const mismatches = findMismatches(live, templates, { related, context });
   if (mismatches.length === 0) return undefined;
-  const next = mismatches.some(({ remedy }) => remedy === "none")
+  const nextStep = mismatches.some(({ remedy }) => remedy === "none")
     ? "; move the data to new claims, or make the template in Git match them"
     : "";
-  return `${describe(mismatches, live)}${next}`;
+  return `${describe(mismatches, live)}${nextStep}`;
 }
 
 /** Fields that the API server does not let change, with their defaults. */
-const IDENTITY = { selector: null, serviceName: "", podManagementPolicy: "OrderedReady" };
+const IDENTITY_FIELD_DEFAULTS = {
+  selector: null,
+  serviceName: "",
+  podManagementPolicy: "OrderedReady",
+};
 
 /**
  * Whether the replacement of a StatefulSet can adopt its pods: it has claim templates with the same
@@ -106,7 +110,7 @@ export function canKeepPods({ live, wanted }: ObjectState): boolean {
   return (
     before.length > 0 &&
     isJsonEqual(before, after) &&
-    Object.entries(IDENTITY).every(([field, defaultValue]) =>
+    Object.entries(IDENTITY_FIELD_DEFAULTS).every(([field, defaultValue]) =>
       isJsonEqual(
         valueAt(live, "spec", field) ?? defaultValue,
         valueAt(wanted.expected, "spec", field) ?? defaultValue,
@@ -119,13 +123,13 @@ export function canKeepPods({ live, wanted }: ObjectState): boolean {
  * The command that deletes a StatefulSet without its pods and claims. The next pass creates it from
  * Git.
  */
-export function replaceCommand(set: JsonObject): string {
-  const { name, namespace } = idOf(set);
+export function replaceCommand(statefulSet: JsonObject): string {
+  const { name, namespace } = idOf(statefulSet);
   return `kubectl delete statefulset ${name} -n ${namespace} --cascade=orphan`;
 }
 
-function findTemplate(set: JsonObject, template: Json): Json | undefined {
-  return claimTemplatesOf(set).find((each) => claimNameOf(each) === claimNameOf(template));
+function findTemplate(statefulSet: JsonObject, template: Json): Json | undefined {
+  return claimTemplatesOf(statefulSet).find((each) => claimNameOf(each) === claimNameOf(template));
 }
 
 /**
@@ -133,15 +137,15 @@ function findTemplate(set: JsonObject, template: Json): Json | undefined {
  * are skipped.
  */
 function findMismatches(
-  set: JsonObject,
+  statefulSet: JsonObject,
   templates: readonly Json[],
   { related, context }: { readonly related: readonly JsonObject[]; readonly context: PlanContext },
 ): readonly Mismatch[] {
   const claims = related.filter((each) => each["kind"] === "PersistentVolumeClaim");
   return templates.flatMap((template) =>
     claims.flatMap((claim) => {
-      const pod = findPodOfClaim(set, template, claimNameOf(claim));
-      const difference = compare(claim, template, findTemplate(set, template));
+      const pod = findPodOfClaim(statefulSet, template, claimNameOf(claim));
+      const difference = compare(claim, template, findTemplate(statefulSet, template));
       if (pod === undefined || difference === undefined) return [];
       if (context.states.has(objectKey(idOf(claim)))) return [];
       return [{ ...withRemedy(claim, difference, related), claim: claimNameOf(claim), pod }];
@@ -150,13 +154,13 @@ function findMismatches(
 }
 
 function inferMismatchesFromTemplate(
-  set: JsonObject,
+  statefulSet: JsonObject,
   { template, ...difference }: Difference & { readonly template: Json },
 ): readonly Mismatch[] {
-  const { start, count } = ordinalsOf(set);
+  const { start, count } = ordinalsOf(statefulSet);
   const remedy = difference.size === undefined ? "none" : "grow";
   return Array.from({ length: Math.min(count, INFERRED_CLAIMS_MAX) }, (_, index) => {
-    const pod = `${idOf(set).name}-${start + index}`;
+    const pod = `${idOf(statefulSet).name}-${start + index}`;
     return { ...difference, claim: `${claimNameOf(template)}-${pod}`, pod, remedy };
   });
 }
@@ -173,7 +177,7 @@ function compare(claim: Json, template: Json, before: Json | undefined): Differe
     return { text: `${immutableDifference}, which cannot be changed` };
   }
   const [have, want, previousSize] = [claim, template, before].map((each) =>
-    parseQuantity(valueAt(each, ...SIZE)),
+    parseQuantity(valueAt(each, ...SIZE_PATH)),
   );
   if (have === undefined || want === undefined) return undefined;
   const size = sizeOf(template);
@@ -185,7 +189,7 @@ function compare(claim: Json, template: Json, before: Json | undefined): Differe
 }
 
 function sizeOf(claim: Json): string {
-  const size = valueAt(claim, ...SIZE);
+  const size = valueAt(claim, ...SIZE_PATH);
   return typeof size === "string" ? size : JSON.stringify(size);
 }
 
@@ -240,14 +244,14 @@ function withRemedy(
     : { text: `${text}, and StorageClass ${name} does not allow expansion`, remedy: "none" };
 }
 
-function describe(mismatches: readonly Mismatch[], set: JsonObject): string {
+function describe(mismatches: readonly Mismatch[], statefulSet: JsonObject): string {
   const shownMismatches = mismatches
     .toSorted((a, b) => a.claim.length - b.claim.length || (a.claim < b.claim ? -1 : 1))
     .slice(0, NAMES_MAX);
   const groups = groupBy(shownMismatches, ({ remedy, text }) => `${remedy} ${text}`);
   const more = mismatches.length - shownMismatches.length;
   return [
-    ...[...groups.values()].map((group) => describeGroup(group, idOf(set).namespace)),
+    ...[...groups.values()].map((group) => describeGroup(group, idOf(statefulSet).namespace)),
     ...(more > 0 ? [`${more} more differ too`] : []),
   ].join("; ");
 }

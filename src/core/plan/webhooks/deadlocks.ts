@@ -9,7 +9,7 @@ import type { OrphanPlan } from "../model/plan.ts";
 import { findLive } from "../model/snapshot.ts";
 import {
   findRejections,
-  findRejectionsBehind,
+  findBlockingRejections,
   findWebhook,
   isUnfinished,
   isWebhookConfiguration,
@@ -35,20 +35,20 @@ export function findOutageDeadlocks(
   orphans: readonly OrphanPlan[],
 ): readonly Deadlock[] {
   const rejections = findRejections(context);
-  const listFailed = orphans.flatMap((each) => findUnlistedDeadlock(each, context));
-  if (rejections.length === 0) return listFailed;
+  const listDeadlocks = orphans.flatMap((each) => findUnlistedDeadlock(each, context));
+  if (rejections.length === 0) return listDeadlocks;
   const configurations = [...context.select(selectConfiguration).values()];
-  const rejected = rejections.flatMap((rejection): readonly Deadlock[] => {
+  const webhookDeadlocks = rejections.flatMap((rejection): readonly Deadlock[] => {
     const configuration = configurations.find((each) => findWebhook(each, rejection.webhook));
     const backend = findBlockedBackend(rejection, configuration, context);
     if (backend === undefined) return [];
     const advice = findRemedy(rejection, configuration, { context, orphans });
-    const rejectedText = rejection.isOfPods ? `the pods of ${rejection.key}` : rejection.key;
+    const rejectedText = rejection.isPodCreation ? `the pods of ${rejection.key}` : rejection.key;
     const backendText = backend === rejection.key ? "which is" : `which holds ${backend},`;
     const message = `admission webhook "${rejection.webhook}" does not answer and so rejects ${rejectedText}, ${backendText} its own backend; ${advice}`;
     return advice === undefined ? [] : [[rejection.key, message]];
   });
-  return [...listFailed, ...rejected];
+  return [...listDeadlocks, ...webhookDeadlocks];
 }
 
 function selectConfiguration(key: ObjectKey, { snapshot }: PlanContext): JsonObject | undefined {
@@ -66,7 +66,7 @@ function findBlockedBackend(
 ): ObjectKey | undefined {
   const webhook = findWebhook(configuration, rejection.webhook);
   // A ReplicaSet keeps its error until its next attempt, which may be minutes after the repair.
-  if (rejection.isOfPods && (webhook === undefined || !rejects(webhook, rejection.request))) {
+  if (rejection.isPodCreation && (webhook === undefined || !rejects(webhook, rejection.request))) {
     return undefined;
   }
   const service = serviceOf(webhook) ?? rejection.service;
@@ -78,7 +78,7 @@ function findBlockedBackend(
   const attempts = context.states.get(rejection.key)?.history.refused?.attempts ?? 0;
   if (attempts < ATTEMPTS_MAX && backends.some((key) => mayRecover(key, context))) return undefined;
   return backends.find((backend) =>
-    findRejectionsBehind(backend, context).some(({ key }) => key === rejection.key),
+    findBlockingRejections(backend, context).some(({ key }) => key === rejection.key),
   );
 }
 

@@ -16,7 +16,7 @@ export interface Rejection {
   readonly service: ObjectKey | undefined;
   readonly request: AdmissionRequest;
   /** True if its pods are rejected, false if the object's own write is. */
-  readonly isOfPods: boolean;
+  readonly isPodCreation: boolean;
 }
 
 export function isWebhookConfiguration({ group, kind }: ObjectId): boolean {
@@ -50,7 +50,7 @@ export function isUnfinished({ phase, step }: ObjectPlan): boolean {
 }
 
 /** The rejections of an object and of those that it waits for, directly or not. */
-export function findRejectionsBehind(key: ObjectKey, context: PlanContext): readonly Rejection[] {
+export function findBlockingRejections(key: ObjectKey, context: PlanContext): readonly Rejection[] {
   const keys = new Set([key]);
   for (const each of keys) {
     const { blockers = [], step } = context.decided.get(each) ?? {};
@@ -68,9 +68,9 @@ function findRejection(key: ObjectKey, context: PlanContext): Rejection | undefi
   const webhook = /webhook "([^"]+)"/.exec(message)?.[1];
   if (webhook === undefined) return undefined;
   const [, name, namespace] = /https:\/\/([a-z\d-]+)\.([a-z\d-]+)\.svc[:/]/.exec(message) ?? [];
-  const isOfPods = writeError === undefined;
-  const request = requestOf(item, isOfPods, context);
-  return { key, webhook, service: serviceKey(name, namespace), request, isOfPods };
+  const isPodCreation = writeError === undefined;
+  const request = requestOf(item, isPodCreation, context);
+  return { key, webhook, service: serviceKey(name, namespace), request, isPodCreation };
 }
 
 /**
@@ -99,7 +99,7 @@ function findPodError(key: ObjectKey, { snapshot }: PlanContext): string | undef
 
 function requestOf(
   { manifest: { id }, live, wanted }: ObjectState,
-  isOfPods: boolean,
+  isPodCreation: boolean,
   { snapshot }: PlanContext,
 ): AdmissionRequest {
   const { namespace } = id;
@@ -112,7 +112,7 @@ function requestOf(
     ),
     "kubernetes.io/metadata.name": namespace,
   };
-  if (isOfPods) {
+  if (isPodCreation) {
     const labels = [labelsOf(live && podTemplateOf(live))];
     const pod = { group: "", kind: "Pod", namespace };
     return { id: pod, operation: "CREATE", labels, namespaceLabels };

@@ -14,7 +14,7 @@ import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import {
   findRejections,
-  findRejectionsBehind,
+  findBlockingRejections,
   findWebhook,
   isWebhookConfiguration,
   type Rejection,
@@ -36,7 +36,7 @@ export function withoutRepairBlockingEdges(
   const { live, lastApplied, manifest, wanted } = item;
   if (live === undefined || !isWebhookConfiguration(manifest.id)) return edges;
   const rejectionsByEdge = edges.map(({ target }) =>
-    findRejectionsBehind(objectKey(target), context).filter((each) => isCausedBy(each, live)),
+    findBlockingRejections(objectKey(target), context).filter((each) => isCausedBy(each, live)),
   );
   // Prefer the last applied state, because a platform may have added to the live selectors.
   const before = lastApplied.kind === "known" ? lastApplied.desired.expected : live;
@@ -80,9 +80,9 @@ function isHarmlessChange(
     .map(({ request }) => request);
   // While the backend works, a new path, port or CA must wait, because it may need the backend's
   // next version. While it is down, that change may be the repair.
-  const mayCall =
+  const isEndpointSafe =
     rejectedRequests.length > 0 || !failsClosed(next) || hasSameEndpoint(next, before);
-  return mayCall && rejectsNoMore(next, before, rejectedRequests);
+  return isEndpointSafe && rejectsNoMore(next, before, rejectedRequests);
 }
 
 function hasSameEndpoint(next: Json, before: Json): boolean {

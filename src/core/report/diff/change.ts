@@ -59,18 +59,20 @@ export function diffChange(
     };
   }
   const after = afterTransfer(dryRun, step, manager);
-  const replaces = replacesPods(id, { live: after, desired: undefined, revertedPaths: [] });
+  const canReplacePods = replacesPods(id, { live: after, desired: undefined, revertedPaths: [] });
   // Only old values that are not in Git are masked. Masking new ones would let an author test
   // guesses of a secret.
-  const inGit = JSON.stringify(change.applied ?? null);
+  const appliedJson = JSON.stringify(change.applied ?? null);
   function maskOld(text: string): string {
-    return inGit.includes(JSON.stringify(text).slice(1, -1)) ? text : secrets.maskValue(text);
+    return appliedJson.includes(JSON.stringify(text).slice(1, -1)) ? text : secrets.maskValue(text);
   }
   return {
     diff: { source: "server", fields: diffFields(live, after, { ...options, maskOld }) },
-    ...(replaces === undefined
+    ...(canReplacePods === undefined
       ? {}
-      : { restartsPods: replaces && !isJsonEqual(podTemplateOf(live), podTemplateOf(after)) }),
+      : {
+          restartsPods: canReplacePods && !isJsonEqual(podTemplateOf(live), podTemplateOf(after)),
+        }),
   };
 }
 

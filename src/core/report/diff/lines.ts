@@ -1,6 +1,6 @@
 import { structuredPatch } from "diff";
 import { stringify } from "yaml";
-import { countText, visibleText } from "../../model/base/text.ts";
+import { countText, escapeInvisibleCharacters } from "../../model/base/text.ts";
 import { type Json } from "../../model/object/json.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import { type FieldDiff } from "../documents/status-document.ts";
@@ -22,7 +22,7 @@ export function diffLines(fields: readonly FieldDiff[], linesMax: number): reado
   const visibleLines = lines
     .slice(0, linesMax)
     .map((line) =>
-      visibleText(
+      escapeInvisibleCharacters(
         line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX)}… (cut)` : line,
       ),
     );

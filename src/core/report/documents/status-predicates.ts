@@ -1,4 +1,4 @@
-import { findReplaced, memoizeScan } from "../../model/base/memoize.ts";
+import { findDifferingIndexes, memoizeScan } from "../../model/base/memoize.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "./status-document.ts";
 
 /** Whether every object has mode `off`, in which case the stack was not checked at all. */
@@ -54,7 +54,7 @@ export function findChangedObjects(
   { objects }: StackStatus,
 ): Record<"changed" | "replaced", StackStatus["objects"]> {
   const before = previous?.objects ?? [];
-  const positions = findReplaced(before, objects);
+  const positions = findDifferingIndexes(before, objects);
   return {
     changed: positions.flatMap((index) => objects[index] ?? []),
     replaced: positions.flatMap((index) => before[index] ?? []),

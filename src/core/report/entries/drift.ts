@@ -1,6 +1,6 @@
 import type { Unadoptable } from "../../drift/adopt/adoption.ts";
 import type { Drift, DriftAction, NonEnforcingMode } from "../../drift/drift.ts";
-import type { FightClock, ObjectFights } from "../../drift/fights/fight.ts";
+import type { FightContext, ObjectFights } from "../../drift/fights/fight.ts";
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { maskedName } from "../../model/base/masking.ts";
 import { compareText } from "../../model/base/text.ts";
@@ -46,7 +46,7 @@ const FIGHTS_MAX = 100;
  */
 export function describeFights(
   fights: ReadonlyMap<string, ObjectFights>,
-  context: FightClock & {
+  context: FightContext & {
     /** The paths that are no longer reverted, by object key. */
     readonly unenforced: ReadonlyMap<string, UnenforcedPaths>;
     /** Formats epoch milliseconds as RFC 3339. */

@@ -23,9 +23,9 @@ export function describeDifferences(
   const currentDifferences = preview.drift.map((drift) =>
     describe(drift, { state: "present", outcome: explainOutcome(drift, preview) }),
   );
-  const presentIds = new Set(preview.drift.map(driftIdentity));
+  const presentIdentities = new Set(preview.drift.map(driftIdentity));
   const pastDifferences = (storedStatus?.drift ?? [])
-    .filter((drift) => drift.action === "reverted" && !presentIds.has(driftIdentity(drift)))
+    .filter((drift) => drift.action === "reverted" && !presentIdentities.has(driftIdentity(drift)))
     .map((drift) => describe(drift, { state: "past", outcome: "it was reverted" }));
   const unapplied =
     preview.objects.filter(

@@ -1,4 +1,4 @@
-import { truncate, visibleText } from "../../model/base/text.ts";
+import { truncate, escapeInvisibleCharacters } from "../../model/base/text.ts";
 import { canonicalText, type Json } from "../../model/object/json.ts";
 
 /** The length limit for untrusted text, in characters. The JSON report has more of it. */
@@ -74,7 +74,7 @@ export function markdownSentence(text: string): string {
  * characters are kept.
  */
 function codeSpan(text: string, max: number, end = 0): string {
-  const characters = Array.from(escapeForgeCommands(visibleText(text)));
+  const characters = Array.from(escapeForgeCommands(escapeInvisibleCharacters(text)));
   const { length } = characters;
   const shown =
     length > max

@@ -31,11 +31,11 @@ export function describePromotionRequest(facts: {
   readonly afterMs: number;
 }): { readonly title: string; readonly body: string } {
   const { commit, cluster, stacks, afterMs } = facts;
-  const healthy = afterMs === 0 ? "" : ` and stayed healthy for ${durationText(afterMs)}`;
+  const healthyText = afterMs === 0 ? "" : ` and stayed healthy for ${durationText(afterMs)}`;
   return {
     title: `Promote ${shortCommit(commit)} from ${cluster}`,
     body: [
-      `Commit ${commit} rolled out on cluster ${markdownCode(cluster)}${healthy}.`,
+      `Commit ${commit} rolled out on cluster ${markdownCode(cluster)}${healthyText}.`,
       `Stacks: ${stacks.map(markdownCode).join(", ")}`,
       "Merge this pull request with a merge commit or a fast-forward, or close it to skip this commit. While it is open, Lockstep adds later commits once they have passed the same check.",
     ].join("\n\n"),

@@ -134,14 +134,15 @@ function summarizeProgress(stack: StackStatus): StateSummary {
     return { text: `out of sync at ${commit}, ${count} only observed${skippedNote}`, tone: "bad" };
   }
   if (unsettledObjects.length > 0) {
-    const held = objects.filter(({ blockers }) => blockers.length > 0).length;
-    const heldText = held === 0 ? "" : `, ${held} held`;
-    const ready = objects.filter((each) => isSettled(each) && each.phase !== "Skipped").length;
-    const counts = `${ready} of ${countText(objects.length, "object")} ready${heldText}${skippedNote}`;
+    const heldCount = objects.filter(({ blockers }) => blockers.length > 0).length;
+    const heldText = heldCount === 0 ? "" : `, ${heldCount} held`;
+    const readyCount = objects.filter((each) => isSettled(each) && each.phase !== "Skipped").length;
+    const counts = `${readyCount} of ${countText(objects.length, "object")} ready${heldText}${skippedNote}`;
     return { text: `${commit} is rolling out, ${counts}`, tone: "wait" };
   }
-  const open = drift.filter(isOpenDrift).length;
-  const why = open === 0 ? "" : ` with ${countText(open, "unresolved difference")}`;
+  const openDriftCount = drift.filter(isOpenDrift).length;
+  const why =
+    openDriftCount === 0 ? "" : ` with ${countText(openDriftCount, "unresolved difference")}`;
   return { text: `out of sync at ${commit}${why}${skippedNote}`, tone: "bad" };
 }
 

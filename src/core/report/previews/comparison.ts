@@ -56,7 +56,7 @@ export class Comparison {
    * The desired state to plan. An object that the pull request does not change keeps the active
    * revision's manifest, so that a placeholder does not count as a change.
    */
-  toPlan(desired: DesiredState): DesiredState {
+  desiredStateToPlan(desired: DesiredState): DesiredState {
     const manifests = desired.manifests.map((each) => {
       const key = objectKey(each.id);
       return this.changed.has(key) ? each : (this.#active.get(key) ?? each);

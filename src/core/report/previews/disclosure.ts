@@ -158,9 +158,12 @@ function withGitDiff(
   { comparison, placeholders }: PreviewInput,
 ): ObjectStatus {
   const { diff: _, restartsPods, ...object } = planned;
-  const [old, manifest] = [comparison.before.get(object.id), comparison.after.get(object.id)];
+  const [oldManifest, manifest] = [
+    comparison.before.get(object.id),
+    comparison.after.get(object.id),
+  ];
   if (manifest === undefined) return object;
-  const [before, after] = [old && stableBody(old), stableBody(manifest)];
+  const [before, after] = [oldManifest && stableBody(oldManifest), stableBody(manifest)];
   const { id } = manifest;
   const fields = diffFields(before, after, {
     id,

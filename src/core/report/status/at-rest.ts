@@ -25,7 +25,7 @@ export function isAtRest(status: StackStatus): boolean {
   );
   if (isReverting) return false;
   const unfinishedObjects = withoutReady(status.objects).filter(
-    (each) => !hasEnded(each) && !rejectedIds.has(each.id),
+    (each) => !isInFinalState(each) && !rejectedIds.has(each.id),
   );
   return (
     unfinishedObjects.every(({ blockers }) => blockers.length > 0) &&
@@ -54,7 +54,7 @@ function areAllStuck(held: readonly ObjectStatus[], { objects }: StackStatus): b
   return undecided.size === 0;
 }
 
-function hasEnded(object: ObjectStatus): boolean {
+function isInFinalState(object: ObjectStatus): boolean {
   const isFinalPhase = ["Ready", "Done", "Stalled", "Skipped"].includes(object.phase);
   const isFinished = isFinalPhase && !willRestart(object);
   return isFinished || isOnlyObserved(object) || isDeadlocked(object);

@@ -280,17 +280,21 @@ function explainForeign({ isSetByGit, isOwnedByLockstep }: OwnedField): string {
  * Finds unmanaged paths that Git sets and no manager owns. For example, a write of `replicas`
  * through `scale` is not always recorded.
  *
- * @param owned The union of all managers' fields.
+ * @param ownedFields The union of all managers' fields.
  */
 function findUnownedUnmanagedPaths(
   git: GitState,
   input: BlameInput,
-  owned: FieldSet,
+  ownedFields: FieldSet,
 ): readonly UnownedBlame[] {
   const { id, live, secrets } = input;
-  const options = { unmanaged: git.unmanaged, shape: shapeOf([owned]), choose: () => undefined };
+  const options = {
+    unmanaged: git.unmanaged,
+    shape: shapeOf([ownedFields]),
+    choose: () => undefined,
+  };
   return replaceUnmanaged(git.desired, options)
-    .unmanagedValues.filter(({ path }) => !ownsPath(owned, path, owned))
+    .unmanagedValues.filter(({ path }) => !ownsPath(ownedFields, path, ownedFields))
     .map(({ path, value: desiredValue, unmanagedPath }) => {
       const text = formatPath(path);
       const location = { id, path: text, isSensitive: holdsSecrets(input) };

@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { findReplaced, once } from "../../model/base/memoize.ts";
+import { findDifferingIndexes, once } from "../../model/base/memoize.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan } from "../../plan/model/plan.ts";
 import type { ObjectStatus } from "../documents/status-document.ts";
@@ -66,8 +66,8 @@ export class ObjectStatuses {
   ): ReadonlySet<number> {
     return new Set([
       ...this.#indexesWithWrites,
-      ...findReplaced(plans, this.#plans),
-      ...findReplaced(previous, this.#objects),
+      ...findDifferingIndexes(plans, this.#plans),
+      ...findDifferingIndexes(previous, this.#objects),
     ]);
   }
 

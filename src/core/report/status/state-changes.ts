@@ -1,5 +1,10 @@
 import { maskCredentials } from "../../model/base/masking.ts";
-import { countText, shortCommit, truncate, visibleText } from "../../model/base/text.ts";
+import {
+  countText,
+  shortCommit,
+  truncate,
+  escapeInvisibleCharacters,
+} from "../../model/base/text.ts";
 import type { Notification } from "../documents/notification.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { findChangedObjects, isStackOff } from "../documents/status-predicates.ts";
@@ -124,7 +129,7 @@ function contestedFields({ fights }: StackStatus): ReadonlySet<string> {
 
 function limitDetails(details: readonly string[]): readonly string[] {
   const lines = details.slice(0, DETAILS_MAX).map((each) => {
-    const line = visibleText(maskCredentials(each));
+    const line = escapeInvisibleCharacters(maskCredentials(each));
     return truncate(line, DETAIL_LENGTH_MAX);
   });
   const omitted = details.length - lines.length;

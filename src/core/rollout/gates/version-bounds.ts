@@ -43,8 +43,8 @@ export function maxVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
       : { kind: "lowest" };
   }
   const versions = readVersions(endpoint.rollout, options, endpoint.memos);
-  const isComplete = versions.hasVisiblePods || versions.isScaledDown;
-  if (versions.declared !== undefined && !isComplete) {
+  const areAllVersionsKnown = versions.hasVisiblePods || versions.isScaledDown;
+  if (versions.declared !== undefined && !areAllVersionsKnown) {
     if (endpoint.change === "sent" || !isRolloutComplete(endpoint, versions)) {
       return { kind: "highest" };
     }

@@ -18,7 +18,7 @@ import { annotationOf, idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 
 /** The fields that hold the version of a kind without a pod template. */
-export interface VersionPath {
+export interface VersionRule {
   readonly declared: ExpressionPath;
   /** The status field with the running version. By default, that is read from the object's pods. */
   readonly running?: ExpressionPath | undefined;
@@ -40,7 +40,7 @@ export interface VersionPath {
 }
 
 /** Version paths by kind (`Kind.group`). Other kinds use the catalogue, then `spec.version` and `status.version`. */
-export type VersionPaths = ReadonlyMap<string, VersionPath>;
+export type VersionPaths = ReadonlyMap<string, VersionRule>;
 
 /** Where a pod or pod template keeps its version. */
 export type VersionLocation =
@@ -48,7 +48,7 @@ export type VersionLocation =
   | { readonly kind: "label" }
   | { readonly kind: "image"; readonly container: string };
 
-const DEFAULT_PATH: VersionPath = {
+const DEFAULT_RULE: VersionRule = {
   declared: pathFromKeys(["spec", "version"]),
   running: pathFromKeys(["status", "version"]),
 };
@@ -67,7 +67,7 @@ const BUILT_IN: VersionPaths = new Map(
   }),
 );
 const VERSION_LABEL = "app.kubernetes.io/version";
-const DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container";
+const DEFAULT_CONTAINER_ANNOTATION = "kubectl.kubernetes.io/default-container";
 
 /**
  * The version that a manifest, desired object or live object declares, as written. It may not be a
@@ -95,7 +95,7 @@ export function reportedVersion(body: JsonObject, paths: VersionPaths): string |
     : rule.running && versionStringAt(body, rule.running);
 }
 
-export function isUnversioned(body: JsonObject, { unless }: VersionPath): boolean {
+export function isUnversioned(body: JsonObject, { unless }: VersionRule): boolean {
   return unless !== undefined && evaluateExpression(unless, body) === "true";
 }
 
@@ -105,13 +105,13 @@ export function isVersionInPods(body: JsonObject, paths: VersionPaths): boolean 
   const path = versionRuleOf(body, paths);
   return (
     path.running === undefined ||
-    (path === DEFAULT_PATH && reportedVersion(body, paths) === undefined)
+    (path === DEFAULT_RULE && reportedVersion(body, paths) === undefined)
   );
 }
 
 /** The first location in which a pod or pod template has a version, if any. */
 export function findVersionLocation(pod: JsonObject): VersionLocation | undefined {
-  const container = mainContainerOf(pod);
+  const container = mainContainerNameOf(pod);
   const locations: VersionLocation[] = [
     { kind: "annotation" },
     { kind: "label" },
@@ -155,8 +155,8 @@ function imageVersion(image: string): string | undefined {
   return colon < 0 ? digest : nonEmpty(lastSegment.slice(colon + 1));
 }
 
-function mainContainerOf(pod: JsonObject): string {
-  const annotatedName = annotationOf(pod, DEFAULT_CONTAINER) ?? "";
+function mainContainerNameOf(pod: JsonObject): string {
+  const annotatedName = annotationOf(pod, DEFAULT_CONTAINER_ANNOTATION) ?? "";
   if (containerOf(pod, annotatedName) !== undefined) return annotatedName;
   return textAt(pod, "spec", "containers", 0, "name") ?? "";
 }
@@ -169,11 +169,11 @@ function containerOf(pod: JsonObject, name: string): Json | undefined {
  * The version paths of an object's kind. A configured entry inherits the catalogue's `podLabel` and
  * replica counts unless it sets them.
  */
-export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionPath {
+export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionRule {
   const kind = kindKey(idOf(body));
   const [configured, builtIn] = [paths?.get(kind), BUILT_IN.get(kind)];
   if (configured === undefined || builtIn === undefined) {
-    return configured ?? builtIn ?? DEFAULT_PATH;
+    return configured ?? builtIn ?? DEFAULT_RULE;
   }
   return {
     ...configured,
@@ -187,7 +187,7 @@ function versionStringAt(body: JsonObject, path: ExpressionPath): string | undef
   const value = fieldAt(body, path);
   // A number in the default `spec.version` is often a schema revision. Decimals are unreliable
   // anywhere: 1.10 parses as 1.1.
-  if (typeof value === "number" && Number.isInteger(value) && path !== DEFAULT_PATH.declared) {
+  if (typeof value === "number" && Number.isInteger(value) && path !== DEFAULT_RULE.declared) {
     return String(value);
   }
   if (typeof value !== "string") return undefined;

@@ -65,10 +65,10 @@ function renderMermaid({ nodes, edges, cycles }: GraphDocument): string {
   const notInGit = [...new Set(edges.map(({ to }) => to))]
     .filter((id) => !idsInGit.has(id))
     .toSorted();
-  const names = new Map([...idsInGit, ...notInGit].map((id, index) => [id, `n${index}`]));
+  const mermaidIds = new Map([...idsInGit, ...notInGit].map((id, index) => [id, `n${index}`]));
   function nodeLine(id: string, mode?: Mode): string {
     const text = mode === undefined ? id : `${id}, mode ${mode}`;
-    return `    ${names.get(id)}["${escapeLabel(text)}"]`;
+    return `    ${mermaidIds.get(id)}["${escapeLabel(text)}"]`;
   }
   const tiers = [...groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) => [
     `  subgraph tier${tier}["tier ${tier}"]`,
@@ -82,9 +82,9 @@ function renderMermaid({ nodes, edges, cycles }: GraphDocument): string {
   const arrows = edges.map((edge) => {
     const { from, to, informational } = edge;
     const arrow = informational ? "-.->" : `-->|"${escapeLabel(describeGate(edge))}"|`;
-    return `  ${names.get(to)} ${arrow} ${names.get(from)}`;
+    return `  ${mermaidIds.get(to)} ${arrow} ${mermaidIds.get(from)}`;
   });
-  const cycleMembers = [...new Set(cycles.flat())].map((id) => names.get(id)).join(",");
+  const cycleMembers = [...new Set(cycles.flat())].map((id) => mermaidIds.get(id)).join(",");
   const styles =
     cycleMembers === ""
       ? []

@@ -117,12 +117,12 @@ export function findTargetKinds(
   associations: readonly Association[],
 ): readonly string[] {
   const associationIndex = indexAssociations(associations);
-  const empty = indexObjects([]);
+  const emptySet = indexObjects([]);
   const edges = objects.flatMap(({ id, body }) => {
     const object = { id, body, where: "" };
     return [
-      ...findAfterEdges(object, empty).edges,
-      ...findAssociationEdges(object, associationIndex, empty).edges,
+      ...findAfterEdges(object, emptySet).edges,
+      ...findAssociationEdges(object, associationIndex, emptySet).edges,
     ];
   });
   return [...new Set(edges.map(({ target }) => kindKey(target)))].toSorted();

@@ -50,12 +50,12 @@ function findAllEdges(
     .map(({ id }) => objectKey(id));
   if (hookKeys.length === 0) return findEdges(set, associationIndex);
   const keys = [...set.byKey.keys()];
-  const { early } = orderHooks(
+  const { hookPrerequisites } = orderHooks(
     manifests,
     findEdges({ ...set, exemptFromWaves: new Set(keys) }, associationIndex).edges,
   );
   const found = findEdges(
-    { ...set, exemptFromWaves: new Set([...hookKeys, ...early]) },
+    { ...set, exemptFromWaves: new Set([...hookKeys, ...hookPrerequisites]) },
     associationIndex,
   );
   const hooks = orderHooks(manifests, orderOf(keys, found.edges).edges);

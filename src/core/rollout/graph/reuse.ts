@@ -16,17 +16,20 @@ export function isGraphReusable(
 ): boolean {
   if (before.length !== input.manifests.length) return false;
   const associationIndex = indexAssociations(input.associations);
-  const warned = new Set(graph.warnings.map(({ where }) => where));
+  const warningLocations = new Set(graph.warnings.map(({ where }) => where));
   return input.manifests.every((manifest, index) => {
-    const old = before[index];
-    if (old === manifest) return true;
-    if (old === undefined) return false;
+    const previousManifest = before[index];
+    if (previousManifest === manifest) return true;
+    if (previousManifest === undefined) return false;
     // Errors and warnings quote locations and values, which may have changed.
-    if (graph.refused.has(objectKey(old.id)) || warned.has(formatLocation(old.location))) {
+    if (
+      graph.refused.has(objectKey(previousManifest.id)) ||
+      warningLocations.has(formatLocation(previousManifest.location))
+    ) {
       return false;
     }
     return (
-      graphInputsOf(old, associationIndex, input) ===
+      graphInputsOf(previousManifest, associationIndex, input) ===
       graphInputsOf(manifest, associationIndex, input)
     );
   });

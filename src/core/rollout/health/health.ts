@@ -92,8 +92,8 @@ function withUnobservedFailure(
 function withPauseNote({ object }: RolloutStatus, verdict: Verdict): Verdict {
   if (verdict.kind !== "waiting") return verdict;
   const { pause } = rolloutFactsOf(object);
-  const when = compileExpression(pause?.when);
-  return when !== undefined && evaluateExpression(when, object) === "true"
+  const pauseExpression = compileExpression(pause?.when);
+  return pauseExpression !== undefined && evaluateExpression(pauseExpression, object) === "true"
     ? { ...verdict, message: `${verdict.message}; ${pause?.message}` }
     : verdict;
 }
@@ -205,10 +205,12 @@ function evaluateRule(
     return waiting("NotReady", describe(rule.ready, "ready"));
   }
   // A missing field cannot indicate a failure, but one of an unexpected type might.
-  const [mistyped] = [rule.failed, rule.progressing].flatMap((each) =>
+  const [mistypedField] = [rule.failed, rule.progressing].flatMap((each) =>
     each === undefined ? [] : findMistypedFields(each, object),
   );
-  return mistyped === undefined ? OK : waiting("NotReady", `${mistyped} has an unexpected type`);
+  return mistypedField === undefined
+    ? OK
+    : waiting("NotReady", `${mistypedField} has an unexpected type`);
 }
 
 /**

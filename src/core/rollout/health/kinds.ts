@@ -97,9 +97,13 @@ function assessClaim(rollout: RolloutStatus): Verdict {
   if (phase === "Lost") return failed("phase Lost: its volume is gone");
   if (phase === "Pending" && waitsForFirstPod(rollout)) return OK;
   if (phase !== "Bound") return waiting("NotReady", `phase ${phase ?? "unknown"}, not Bound`);
-  const change = VOLUME_CHANGE_CONDITIONS.find((type) => conditionStatus(object, type) === "True");
+  const changeConditionType = VOLUME_CHANGE_CONDITIONS.find(
+    (type) => conditionStatus(object, type) === "True",
+  );
   const changeVerdict =
-    change === undefined ? OK : waiting("RollingOut", formatCondition(object, change));
+    changeConditionType === undefined
+      ? OK
+      : waiting("RollingOut", formatCondition(object, changeConditionType));
   return firstNotOk([assessResize(object), changeVerdict]);
 }
 
@@ -247,8 +251,11 @@ const PERMANENT_REASONS: ReadonlySet<string | undefined> = new Set([
  */
 function assessAutoscaler(rollout: RolloutStatus): Verdict {
   const object = withAnnotatedConditions(rollout.object);
-  const active = conditionOf(object, "ScalingActive");
-  if (textAt(active, "status") === "False" && PERMANENT_REASONS.has(textAt(active, "reason"))) {
+  const activeCondition = conditionOf(object, "ScalingActive");
+  if (
+    textAt(activeCondition, "status") === "False" &&
+    PERMANENT_REASONS.has(textAt(activeCondition, "reason"))
+  ) {
     return failed(formatCondition(object, "ScalingActive"));
   }
   return requireCondition(object, "AbleToScale");
@@ -261,8 +268,8 @@ function assessAutoscaler(rollout: RolloutStatus): Verdict {
  * @see https://kubernetes.io/docs/tasks/run-application/configure-pdb/
  */
 function assessDisruptionBudget({ object }: RolloutStatus): Verdict {
-  const allowed = conditionOf(object, "DisruptionAllowed");
-  return textAt(allowed, "reason") === "SyncFailed"
+  const disruptionCondition = conditionOf(object, "DisruptionAllowed");
+  return textAt(disruptionCondition, "reason") === "SyncFailed"
     ? waiting("NotReady", formatCondition(object, "DisruptionAllowed"))
     : OK;
 }

@@ -22,9 +22,10 @@ export function assessOwnedWorkloads(
     return waiting("Unreadable", `its workloads could not be read: ${owned.unreadable}`);
   }
   const workloads = findWorkloads(rollout);
-  const template = assessTemplate(rollout, workloads);
+  const templateVerdict = assessTemplate(rollout, workloads);
   // Until the operator has observed a new template, its workloads still reflect the old one.
-  if (template.kind === "waiting" && template.reason === "NotObserved") return template;
+  if (templateVerdict.kind === "waiting" && templateVerdict.reason === "NotObserved")
+    return templateVerdict;
   const verdicts = workloads
     .filter((each) => !isOldReplicaSet(each))
     .map((each) => withName(each, assessWorkload(each)));
@@ -32,7 +33,7 @@ export function assessOwnedWorkloads(
     ...verdicts.filter(({ kind }) => kind === "failed"),
     ...verdicts,
     assessReplicaSets(workloads),
-    template,
+    templateVerdict,
     ...owned.objects
       .filter((each) => !isBuiltInKind(each))
       .map((each) => assessIntermediateOwner(each, rollout)),
@@ -48,8 +49,8 @@ function withName(workload: RolloutStatus, verdict: Verdict): Verdict {
   }
   const cause = kind === "Pod" ? undefined : findStallCause(workload);
   if (cause === undefined) return waiting("RollingOut", message);
-  const pod = cause.pod === "" ? "" : `pod ${cause.pod}: `;
-  return waiting("RollingOut", `${message}; ${pod}${cause.reason}: ${cause.message}`);
+  const podPrefix = cause.pod === "" ? "" : `pod ${cause.pod}: `;
+  return waiting("RollingOut", `${message}; ${podPrefix}${cause.reason}: ${cause.message}`);
 }
 
 /**

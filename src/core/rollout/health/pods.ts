@@ -41,8 +41,11 @@ export function assessPod({ object }: RolloutStatus): Verdict {
 
 /** A running Pod is ready when its Ready condition is true and it is not being resized. */
 function assessRunning(body: JsonObject): Verdict {
-  const resize = RESIZE_CONDITIONS.find((type) => conditionStatus(body, type) === "True");
-  if (resize !== undefined) return waiting("RollingOut", formatCondition(body, resize));
+  const resizeConditionType = RESIZE_CONDITIONS.find(
+    (type) => conditionStatus(body, type) === "True",
+  );
+  if (resizeConditionType !== undefined)
+    return waiting("RollingOut", formatCondition(body, resizeConditionType));
   return requireCondition(body, "Ready");
 }
 
@@ -59,10 +62,11 @@ function isOwnedByJob(object: JsonObject): boolean {
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#terminal-job-conditions
  */
 export function assessJob({ object }: RolloutStatus): Verdict {
-  const failure = ["Failed", "FailureTarget"].find(
+  const failureConditionType = ["Failed", "FailureTarget"].find(
     (type) => conditionStatus(object, type) === "True",
   );
-  if (failure !== undefined) return failed(formatCondition(object, failure));
+  if (failureConditionType !== undefined)
+    return failed(formatCondition(object, failureConditionType));
   if (conditionStatus(object, "Complete") === "True") return OK;
   if (valueAt(object, "spec", "suspend") === true) {
     return waiting("NotReady", "it is suspended (spec.suspend)");

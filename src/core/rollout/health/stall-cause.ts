@@ -60,13 +60,13 @@ function stuckContainerOf(pod: JsonObject): StallCause | undefined {
     ...listAt(pod, "status", "initContainerStatuses"),
     ...listAt(pod, "status", "containerStatuses"),
   ];
-  const stuck = statuses.find((each) => STUCK_CONTAINER_REASONS.has(waitingReason(each)));
-  if (stuck === undefined) return undefined;
-  const message = textAt(stuck, "state", "waiting", "message") ?? "";
-  const container = textAt(stuck, "name") ?? "";
+  const stuckContainer = statuses.find((each) => STUCK_CONTAINER_REASONS.has(waitingReason(each)));
+  if (stuckContainer === undefined) return undefined;
+  const message = textAt(stuckContainer, "state", "waiting", "message") ?? "";
+  const container = textAt(stuckContainer, "name") ?? "";
   return {
     pod: idOf(pod).name,
-    reason: waitingReason(stuck),
+    reason: waitingReason(stuckContainer),
     message: message === "" ? `container ${container}` : message,
   };
 }

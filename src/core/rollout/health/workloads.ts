@@ -53,9 +53,9 @@ function assessDeadline(body: JsonObject): Verdict {
 }
 
 function assessSurgePods(body: JsonObject, desiredCount: number): Verdict {
-  const extra = (statusCount(body, "replicas") ?? 0) - desiredCount;
-  return extra > 0
-    ? waiting("RollingOut", `${extra} pods more than the desired ${desiredCount}`)
+  const surgeCount = (statusCount(body, "replicas") ?? 0) - desiredCount;
+  return surgeCount > 0
+    ? waiting("RollingOut", `${surgeCount} pods more than the desired ${desiredCount}`)
     : OK;
 }
 
@@ -168,10 +168,12 @@ function assessRevisions(
   desiredCount: number,
 ): Verdict {
   if (old.length === 0 && updatedNotTerminating >= desiredCount) return OK;
-  const updated = `${Math.min(updatedNotTerminating, desiredCount)} of ${desiredCount} pods updated`;
+  const updatedText = `${Math.min(updatedNotTerminating, desiredCount)} of ${desiredCount} pods updated`;
   return waiting(
     "RollingOut",
-    old.length === 0 ? updated : `${updated}, ${countText(old.length, "old pod")} remaining`,
+    old.length === 0
+      ? updatedText
+      : `${updatedText}, ${countText(old.length, "old pod")} remaining`,
   );
 }
 

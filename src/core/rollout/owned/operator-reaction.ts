@@ -15,7 +15,7 @@ const REACTION_TIMEOUT_MS = 10_000;
  */
 export interface AwaitedReaction {
   /** The result of `fingerprintWorkloads` before the write. */
-  readonly workloads: string;
+  readonly fingerprint: string;
   /**
    * When the wait expires. It is set in the next pass, because the current pass may still have many
    * writes to send.
@@ -32,19 +32,19 @@ export function expectReaction(
   appliedObject: JsonObject,
 ): AwaitedReaction | undefined {
   if (rollout?.owned === undefined) return undefined;
-  const workloads = fingerprintWorkloads(rollout);
+  const fingerprint = fingerprintWorkloads(rollout);
   const isNewSpec = generationOf(appliedObject) !== generationOf(rollout.object);
-  return isNewSpec && workloads !== "" ? { workloads } : undefined;
+  return isNewSpec && fingerprint !== "" ? { fingerprint } : undefined;
 }
 
 /** Continues a wait. Returns `undefined` once a workload has changed or the wait has expired. */
 export function findAwaitedReaction(
-  expected: AwaitedReaction | undefined,
+  awaitedReaction: AwaitedReaction | undefined,
   rollout: RolloutStatus,
   nowMs: number,
 ): Required<AwaitedReaction> | undefined {
-  if (expected === undefined) return undefined;
-  const { workloads, untilMs = nowMs + REACTION_TIMEOUT_MS } = expected;
-  const isAwaited = nowMs < untilMs && workloads === fingerprintWorkloads(rollout);
-  return isAwaited ? { workloads, untilMs } : undefined;
+  if (awaitedReaction === undefined) return undefined;
+  const { fingerprint, untilMs = nowMs + REACTION_TIMEOUT_MS } = awaitedReaction;
+  const isAwaited = nowMs < untilMs && fingerprint === fingerprintWorkloads(rollout);
+  return isAwaited ? { fingerprint, untilMs } : undefined;
 }

@@ -41,7 +41,7 @@ export function assessTemplate(
   }
   const originalSpec = podSpecOf(original);
   const { copySuffix = "" } = rolloutFactsOf(object);
-  const outdated = workloads.find((each) => {
+  const outdatedWorkload = workloads.find((each) => {
     const copy = podSpecOf(each.object);
     return (
       containerNamesOf(copy).some((container) =>
@@ -52,8 +52,8 @@ export function assessTemplate(
       )
     );
   });
-  if (outdated === undefined) return OK;
-  const id = idOf(outdated.object);
+  if (outdatedWorkload === undefined) return OK;
+  const id = idOf(outdatedWorkload.object);
   return waiting("RollingOut", `${id.kind} ${id.name} has an older template than ${name}`);
 }
 

@@ -1,5 +1,5 @@
 import { maskedName } from "../../model/base/masking.ts";
-import { visibleText } from "../../model/base/text.ts";
+import { escapeInvisibleCharacters } from "../../model/base/text.ts";
 import { formatTime, parseTime } from "../../model/base/time.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 
@@ -30,7 +30,7 @@ export function quoteLastWarning(
     .at(-1);
   if (last === undefined) return "";
   const text = [textAt(last, "reason"), textAt(last, "message")].filter(Boolean).join(": ");
-  return `last Warning Event (${formatTime(timeOf(last))}): ${visibleText(maskedName(text))}`;
+  return `last Warning Event (${formatTime(timeOf(last))}): ${escapeInvisibleCharacters(maskedName(text))}`;
 }
 
 function reporterOf(event: JsonObject): string {

@@ -28,20 +28,22 @@ export function findWorkloads(rollout: RolloutStatus): readonly RolloutStatus[] 
   const sharedFields = { pods, replicaSets, facts: WORKLOAD_FACTS, readAtMs, freshness };
   const workloads = owned.objects.filter((each) => workloadFamilyOf(each) !== undefined);
   const uids = new Set(workloads.map(uidOf).filter((uid) => uid !== ""));
-  const { keptAnnotation = "" } = rolloutFactsOf(object);
+  const { rollbackAnnotation = "" } = rolloutFactsOf(object);
   // Without permission to list workloads, only the pods found by label can be assessed.
   const labelledPods = owned.isPartial && workloads.length === 0 ? rollout.pods : [];
   return [...workloads.filter((each) => !uids.has(controllerUidOf(each))), ...labelledPods]
     .map((each): RolloutStatus => ({ ...sharedFields, object: each }))
-    .filter((each) => annotationOf(each.object, keptAnnotation) === undefined && isRunning(each));
+    .filter(
+      (each) => annotationOf(each.object, rollbackAnnotation) === undefined && isRunning(each),
+    );
 }
 
 /** The pods that an operator keeps for a rollback, and removes after a delay. */
 export function findRollbackPods({ object, owned }: RolloutStatus): readonly JsonObject[] {
   if (owned === undefined) return [];
-  const { keptAnnotation = "" } = rolloutFactsOf(object);
+  const { rollbackAnnotation = "" } = rolloutFactsOf(object);
   const keptReplicaSets = owned.objects.filter(
-    (each) => annotationOf(each, keptAnnotation) !== undefined,
+    (each) => annotationOf(each, rollbackAnnotation) !== undefined,
   );
   return keptReplicaSets.flatMap((replicaSet) =>
     owned.objects.filter((pod) => controllerUidOf(pod) === uidOf(replicaSet)),
@@ -68,10 +70,13 @@ export function isOldReplicaSet({ object }: RolloutStatus): boolean {
  */
 export function assessReplicaSets(workloads: readonly RolloutStatus[]): Verdict {
   const replicaSets = workloads.filter(({ object }) => workloadFamilyOf(object) === "ReplicaSet");
-  const old = replicaSets.find(isOldReplicaSet);
-  if (old !== undefined) {
-    const pods = countText(findLivePods(old).length, "old pod");
-    return waiting("RollingOut", `ReplicaSet ${idOf(old.object).name}: ${pods} remaining`);
+  const oldReplicaSet = replicaSets.find(isOldReplicaSet);
+  if (oldReplicaSet !== undefined) {
+    const pods = countText(findLivePods(oldReplicaSet).length, "old pod");
+    return waiting(
+      "RollingOut",
+      `ReplicaSet ${idOf(oldReplicaSet.object).name}: ${pods} remaining`,
+    );
   }
   const sameSelectorSets = [...groupBy(replicaSets, workloadKeyOf).values()].find(
     ({ length }) => length > 1,
@@ -88,8 +93,8 @@ export function assessReplicaSets(workloads: readonly RolloutStatus[]): Verdict 
  */
 function workloadKeyOf({ object }: RolloutStatus): string {
   const labels = Object.entries(objectAt(object, "spec", "selector", "matchLabels") ?? {});
-  const shared = labels.filter(([key]) => !/(?:hash|revision)$/i.test(key));
-  return canonicalText([controllerUidOf(object), Object.fromEntries(shared)]);
+  const sharedLabels = labels.filter(([key]) => !/(?:hash|revision)$/i.test(key));
+  return canonicalText([controllerUidOf(object), Object.fromEntries(sharedLabels)]);
 }
 
 /**

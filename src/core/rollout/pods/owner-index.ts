@@ -1,4 +1,4 @@
-import { Index, put } from "../../model/base/collections.ts";
+import { Index, setOrDelete } from "../../model/base/collections.ts";
 import { compareText } from "../../model/base/text.ts";
 import { type Json, type JsonObject, listAt, textAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
@@ -50,7 +50,7 @@ export class OwnerIndex {
    */
   set(key: ObjectKey, object: JsonObject | undefined): boolean {
     const before = this.#objects.get(key);
-    if (!put(this.#objects, key, object)) return false;
+    if (!setOrDelete(this.#objects, key, object)) return false;
     if (before !== undefined) {
       for (const ownerKey of ownerKeysOf(before)) this.#byOwnerKey.delete(ownerKey);
       for (const owner of referencedOwnerKeys(before)) this.#ownedKeys.delete(owner, key);
@@ -100,7 +100,7 @@ export class OwnerIndex {
       );
       if (isBuiltInKind({ apiVersion, kind })) continue;
       const owner = { apiVersion, kind, name, namespace: idOf(object).namespace };
-      put(this.#customOwners, uid, this.#ownedKeys.get(uid).size === 0 ? undefined : owner);
+      setOrDelete(this.#customOwners, uid, this.#ownedKeys.get(uid).size === 0 ? undefined : owner);
     }
     return size !== this.#customOwners.size;
   }

@@ -31,9 +31,9 @@ export interface PodRevisions {
   readonly updatedNotTerminating: number;
 }
 
-const REVISION_HASH = "controller-revision-hash";
-const TEMPLATE_GENERATION = "pod-template-generation";
-const DAEMON_SET_GENERATION = "deprecated.daemonset.template.generation";
+const REVISION_HASH_LABEL = "controller-revision-hash";
+const TEMPLATE_GENERATION_LABEL = "pod-template-generation";
+const TEMPLATE_GENERATION_ANNOTATION = "deprecated.daemonset.template.generation";
 
 /** Splits a workload's live pods into those of the current template and those of older ones. */
 export function findPodRevisions(rollout: RolloutStatus): PodRevisions {
@@ -73,11 +73,11 @@ function isUpdatedPredicate(
     }
     case "StatefulSet": {
       const revision = textAt(object, "status", "updateRevision");
-      return (pod) => revision !== undefined && labelOf(pod, REVISION_HASH) === revision;
+      return (pod) => revision !== undefined && labelOf(pod, REVISION_HASH_LABEL) === revision;
     }
     case "DaemonSet": {
       const hash = newestDaemonHash(rollout, pods);
-      return (pod) => labelOf(pod, REVISION_HASH) === hash;
+      return (pod) => labelOf(pod, REVISION_HASH_LABEL) === hash;
     }
     case "ReplicaSet":
     case "Job":
@@ -95,16 +95,18 @@ function isUpdatedPredicate(
  * its pods, so then the status decides.
  */
 function newestDaemonHash(rollout: RolloutStatus, pods: readonly JsonObject[]): string | undefined {
-  const generation = annotationOf(rollout.object, DAEMON_SET_GENERATION);
-  const hasGenerationLabels = pods.some((pod) => labelOf(pod, TEMPLATE_GENERATION) !== undefined);
+  const generation = annotationOf(rollout.object, TEMPLATE_GENERATION_ANNOTATION);
+  const hasGenerationLabels = pods.some(
+    (pod) => labelOf(pod, TEMPLATE_GENERATION_LABEL) !== undefined,
+  );
   if (generation === undefined || !hasGenerationLabels) {
     const newest = pods.toSorted((a, b) => (createdAt(a) > createdAt(b) ? -1 : 1))[0];
-    return newest === undefined ? "" : labelOf(newest, REVISION_HASH);
+    return newest === undefined ? "" : labelOf(newest, REVISION_HASH_LABEL);
   }
-  const currentPod = pods.find((pod) => labelOf(pod, TEMPLATE_GENERATION) === generation);
+  const currentPod = pods.find((pod) => labelOf(pod, TEMPLATE_GENERATION_LABEL) === generation);
   return currentPod === undefined
     ? reusedDaemonHash(rollout, pods)
-    : labelOf(currentPod, REVISION_HASH);
+    : labelOf(currentPod, REVISION_HASH_LABEL);
 }
 
 /**
@@ -116,7 +118,9 @@ function reusedDaemonHash(rollout: RolloutStatus, pods: readonly JsonObject[]): 
   const updated = statusCount(object, "updatedNumberScheduled") ?? 0;
   const isFullyUpdated = updated > 0 && updated === statusCount(object, "desiredNumberScheduled");
   const nonTerminating = pods.filter((pod) => !isTerminating(pod));
-  const [hash, ...otherHashes] = new Set(nonTerminating.map((pod) => labelOf(pod, REVISION_HASH)));
+  const [hash, ...otherHashes] = new Set(
+    nonTerminating.map((pod) => labelOf(pod, REVISION_HASH_LABEL)),
+  );
   return isObserved(rollout) && isFullyUpdated && otherHashes.length === 0 ? hash : "";
 }
 
@@ -150,12 +154,12 @@ export function mayRunOlderSpec(rollout: RolloutStatus): boolean {
   }
   const currentSet = currentReplicaSet(rollout);
   // A StatefulSet recreates its pods from the old revision until the rollout reaches them.
-  const [current, update] = ["currentRevision", "updateRevision"].map((key) =>
+  const [currentRevision, updateRevision] = ["currentRevision", "updateRevision"].map((key) =>
     textAt(object, "status", key),
   );
   return (
     !isObserved(rollout) ||
-    current !== update ||
+    currentRevision !== updateRevision ||
     findPodRevisions(rollout).old.length > 0 ||
     findOwnedReplicaSets(rollout).some(
       (each) => each !== currentSet && numberAt(each, "spec", "replicas") !== 0,

@@ -46,18 +46,18 @@ const CONTAINER_LISTS = [
 ] as const;
 
 function containerReferences(container: Json, containerType: string): readonly ConfigReference[] {
-  const owner = `${containerType} ${textAt(container, "name") ?? "?"}`;
+  const containerText = `${containerType} ${textAt(container, "name") ?? "?"}`;
   return [
     ...listAt(container, "env").flatMap((variable) => {
-      const location = `env ${textAt(variable, "name") ?? "?"} of ${owner}`;
+      const location = `env ${textAt(variable, "name") ?? "?"} of ${containerText}`;
       return [
         fromReference("Secret", valueAt(variable, "valueFrom", "secretKeyRef"), location),
         fromReference("ConfigMap", valueAt(variable, "valueFrom", "configMapKeyRef"), location),
       ];
     }),
     ...listAt(container, "envFrom").flatMap((source) => [
-      fromReference("Secret", valueAt(source, "secretRef"), `envFrom of ${owner}`),
-      fromReference("ConfigMap", valueAt(source, "configMapRef"), `envFrom of ${owner}`),
+      fromReference("Secret", valueAt(source, "secretRef"), `envFrom of ${containerText}`),
+      fromReference("ConfigMap", valueAt(source, "configMapRef"), `envFrom of ${containerText}`),
     ]),
   ];
 }

@@ -62,14 +62,14 @@ function findMatches(from: FieldValue, steps: readonly string[]): readonly Field
   const [step] = steps;
   if (step === undefined) return [from];
   if (!isJsonObject(value)) return [];
-  const isDeep = step === "**";
+  const isAnyDepth = step === "**";
   const remainingSteps = steps.slice(1);
   const childMatches = Object.entries(value)
     .filter(
-      ([key]) => isDeep || (step.startsWith("*") ? key.endsWith(step.slice(1)) : key === step),
+      ([key]) => isAnyDepth || (step.startsWith("*") ? key.endsWith(step.slice(1)) : key === step),
     )
     .flatMap(([key, member]) =>
-      findMatches({ path: `${path}.${key}`, value: member }, isDeep ? steps : remainingSteps),
+      findMatches({ path: `${path}.${key}`, value: member }, isAnyDepth ? steps : remainingSteps),
     );
-  return isDeep ? [...findMatches(from, remainingSteps), ...childMatches] : childMatches;
+  return isAnyDepth ? [...findMatches(from, remainingSteps), ...childMatches] : childMatches;
 }

@@ -77,14 +77,20 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
   const unreferenced = [...before]
     .filter(([slot]) => !decisions.has(slot) && !inputs.isTemplateChanging)
     .map(([slot, mark]) => [slot, withoutRestart(withoutBaseline(mark))] as const);
-  const all = [...decisions, ...unreferenced];
+  const allDecisions = [...decisions, ...unreferenced];
   const uids = findUids(
     [...sources, ...(inputs.labelOnly ?? [])],
     inputs.liveMarks?.uids ?? new Set(),
   );
   return {
-    recorded: { bySlot: marksOf(all.map(([slot, { recorded }]) => [slot, recorded])), uids },
-    restarted: { bySlot: marksOf(all.map(([slot, { restarted }]) => [slot, restarted])), uids },
+    recorded: {
+      bySlot: marksOf(allDecisions.map(([slot, { recorded }]) => [slot, recorded])),
+      uids,
+    },
+    restarted: {
+      bySlot: marksOf(allDecisions.map(([slot, { restarted }]) => [slot, restarted])),
+      uids,
+    },
     changed: [...decisions.values()].flatMap(({ source, isChanged }) =>
       isChanged ? [source] : [],
     ),
@@ -164,9 +170,9 @@ function findUids(
   sources: readonly ConfigSource[],
   before: ReadonlySet<string>,
 ): ReadonlySet<string> {
-  const present = sources.flatMap(({ state }) =>
+  const presentUids = sources.flatMap(({ state }) =>
     state.kind === "present" && uidOf(state.object) !== "" ? [uidOf(state.object)] : [],
   );
   const isUnknown = sources.some(({ state }) => state.kind === "unknown");
-  return new Set(isUnknown ? [...before, ...present] : present);
+  return new Set(isUnknown ? [...before, ...presentUids] : presentUids);
 }

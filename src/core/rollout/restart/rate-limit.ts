@@ -1,7 +1,7 @@
 import {
   chooseRevertTime,
   type Fight,
-  type FightClock,
+  type FightContext,
   type FightRules,
   type ForeignChange,
   isContested,
@@ -36,7 +36,7 @@ export function rateLimitRules(
 export function recordChangedSources(
   history: RestartRateLimit,
   changed: readonly ObjectKey[],
-  clock: FightClock,
+  clock: FightContext,
 ): RestartRateLimit {
   const updated = recordForeignChanges(history, changed.map(asForeignChange), clock);
   const isExpired = updated.whole === undefined || isQuiet(updated.whole, clock);
@@ -47,7 +47,7 @@ export function recordChangedSources(
 export function recordRestart(
   history: RestartRateLimit,
   sources: readonly ObjectKey[],
-  clock: FightClock,
+  clock: FightContext,
 ): RestartRateLimit {
   return recordReverts(history, sources.map(asForeignChange), clock);
 }
@@ -59,7 +59,7 @@ export function recordRestart(
 export function findDeferredUntil(
   history: RestartRateLimit,
   changed: readonly ObjectKey[],
-  clock: FightClock,
+  clock: FightContext,
 ): number | undefined {
   const { atMs } = chooseRevertTime(history, changed.map(asForeignChange), clock);
   return atMs === undefined || atMs <= clock.nowMs ? undefined : atMs;
@@ -79,10 +79,10 @@ export interface RateLimitedSource extends Pick<Fight, "count" | "firstMs"> {
 /** The sources whose restarts of a workload are currently rate limited. */
 export function listRateLimitedSources(
   { paths, whole }: RestartRateLimit,
-  { rules, nowMs }: FightClock,
+  { rules, nowMs }: FightContext,
 ): readonly RateLimitedSource[] {
-  const all = [...paths, ...(whole === undefined ? [] : [["", whole] as const])];
-  return all.flatMap(([source, sourceHistory]) => {
+  const allHistories = [...paths, ...(whole === undefined ? [] : [["", whole] as const])];
+  return allHistories.flatMap(([source, sourceHistory]) => {
     if (!isContested(sourceHistory, { rules, nowMs })) return [];
     const { count, firstMs, isDrifted, lastActivityMs } = sourceHistory;
     return [

@@ -45,7 +45,10 @@ function asWaveOwner(reference: Json): WaveOwner | undefined {
  * A JSON patch that removes Wave's references to these uids and keeps all others in order. It is
  * guarded by the resourceVersion.
  */
-export function planDisown(source: JsonObject, uids: ReadonlySet<string>): readonly Operation[] {
+export function planOwnerRemoval(
+  source: JsonObject,
+  uids: ReadonlySet<string>,
+): readonly Operation[] {
   const remaining = listAt(source, "metadata", "ownerReferences").filter(
     (each) => !uids.has(asWaveOwner(each)?.uid ?? ""),
   );

@@ -104,9 +104,9 @@ function readFromStatus(rollout: RolloutStatus, options: VersionOptions): Versio
   const reported = reportedVersion(object, options.paths);
   const pods = readPodVersions(rollout, options.paths);
   const podVersions = pods.flatMap(({ text }) => listIfDefined(text));
-  const isInPods = isVersionInPods(object, options.paths);
+  const isReadFromPods = isVersionInPods(object, options.paths);
   const statusBehindPods = isBehind(reported, podVersions);
-  const hasVisiblePods = (isInPods || options.trust === "pods") && podVersions.length > 0;
+  const hasVisiblePods = (isReadFromPods || options.trust === "pods") && podVersions.length > 0;
   const isScaledDown = podVersions.length === 0 && isScaleDownComplete(rollout, options.paths);
   const observedVersions = hasVisiblePods ? podVersions : listIfDefined(reported);
   const running = isScaledDown ? [] : observedVersions;
@@ -117,7 +117,7 @@ function readFromStatus(rollout: RolloutStatus, options: VersionOptions): Versio
     all: sortedUnique([...running, ...listIfDefined(declared)]),
     unknown: statusLacksVersion
       ? ["status"]
-      : pods.filter(({ text }) => isInPods && text === undefined).map(({ pod }) => pod),
+      : pods.filter(({ text }) => isReadFromPods && text === undefined).map(({ pod }) => pod),
     ...(statusLacksVersion && { statusLacksVersion }),
     hasVisiblePods,
     isOutdated: !hasVisiblePods && running.length > 0 && !isObserved(rollout),
@@ -145,10 +145,10 @@ function isScaleDownComplete(rollout: RolloutStatus, paths: VersionPaths): boole
 
 function isBehind(reported: string | undefined, podVersions: readonly string[]): boolean {
   const pods = parseVersions(podVersions);
-  const lowestPod = pods.length === podVersions.length ? lowestOf(pods) : undefined;
-  const status = parseVersion(reported);
-  if (lowestPod === undefined || status === undefined) return false;
-  return compareVersions(status, lowestPod, "full") < 0;
+  const lowestPodVersion = pods.length === podVersions.length ? lowestOf(pods) : undefined;
+  const statusVersion = parseVersion(reported);
+  if (lowestPodVersion === undefined || statusVersion === undefined) return false;
+  return compareVersions(statusVersion, lowestPodVersion, "full") < 0;
 }
 
 /**
@@ -180,11 +180,12 @@ function readPodVersions(
   const { container, declared, podField } = rule;
   const pods = isUnversioned(rollout.object, rule) ? [] : findLivePods(rollout, paths);
   const image = textAt(fieldAt(rollout.object, declared)) ?? "";
-  const names = new Set(
+  const containerNames = new Set(
     container === undefined ? pods.flatMap((pod) => containersRunning(pod, image)) : [container],
   );
   return pods.flatMap((pod) => {
-    const locations = names.size === 0 ? [findVersionLocation(pod)] : locationsOf(pod, names);
+    const locations =
+      containerNames.size === 0 ? [findVersionLocation(pod)] : locationsOf(pod, containerNames);
     return locations.map((location) => ({
       pod: idOf(pod).name,
       text:
@@ -205,10 +206,13 @@ function containersRunning(pod: JsonObject, image: string): readonly string[] {
     .flatMap((each) => textAt(each, "name") ?? []);
 }
 
-function locationsOf(pod: JsonObject, names: ReadonlySet<string>): readonly VersionLocation[] {
+function locationsOf(
+  pod: JsonObject,
+  containerNames: ReadonlySet<string>,
+): readonly VersionLocation[] {
   return listAt(pod, "spec", "containers")
     .map((each) => textAt(each, "name") ?? "")
-    .filter((name) => names.has(name))
+    .filter((name) => containerNames.has(name))
     .map((container) => ({ kind: "image", container }));
 }
 

@@ -77,15 +77,15 @@ export function parseVersions(texts: readonly (string | undefined)[]): readonly 
 function splitSuffix(
   suffix: string,
 ): { readonly prerelease: string; readonly variant: string } | undefined {
-  const [attached = "", ...otherWords] = suffix.split(/[-_]/);
-  if (attached !== "" && !PRERELEASE.test(attached)) return undefined;
-  const words = attached === "" ? otherWords : [attached, ...otherWords];
+  const [attachedWord = "", ...otherWords] = suffix.split(/[-_]/);
+  if (attachedWord !== "" && !PRERELEASE.test(attachedWord)) return undefined;
+  const words = attachedWord === "" ? otherWords : [attachedWord, ...otherWords];
   const prereleaseIndex = words.findIndex((word) => PRERELEASE.test(word));
   if (prereleaseIndex < 0) return { prerelease: "", variant: words.join("-") };
   // rc10, rc-10 and rc.10 are the same, and come after rc2.
-  const count = /^[1-9]\d*$/.test(words[prereleaseIndex + 1] ?? "") ? 2 : 1;
+  const prereleaseWordCount = /^[1-9]\d*$/.test(words[prereleaseIndex + 1] ?? "") ? 2 : 1;
   const prerelease = words
-    .splice(prereleaseIndex, count)
+    .splice(prereleaseIndex, prereleaseWordCount)
     .join(".")
     .replace(/^([a-z]+)0*(\d)/i, "$1.$2");
   return { prerelease, variant: words.join("-") };
@@ -96,13 +96,13 @@ function splitSuffix(
  * higher. A major-only version is neither above nor below its own releases. `minor` compares major
  * and minor only, as Elastic does.
  */
-export function compareVersions(a: Version, b: Version, by: Edge["compare"]): number {
+export function compareVersions(a: Version, b: Version, precision: Edge["compare"]): number {
   if (a.isMajorOnly || b.isMajorOnly) return a.major - b.major;
-  return compareLowest(a, b, by);
+  return compareLowest(a, b, precision);
 }
 
-function compareLowest(a: Version, b: Version, by: Edge["compare"]): number {
-  if (by === "full") return semver.compare(a.canonical, b.canonical);
+function compareLowest(a: Version, b: Version, precision: Edge["compare"]): number {
+  if (precision === "full") return semver.compare(a.canonical, b.canonical);
   return a.major - b.major || a.minor - b.minor;
 }
 
@@ -110,9 +110,9 @@ function compareLowest(a: Version, b: Version, by: Edge["compare"]): number {
  * Whether `a` is above `b`, or may be because one is a major-only version. Two equal major-only
  * versions count as the same.
  */
-export function mayExceed(a: Version, b: Version, by: Edge["compare"]): boolean {
+export function mayExceed(a: Version, b: Version, precision: Edge["compare"]): boolean {
   if (a.isMajorOnly && a.major === b.major) return !b.isMajorOnly;
-  return compareLowest(a, b, by) > 0;
+  return compareLowest(a, b, precision) > 0;
 }
 
 /** Why two versions of one major cannot be compared. */

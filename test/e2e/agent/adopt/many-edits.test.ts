@@ -22,7 +22,7 @@ import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import {
-  drawEdits,
+  generateEdits,
   type FieldEdit,
   patchOf,
   styledFiles,
@@ -62,7 +62,7 @@ describeReal("Adopting many live edits through Gitea", () => {
     const fixture = await open("observe");
     const { stack } = fixture;
     const mark = await auditMark();
-    const allEdits = drawEdits(seededRandom(1), BATCHES * EDITS_PER_BATCH, {
+    const allEdits = generateEdits(seededRandom(1), BATCHES * EDITS_PER_BATCH, {
       namespace: stack.namespace,
     });
     expect(allEdits).toHaveLength(BATCHES * EDITS_PER_BATCH);
@@ -72,7 +72,7 @@ describeReal("Adopting many live edits through Gitea", () => {
       expect(status.drift.map(({ id, path, action }) => `${id} ${path} ${action}`)).toEqual([]);
     }
     expect(await writesSince(stack, mark)).toEqual([]);
-    expect(await fixture.pulls()).toHaveLength(BATCHES);
+    expect(await fixture.listPullRequests()).toHaveLength(BATCHES);
     await expectClusterMatchesGit(fixture);
     expect(commentsOf(await filesOf(fixture))).toEqual(commentsOf(styledFiles()));
   });
@@ -86,7 +86,10 @@ describeReal("Adopting many live edits through Gitea", () => {
       const fixture = await open("enforce");
       const { stack } = fixture;
       const { namespace } = stack;
-      const edits = drawEdits(seededRandom(99), ENFORCED_EDITS, { namespace, isMapsOnly: true });
+      const edits = generateEdits(seededRandom(99), ENFORCED_EDITS, {
+        namespace,
+        isConfigMapsOnly: true,
+      });
       await editAndPropose(fixture, edits);
       const mark = await auditMark();
       await merge(fixture);
@@ -143,10 +146,10 @@ async function editAndPropose(fixture: Fixture, edits: readonly FieldEdit[]): Pr
 }
 
 async function merge(fixture: Fixture): Promise<StackStatus> {
-  const { stack, person, repository, clock } = fixture;
-  const open = (await fixture.pulls()).filter(({ state }) => state === "open");
+  const { stack, ownerClient, repository, clock } = fixture;
+  const open = (await fixture.listPullRequests()).filter(({ state }) => state === "open");
   expect(open).toHaveLength(1);
-  await person.merge(repository, open[0]?.number ?? 0);
+  await ownerClient.merge(repository, open[0]?.number ?? 0);
   clock.move(REPORT_INTERVAL_MS);
   await runPasses(stack, 2);
   await settle(stack);

@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
-import { settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
 const FILE = "shop/colours.yaml";
-const COLOURS = settings("colours", { sky: "blue" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
 const MANIFEST = `apiVersion: v1
 kind: ConfigMap
 metadata: { name: colours }
@@ -41,11 +41,11 @@ describeReal("An open pull request on Gitea", () => {
     const giteaStack = await open();
     await edit(giteaStack, "grey");
     const body = await bodyOf(giteaStack);
-    const [, page = ""] = /\[`drift-reports\/\S+\.md`\]\((\S+)\)/.exec(body) ?? [];
-    expect(page).toContain(
+    const [, reportUrl = ""] = /\[`drift-reports\/\S+\.md`\]\((\S+)\)/.exec(body) ?? [];
+    expect(reportUrl).toContain(
       `/${giteaStack.repository}/src/branch/lockstep/test/${giteaStack.stack.name}/`,
     );
-    const response = await fetch(page);
+    const response = await fetch(reportUrl);
     expect(response.status).toBe(200);
     expect(await response.text()).toContain("ConfigMap/");
     giteaStack.clock.move(REPORT_INTERVAL_MS);
@@ -64,22 +64,22 @@ describeReal("An open pull request on Gitea", () => {
     };
     const restarted = await openGiteaStack(gitea(), {
       clock,
-      at: repository,
+      existingRepository: repository,
       reports,
-      like: stack,
+      reuseFrom: stack,
     });
     await restarted.pass();
     await edit(restarted, "red");
     clock.move(REPORT_INTERVAL_MS);
     // `refusals` are the stack's errors from the repository or the cluster.
     expect((await restarted.pass()).refusals).toEqual([]);
-    expect(await restarted.pulls()).toHaveLength(1);
+    expect(await restarted.listPullRequests()).toHaveLength(1);
     expect(await restarted.read(FILE, branchOf(restarted))).toBe(MANIFEST.replace("blue", "red"));
   });
 });
 
 async function bodyOf(giteaStack: GiteaStack): Promise<string> {
-  return (await giteaStack.pulls())[0]?.body ?? "";
+  return (await giteaStack.listPullRequests())[0]?.body ?? "";
 }
 
 function branchOf({ stack }: GiteaStack): string {

@@ -136,7 +136,7 @@ async function editAndAdopt(
   edits: readonly (readonly string[])[],
 ): Promise<AdoptionResult> {
   // `reuseFrom` keeps the stack's repository and objects in a new agent.
-  const observer = await openTestStack({ like: stack, config: ["mode: observe"] });
+  const observer = await openTestStack({ reuseFrom: stack, config: ["mode: observe"] });
   await observer.pass();
   for (const editArgs of edits) await edit(observer, editArgs);
   // A pass cannot compute drift while the Deployment controller keeps writing.
@@ -154,7 +154,7 @@ async function editAndAdopt(
  */
 async function expectAppliedOnce(stack: TestStack): Promise<void> {
   const before = await readLiveValues(stack);
-  const enforcer = await openTestStack({ like: stack });
+  const enforcer = await openTestStack({ reuseFrom: stack });
   const mark = await auditMark();
   const status = await enforcer.sync();
   expect([status.inSync, describeDrift(status)]).toEqual([true, []]);

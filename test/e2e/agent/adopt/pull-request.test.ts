@@ -4,7 +4,7 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
-import { settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { writesSince } from "../../../support/stack/stack-helpers.ts";
@@ -12,7 +12,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const FILE = "shop/colours.yaml";
-const COLOURS = settings("colours", { sky: "blue" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
 /** Handwritten YAML, with comments and mixed styles. */
 const MANIFEST = `# What the shop looks like.
 apiVersion: v1
@@ -37,12 +37,12 @@ describeReal("A stack's pull request on Gitea", () => {
 
   test("under observe, an edit opens one pull request, and merging it resolves the drift without a write", async () => {
     const giteaStack = await (await open()).reopen(["mode: observe"]);
-    const { stack, person, repository } = giteaStack;
+    const { stack, ownerClient, repository } = giteaStack;
     await giteaStack.pass();
 
     await edit(giteaStack, { sky: "grey" });
 
-    const [pull, ...otherPulls] = await giteaStack.pulls();
+    const [pull, ...otherPulls] = await giteaStack.listPullRequests();
     expect(otherPulls).toEqual([]);
     expect(pull).toMatchObject({
       state: "open",
@@ -56,16 +56,16 @@ describeReal("A stack's pull request on Gitea", () => {
     expect((await giteaStack.pass()).pullRequest).toMatchObject({ number: 1, offered: 1 });
 
     const mark = await auditMark();
-    await person.merge(repository, 1);
+    await ownerClient.merge(repository, 1);
     const status = await giteaStack.pass();
     expect(status).toMatchObject({ inSync: true, drift: [] });
     expect(await writesSince(stack, mark)).toEqual([]);
-    expect(await giteaStack.pulls()).toHaveLength(1);
+    expect(await giteaStack.listPullRequests()).toHaveLength(1);
 
     await edit(giteaStack, { sky: "red" });
     await eventually("the next edit of the same value is proposed", async () => {
       await giteaStack.pass();
-      return (await giteaStack.pulls())[1]?.state === "open";
+      return (await giteaStack.listPullRequests())[1]?.state === "open";
     });
     const branch = `lockstep/test/${stack.name}-adopt`;
     expect(await giteaStack.read(FILE, branch)).toBe(MANIFEST.replace("sky: blue #", "sky: red #"));
@@ -73,21 +73,21 @@ describeReal("A stack's pull request on Gitea", () => {
 
   test("under enforce, a reverted edit is proposed, and its merge writes the value once", async () => {
     const giteaStack = await open();
-    const { stack, person, repository } = giteaStack;
+    const { stack, ownerClient, repository } = giteaStack;
 
     await edit(giteaStack, { sky: "grey" });
     expect(await skyOf(giteaStack)).toBe("blue");
-    const [pull] = await giteaStack.pulls();
+    const [pull] = await giteaStack.listPullRequests();
     expect(pull?.body).toContain("| reverted |");
 
     const mark = await auditMark();
-    await person.merge(repository, 1);
+    await ownerClient.merge(repository, 1);
     expect(await giteaStack.pass()).toMatchObject({ inSync: true });
     expect(await skyOf(giteaStack)).toBe("grey");
     expect(await writesSince(stack, mark)).toHaveLength(1);
     await giteaStack.pass();
     expect(await writesSince(stack, mark)).toHaveLength(1);
-    expect(await giteaStack.pulls()).toHaveLength(1);
+    expect(await giteaStack.listPullRequests()).toHaveLength(1);
   });
 
   test("a reverted edit is proposed for a week, then its pull request is closed with a comment", async () => {
@@ -95,9 +95,9 @@ describeReal("A stack's pull request on Gitea", () => {
     const giteaStack = await open({ clock });
     await edit(giteaStack, { sky: "grey" });
     await advanceAndSync(giteaStack, clock, 6 * DAY_MS);
-    expect((await giteaStack.pulls())[0]?.state).toBe("open");
+    expect((await giteaStack.listPullRequests())[0]?.state).toBe("open");
     await advanceAndSync(giteaStack, clock, DAY_MS);
-    expect((await giteaStack.pulls())[0]?.state).toBe("closed");
+    expect((await giteaStack.listPullRequests())[0]?.state).toBe("closed");
     expect(await gitea().commentsOf(giteaStack.repository, 1)).toEqual([
       expect.stringContaining("no changes are left to propose"),
     ]);
@@ -111,7 +111,7 @@ describeReal("A stack's pull request on Gitea", () => {
     await untilSeen(giteaStack.stack, target);
     await giteaStack.pass();
     expect(await skyOf(giteaStack)).toBe("blue");
-    expect(await giteaStack.pulls()).toEqual([]);
+    expect(await giteaStack.listPullRequests()).toEqual([]);
   });
 
   test("the commit status reports success or failure", async () => {

@@ -4,13 +4,13 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
-import { settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { secret, secretConsumer } from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const NOTES = settings("notes", { motd: "frozen" });
+const NOTES = configMapManifest("notes", { motd: "frozen" });
 
 describeReal("Values withheld from reports and pull requests", () => {
   const gitea = useGitea();
@@ -21,7 +21,7 @@ describeReal("Values withheld from reports and pull requests", () => {
   async function readPublished(giteaStack: GiteaStack, title: RegExp): Promise<readonly string[]> {
     const pull = await eventually("the pull request", async () => {
       await giteaStack.pass();
-      return (await giteaStack.pulls()).find((each) => title.test(each.title));
+      return (await giteaStack.listPullRequests()).find((each) => title.test(each.title));
     });
     const clone = await openGiteaClone(gitea(), giteaStack.repository);
     const namespace = giteaStack.stack.agentNamespace;
@@ -76,7 +76,9 @@ describeReal("Values withheld from reports and pull requests", () => {
       expect(text).toContain("DB_PASSWORD");
       expect(text).toContain("thawed");
     }
-    expect(await giteaStack.pulls()).toMatchObject([{ title: expect.stringMatching(/^Adopt 1 /) }]);
+    expect(await giteaStack.listPullRequests()).toMatchObject([
+      { title: expect.stringMatching(/^Adopt 1 /) },
+    ]);
   });
 
   test("with reports.values: false, Git gets paths only, and the status keeps the values", async () => {
@@ -106,12 +108,14 @@ describeReal("Values withheld from reports and pull requests", () => {
     await runKubectl(["apply", "--filename=-"], { input });
     await giteaStack.commit({
       "ns.json": input,
-      "cm.json": JSON.stringify(settings("settings", { motd: "frozen" }, { namespace: name })),
+      "cm.json": JSON.stringify(
+        configMapManifest("settings", { motd: "frozen" }, { namespace: name }),
+      ),
     });
 
     expect(await giteaStack.pass()).toMatchObject({ inSync: true, drift: [], fights: [] });
 
-    expect(await giteaStack.pulls()).toEqual([]);
+    expect(await giteaStack.listPullRequests()).toEqual([]);
     expect(giteaStack.stack.stack.reports.files.size).toBe(0);
     const annotation = "kubectl.kubernetes.io/last-applied-configuration";
     expect(

@@ -8,7 +8,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -51,7 +51,7 @@ describeReal("Applying", () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const web = targetIn(namespace, WEB);
-    const config = settings("web", { mode: "fast" });
+    const config = configMapManifest("web", { mode: "fast" });
     await stack.commit(manifestFiles(WEB, config));
     const mark = await auditMark();
     await stack.sync();
@@ -102,13 +102,13 @@ describeReal("Applying", () => {
       { name: "web", image: "web:1.0.0" },
       { name: "side", image: "side:1.0.0" },
     ];
-    const both = deployment("web", { pod: { containers } });
-    const web = targetIn(stack.namespace, both);
-    await stack.commit(manifestFiles(both));
+    const withSidecar = deployment("web", { pod: { containers } });
+    const web = targetIn(stack.namespace, withSidecar);
+    await stack.commit(manifestFiles(withSidecar));
     await stack.sync();
-    const where = [`--namespace=${stack.namespace}`, "deployment/web", "--containers=side"];
-    await runKubectl(["set", "env", ...where, "DEBUG=1"]);
-    await runKubectl(["set", "resources", ...where, "--limits=cpu=1"]);
+    const containerArgs = [`--namespace=${stack.namespace}`, "deployment/web", "--containers=side"];
+    await runKubectl(["set", "env", ...containerArgs, "DEBUG=1"]);
+    await runKubectl(["set", "resources", ...containerArgs, "--limits=cpu=1"]);
     await untilSeen(stack, web);
 
     await stack.commit(manifestFiles(deployment("web")));
@@ -125,20 +125,20 @@ describeReal("Applying", () => {
 
   test("a dropped field stays if an allowed manager co-owns it, and the status names that manager", async () => {
     const stack = await openTestStack({ config: ["ownership: { allow: [{ manager: tuner }] }"] });
-    const config = settings("web", { mode: "fast", colour: "red" });
+    const config = configMapManifest("web", { mode: "fast", colour: "red" });
     const target = targetIn(stack.namespace, config);
     await stack.commit(manifestFiles(config));
     await stack.sync();
     await admin().apply(
       {
-        ...settings("web", { colour: "red" }),
+        ...configMapManifest("web", { colour: "red" }),
         metadata: { name: "web", namespace: stack.namespace },
       },
       { as: "tuner" },
     );
     await untilSeen(stack, target);
 
-    await stack.commit(manifestFiles(settings("web", { mode: "fast" })));
+    await stack.commit(manifestFiles(configMapManifest("web", { mode: "fast" })));
     const status = await stack.sync();
 
     const live = await admin().get(target);

@@ -5,7 +5,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
-  settings,
+  configMapManifest,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -17,7 +17,7 @@ import {
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 
-const RECREATE = deployment("web", { spec: { strategy: { type: "Recreate" } } });
+const WITH_RECREATE_STRATEGY = deployment("web", { spec: { strategy: { type: "Recreate" } } });
 
 function statefulSet(spec: JsonObject): JsonObject {
   return { ...deployment("db", { spec: { serviceName: "db", ...spec } }), kind: "StatefulSet" };
@@ -55,7 +55,7 @@ function storage(
   ];
 }
 
-const CLAIM_USER = withMetadata(withVolume({ persistentVolumeClaim: { claimName: "data" } }), {
+const CLAIM_CONSUMER = withMetadata(withVolume({ persistentVolumeClaim: { claimName: "data" } }), {
   annotations: { "argocd.argoproj.io/sync-wave": "1" },
 });
 
@@ -73,20 +73,20 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     await syncOnly(stack, deployment("web"), deployment("api"), statefulSet({}), withVolume({}));
-    const uid = textAt(await findLive(stack, RECREATE), "metadata", "uid");
+    const uid = textAt(await findLive(stack, WITH_RECREATE_STRATEGY), "metadata", "uid");
     const onDelete = statefulSet({ updateStrategy: { type: "OnDelete" } });
     const withNull = deployment("api", {
       spec: { strategy: { type: "Recreate", rollingUpdate: null } },
     });
     await syncOnly(
       stack,
-      RECREATE,
+      WITH_RECREATE_STRATEGY,
       withNull,
       onDelete,
       // `syncOnly` adds the ConfigMap `kept` to every commit.
       withVolume({ configMap: { name: "kept" } }),
     );
-    expect(await findLive(stack, RECREATE)).toMatchObject({
+    expect(await findLive(stack, WITH_RECREATE_STRATEGY)).toMatchObject({
       metadata: { uid },
       spec: { strategy: { type: "Recreate" } },
     });
@@ -102,8 +102,8 @@ describeReal("Changes that could block a rollout forever", () => {
     await admin().create(deployment("web", { metadata: { namespace: stack.namespace } }), {
       as: "helm",
     });
-    await syncOnly(stack, RECREATE);
-    expect(objectAt(await findLive(stack, RECREATE), "spec", "strategy")).toEqual({
+    await syncOnly(stack, WITH_RECREATE_STRATEGY);
+    expect(objectAt(await findLive(stack, WITH_RECREATE_STRATEGY), "spec", "strategy")).toEqual({
       type: "Recreate",
     });
   });
@@ -124,7 +124,7 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [storageClass, claim, volume] = storage(stack.namespace, "WaitForFirstConsumer");
-    await syncOnly(stack, storageClass, claim, volume, CLAIM_USER);
+    await syncOnly(stack, storageClass, claim, volume, CLAIM_CONSUMER);
     expect(await findLive(stack, claim)).toMatchObject({ status: { phase: "Bound" } });
   });
 
@@ -143,13 +143,13 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [storageClass, claim] = storage(stack.namespace, "Immediate");
-    await commitOnly(stack, storageClass, claim, CLAIM_USER);
+    await commitOnly(stack, storageClass, claim, CLAIM_CONSUMER);
     await stack.pass();
     await passUntil(stack, "the claim is pending", () =>
-      blockersOf(stack, idIn(stack.namespace, CLAIM_USER)).join().includes("not Bound"),
+      blockersOf(stack, idIn(stack.namespace, CLAIM_CONSUMER)).join().includes("not Bound"),
     );
     await runPasses(stack, 2);
-    expect(await findLive(stack, CLAIM_USER)).toBeUndefined();
+    expect(await findLive(stack, CLAIM_CONSUMER)).toBeUndefined();
   });
 
   test.concurrent("a token Secret is written once, after its ServiceAccount", async ({
@@ -169,8 +169,8 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const annotations = { "lockstep.dev/after": "APIService.apiregistration.k8s.io/v1.apps@ready" };
-    await syncOnly(stack, settings("late", {}, { annotations }));
-    expect(await findLive(stack, settings("late", {}))).toBeDefined();
+    await syncOnly(stack, configMapManifest("late", {}, { annotations }));
+    expect(await findLive(stack, configMapManifest("late", {}))).toBeDefined();
   });
 
   test.concurrent("a chart's post-delete Job is reported and not run", async ({

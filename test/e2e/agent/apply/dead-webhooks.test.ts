@@ -14,7 +14,7 @@ import { commitOnly, syncOnly } from "../../../support/stack/whole-commits.ts";
 /** The webhook's Service. It is headless, so calls to it fail without any network traffic. */
 const SERVICE = service("policy", { clusterIP: "None", ports: [{ port: 443 }] });
 
-const EXEMPT = {
+const BACKEND_EXEMPTION = {
   objectSelector: { matchExpressions: [{ key: "app", operator: "NotIn", values: ["policy"] }] },
 };
 
@@ -78,7 +78,7 @@ describeReal("A webhook that is down and intercepts its own backend", () => {
   test.concurrent.for(
     sampleRows(
       [
-        { what: "an exemption", type: "Validating", repair: EXEMPT },
+        { what: "an exemption", type: "Validating", repair: BACKEND_EXEMPTION },
         { what: "other rules", type: "Mutating", repair: rulesFor("", "secrets", "CREATE") },
         { what: "failurePolicy: Ignore", type: "Validating", repair: { failurePolicy: "Ignore" } },
       ],
@@ -110,13 +110,18 @@ describeReal("A webhook that is down and intercepts its own backend", () => {
   test.concurrent("a webhook that rejects the pods of its backend can be exempted", async ({
     onTestFinished,
   }) => {
-    const pods = rulesFor("", "pods", "CREATE");
-    const stack = await openWithDeadWebhook(onTestFinished, pods);
+    const podRules = rulesFor("", "pods", "CREATE");
+    const stack = await openWithDeadWebhook(onTestFinished, podRules);
     stack.start();
-    await commitOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, pods));
+    await commitOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, podRules));
     await stack.until("the deadlock is reported", (status) => deadlocksOf(status).length > 0);
 
-    await commitOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, { ...pods, ...EXEMPT }));
+    await commitOnly(
+      stack,
+      SERVICE,
+      backend("2.0.0"),
+      webhook(stack, { ...podRules, ...BACKEND_EXEMPTION }),
+    );
     await stack.until("the backend runs", ({ inSync }) => inSync);
     expect(deadlocksOf(stack.stack.status)).toEqual([]);
   });

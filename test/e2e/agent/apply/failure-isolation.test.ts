@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { denyForbiddenSettings } from "../../../support/cluster/admission-policies.ts";
+import { denyForbiddenConfigMaps } from "../../../support/cluster/admission-policies.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { elasticObject } from "../../../support/rollout/elastic-objects.ts";
@@ -28,8 +28,8 @@ const FAILING: readonly {
 }[] = [
   {
     what: "rejected by a policy",
-    before: settings("denied", { version: "1" }),
-    after: settings("denied", { version: "2", forbidden: "1" }),
+    before: configMapManifest("denied", { version: "1" }),
+    after: configMapManifest("denied", { version: "2", forbidden: "1" }),
     expectedState: /^refused invalid: .*failed expression/,
   },
   {
@@ -55,8 +55,8 @@ const FAILING: readonly {
   },
   {
     what: "waiting for a missing object",
-    before: settings("waiting", { version: "1" }),
-    after: settings(
+    before: configMapManifest("waiting", { version: "1" }),
+    after: configMapManifest(
       "waiting",
       { version: "2" },
       { annotations: { "lockstep.dev/after": "ConfigMap/nowhere" } },
@@ -76,7 +76,7 @@ describeReal(`Permanently failing objects among ${COUNT}`, () => {
       ),
     );
     await passUntil(stack, "the stack is in sync", (status) => status.inSync);
-    await denyForbiddenSettings(namespace);
+    await denyForbiddenConfigMaps(namespace);
     // One in ten objects has drift before the commit.
     await edit(
       stack,
@@ -116,14 +116,14 @@ const VERSION_1 = '{"version":"1"}';
 const VERSION_2 = '{"version":"2"}';
 
 function healthyObjects(version: string): readonly JsonObject[] {
-  return NAMES.map((name) => settings(name, { version }));
+  return NAMES.map((name) => configMapManifest(name, { version }));
 }
 
 /**
  * Adds a key to each ConfigMap as another manager, and waits for the watch to deliver the changes.
  */
 async function edit(stack: TestStack, names: readonly string[]): Promise<void> {
-  const targets = names.map((name) => targetIn(stack.namespace, settings(name, {})));
+  const targets = names.map((name) => targetIn(stack.namespace, configMapManifest(name, {})));
   await Promise.all(
     targets.map(async (target) =>
       admin().patch(target, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" }),

@@ -12,7 +12,7 @@ import {
   deployment,
   idIn,
   service,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { manifestText } from "../../../support/manifests/manifest-text.ts";
@@ -55,10 +55,10 @@ function randomObjects(random: Random): JsonObject[] {
       selector: { app: "web", ...randomMap(random) },
       sessionAffinity: random.pick(["None", "ClientIP"]),
     }),
-    settings("always", { keep: "1", ...randomMap(random) }),
+    configMapManifest("always", { keep: "1", ...randomMap(random) }),
     ...["one", "two"]
       .filter(() => random.chance(0.6))
-      .map((name) => settings(name, randomMap(random))),
+      .map((name) => configMapManifest(name, randomMap(random))),
   ];
 }
 
@@ -111,14 +111,16 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
       const random = seededRandom(seed);
       const stack = await openTestStack({ registerCleanup: onTestFinished });
       const { namespace } = stack;
-      const all = [
+      const allManifests = [
         deployment("db"),
         deployment("web"),
         service("web"),
-        ...["always", "one", "two"].map((name) => settings(name, {})),
+        ...["always", "one", "two"].map((name) => configMapManifest(name, {})),
       ];
-      async function read() {
-        return Promise.all(all.map(async (each) => admin().find(targetIn(namespace, each))));
+      async function readLiveObjects() {
+        return Promise.all(
+          allManifests.map(async (each) => admin().find(targetIn(namespace, each))),
+        );
       }
       for (let round = 0; round <= ROUNDS; round += 1) {
         if (round > 0 && random.chance(0.6)) {
@@ -132,8 +134,8 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
           );
         }
         await stack.commit({ "all.yaml": manifestText(...randomObjects(random)) });
-        const before = await read();
-        const planner = await openTestStack({ like: stack, registerCleanup: onTestFinished });
+        const before = await readLiveObjects();
+        const planner = await openTestStack({ reuseFrom: stack, registerCleanup: onTestFinished });
         const plan = await previewStack(planner.stack, { hasDiffs: true });
         expect(await stack.sync(60_000)).toMatchObject({
           inSync: true,
@@ -141,13 +143,13 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
           refusals: [],
           problems: [],
         });
-        const after = await read();
-        for (const [index, object] of all.entries()) {
+        const after = await readLiveObjects();
+        for (const [index, object] of allManifests.entries()) {
           const id = idIn(namespace, object);
-          const [old, now] = [before[index], after[index]];
+          const [old, current] = [before[index], after[index]];
           const { diff, restartsPods = false } = plan.objects.find((each) => each.id === id) ?? {};
           const predicted = applyDiff(old, diff, expect);
-          const existsBeforeAndAfter = old !== undefined && now !== undefined;
+          const existsBeforeAndAfter = old !== undefined && current !== undefined;
           expect(
             {
               isNew: diff?.isNew === true,
@@ -157,10 +159,10 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
             },
             `${id} in round ${round}`,
           ).toEqual({
-            isNew: !existsBeforeAndAfter && now !== undefined,
+            isNew: !existsBeforeAndAfter && current !== undefined,
             isPruned: !existsBeforeAndAfter && old !== undefined,
-            restartsPods: existsBeforeAndAfter && templateOf(old) !== templateOf(now),
-            fields: existsBeforeAndAfter && new Map(leaves(now, "")),
+            restartsPods: existsBeforeAndAfter && templateOf(old) !== templateOf(current),
+            fields: existsBeforeAndAfter && new Map(leaves(current, "")),
           });
         }
       }

@@ -19,7 +19,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
  * The API version of each kind in the stack. Gadget's is empty, because its group is generated for
  * each test.
  */
-const KINDS: Readonly<Record<string, string>> = {
+const API_VERSIONS: Readonly<Record<string, string>> = {
   Gadget: "",
   RoleBinding: "rbac.authorization.k8s.io/v1",
   ClusterRoleBinding: "rbac.authorization.k8s.io/v1",
@@ -45,7 +45,7 @@ async function openNormalizedStack(): Promise<{
   const crd = gadgetCrd(group);
   // The server stores these objects, all named `odd`, in a different form than their manifests.
   await stack.commit({ ...manifestFiles(crd), "odd.yaml": normalizedManifests(suffix, group) });
-  const targets = Object.entries(KINDS).map(([kind, apiVersion]) =>
+  const targets = Object.entries(API_VERSIONS).map(([kind, apiVersion]) =>
     kind.startsWith("Cluster")
       ? { apiVersion, kind, name: `odd-${suffix}` }
       : { apiVersion: apiVersion || `${group}/v1`, kind, namespace, name: "odd" },
@@ -118,10 +118,10 @@ describeReal("A stack that is in sync", () => {
     expect((await requestsSince(stack, mark)).map(summarizeEntry)).toEqual([]);
     expect(await versionsOf(targets)).toEqual(before);
 
-    const restarted = await openTestStack({ like: stack });
-    const start = await auditMark();
+    const restarted = await openTestStack({ reuseFrom: stack });
+    const restartMark = await auditMark();
     expect((await restarted.pass()).inSync).toBe(true);
-    const requests = await requestsSince(restarted, start);
+    const requests = await requestsSince(restarted, restartMark);
     const dryRuns = requests.filter(({ isDryRun }) => isDryRun);
     expect(dryRuns.map(({ resource }) => resource)).toEqual(["secrets"]);
     const others = requests.filter(

@@ -8,7 +8,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -16,13 +16,13 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const DEPENDENT = settings(
+const DEPENDENT = configMapManifest(
   "after",
   { a: "1" },
   { annotations: { "lockstep.dev/after": "Job.batch/migrate" } },
 );
 
-function migrate(
+function migrationJob(
   tag: string,
   specOverrides: JsonObject = {},
   annotations: JsonObject = {},
@@ -70,7 +70,7 @@ async function untilGone(stack: TestStack, job: JsonObject): Promise<void> {
 
 describeReal("Jobs", () => {
   test("a Job holds its dependents until it completes, and stays Done after its TTL deletes it", async () => {
-    const job = migrate(
+    const job = migrationJob(
       "1",
       { ttlSecondsAfterFinished: 1 },
       { "test.lockstep.dev/completes-after": "1s" },
@@ -93,12 +93,16 @@ describeReal("Jobs", () => {
     ]);
     expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
 
-    const restarted = await openTestStack({ like: stack });
+    const restarted = await openTestStack({ reuseFrom: stack });
     await restarted.commit(
       manifestFiles(
         job,
         DEPENDENT,
-        settings("third", {}, { annotations: { "lockstep.dev/after": "Job.batch/migrate" } }),
+        configMapManifest(
+          "third",
+          {},
+          { annotations: { "lockstep.dev/after": "Job.batch/migrate" } },
+        ),
       ),
     );
     expect(await restarted.sync()).toMatchObject({ inSync: true });
@@ -107,7 +111,7 @@ describeReal("Jobs", () => {
   });
 
   test("a Job that is deleted as it completes counts as Done, and does not run again", async () => {
-    const job = migrate(
+    const job = migrationJob(
       "1",
       { ttlSecondsAfterFinished: 0 },
       { "test.lockstep.dev/completes-after": "1s" },
@@ -125,7 +129,7 @@ describeReal("Jobs", () => {
   });
 
   test("a failed Job holds its dependents, and does not run again after its deletion", async () => {
-    const job = migrate("fail-1");
+    const job = migrationJob("fail-1");
     const stack = await openTestStack();
     const mark = await auditMark();
     await stack.commit(manifestFiles(job, DEPENDENT));
@@ -152,11 +156,11 @@ describeReal("Jobs", () => {
 
   test("a Job is kept and reported if a policy rejects its replacement", async () => {
     const stack = await openTestStack();
-    const old = withMetadata(migrate("1"), ALLOW_RECREATE);
+    const old = withMetadata(migrationJob("1"), ALLOW_RECREATE);
     await stack.commit(manifestFiles(old));
     await stack.sync();
     const before = await admin().get(targetIn(stack.namespace, old));
-    const denied = withMetadata(migrate("denied"), ALLOW_RECREATE);
+    const denied = withMetadata(migrationJob("denied"), ALLOW_RECREATE);
     await denyNewJobs(stack.namespace, { ...denied, metadata: { name: "trial" } });
     const mark = await auditMark();
     await stack.commit(manifestFiles(denied));
@@ -172,18 +176,18 @@ describeReal("Jobs", () => {
 
   test("a changed Job is rejected with advice, and recreated without leftover pods once that is allowed", async () => {
     const stack = await openTestStack();
-    await stack.commit(manifestFiles(migrate("1"), DEPENDENT));
+    await stack.commit(manifestFiles(migrationJob("1"), DEPENDENT));
     await stack.sync();
-    await stack.commit(manifestFiles(migrate("2"), DEPENDENT));
-    const refused = await stack.sync();
-    expect(refused.refusals.map(({ message }) => message)).toEqual([
+    await stack.commit(manifestFiles(migrationJob("2"), DEPENDENT));
+    const rejectedStatus = await stack.sync();
+    expect(rejectedStatus.refusals.map(({ message }) => message)).toEqual([
       expect.stringContaining(
         'set lockstep.dev/recreate: "allowed" in Git to delete and recreate the object',
       ),
     ]);
 
     const mark = await auditMark();
-    await stack.commit(manifestFiles(withMetadata(migrate("2"), ALLOW_RECREATE), DEPENDENT));
+    await stack.commit(manifestFiles(withMetadata(migrationJob("2"), ALLOW_RECREATE), DEPENDENT));
     expect(await stack.sync()).toMatchObject({ inSync: true, refusals: [] });
     expect(await writesOfJob(stack, mark)).toEqual(["delete 200", "patch 201"]);
     const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace: stack.namespace });

@@ -8,14 +8,14 @@ import {
 import { suiteSize } from "../../../support/runner/soak.ts";
 
 /** The number of random cluster states that are tested concurrently, each with its own agent. */
-const SLOTS = 6;
+const CONCURRENCY = 6;
 
 describeReal("Preview", () => {
   const users: TestUser[] = [];
   const plannedCounts = new Map<string, number>();
 
   beforeAll(async () => {
-    for (let slot = 0; slot < SLOTS; slot += 1) {
+    for (let slot = 0; slot < CONCURRENCY; slot += 1) {
       users.push(await reserveUser());
     }
   });

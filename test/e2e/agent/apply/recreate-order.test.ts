@@ -32,11 +32,14 @@ describeReal("The order of recreation", () => {
   test("after a kill between the delete and the create, the next agent creates the object once", async () => {
     const stack = await openTestStack();
     // Pod annotations for the fake kubelet.
-    const pods = { "test.lockstep.dev/stops-after": "3s" };
-    const before = withMetadata(twoPodDeployment("web", "1.0.0", { pods }), RECREATE_ALLOWED);
+    const podAnnotations = { "test.lockstep.dev/stops-after": "3s" };
+    const before = withMetadata(
+      twoPodDeployment("web", "1.0.0", { podAnnotations }),
+      RECREATE_ALLOWED,
+    );
     const labels = { app: "web", part: "front" };
     const after = withMetadata(
-      twoPodDeployment("web", "1.0.0", { pods, labels }),
+      twoPodDeployment("web", "1.0.0", { podAnnotations, labels }),
       RECREATE_ALLOWED,
     );
     const target = targetIn(stack.namespace, before);
@@ -79,9 +82,9 @@ describeReal("The order of recreation", () => {
     expect(await stack.sync()).toMatchObject({ inSync: true });
     const mark = await auditMark();
     const labels = { app: "db", part: "back" };
-    const lower = withMetadata(twoPodDeployment("db", "1.0.0", { labels }), RECREATE_ALLOWED);
+    const downgraded = withMetadata(twoPodDeployment("db", "1.0.0", { labels }), RECREATE_ALLOWED);
     await stack.commit(
-      manifestFiles(lower, withMetadata(twoPodDeployment("api", "1.0.0"), AFTER_DB)),
+      manifestFiles(downgraded, withMetadata(twoPodDeployment("api", "1.0.0"), AFTER_DB)),
     );
     expect(await stack.sync()).toMatchObject({ inSync: true });
     const entries = await auditSince(mark, { user: stack.user.name, isWrite: true });
@@ -100,11 +103,11 @@ describeReal("The order of recreation", () => {
     await stack.commit(manifestFiles(db, api));
     expect(await stack.sync()).toMatchObject({ inSync: true });
     const mark = await auditMark();
-    const hanging = twoPodDeployment("db", "2.0.0", {
-      pods: { "test.lockstep.dev/ready": "never" },
+    const neverReadyDb = twoPodDeployment("db", "2.0.0", {
+      podAnnotations: { "test.lockstep.dev/ready": "never" },
     });
-    const lower = apiAfterDb("0.9.0", { app: "api", part: "front" });
-    await stack.commit(manifestFiles(hanging, lower));
+    const downgraded = apiAfterDb("0.9.0", { app: "api", part: "front" });
+    await stack.commit(manifestFiles(neverReadyDb, downgraded));
     await passUntil(stack, "db hangs", ({ objects }) =>
       objects.some(({ version }) => version.running.includes("2.0.0")),
     );

@@ -21,7 +21,7 @@ import {
   idIn,
   manifestFiles,
   service,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -29,7 +29,8 @@ import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-const HELP = 'set lockstep.dev/recreate: "allowed" in Git to delete and recreate the object';
+const RECREATE_ADVICE =
+  'set lockstep.dev/recreate: "allowed" in Git to delete and recreate the object';
 
 /** A change that cannot be made in place, and the field that the error must name. */
 interface Row {
@@ -84,8 +85,8 @@ const ROWS: readonly Row[] = [
   {
     what: "an immutable ConfigMap",
     field: "data",
-    before: { ...settings("old", { mode: "fast" }), immutable: true },
-    after: { ...settings("old", { mode: "slow" }), immutable: true },
+    before: { ...configMapManifest("old", { mode: "fast" }), immutable: true },
+    after: { ...configMapManifest("old", { mode: "slow" }), immutable: true },
   },
   {
     what: "an immutable Secret",
@@ -119,20 +120,20 @@ describeReal("Immutable fields", () => {
       expect(await stack.sync()).toMatchObject({ inSync: true });
       const old = await admin().get(target);
 
-      const refusedAt = await auditMark();
+      const rejectionMark = await auditMark();
       await stack.commit(manifestFiles(after));
-      const refused = await stack.sync();
+      const rejectedStatus = await stack.sync();
       const status = stack.object(idIn(stack.namespace, after));
       // `refusals` lists the errors of rejected manifests and requests.
-      expect([status?.phase, status?.action, refused.refusals.map(({ code }) => code)]).toEqual([
-        "Stalled",
-        "hold",
-        ["immutable"],
-      ]);
+      expect([
+        status?.phase,
+        status?.action,
+        rejectedStatus.refusals.map(({ code }) => code),
+      ]).toEqual(["Stalled", "hold", ["immutable"]]);
       expect(status?.cause?.message).toContain(field);
-      expect(status?.cause?.message).toContain(HELP);
+      expect(status?.cause?.message).toContain(RECREATE_ADVICE);
       await runPasses(stack, 2);
-      expect(await listAgentWrites(stack, refusedAt, after)).toEqual([]);
+      expect(await listAgentWrites(stack, rejectionMark, after)).toEqual([]);
       expect(uidOf(await admin().get(target))).toBe(uidOf(old));
 
       await stack.commit(manifestFiles(withMetadata(after, RECREATE_ALLOWED)));
@@ -163,11 +164,14 @@ describeReal("Immutable fields", () => {
   test("a dry run precedes the delete with preconditions, and the create waits until the old pods are gone", async () => {
     const stack = await openTestStack();
     // Pod annotations for the fake kubelet.
-    const pods = { "test.lockstep.dev/stops-after": "1s" };
-    const before = withMetadata(twoPodDeployment("web", "1.0.0", { pods }), RECREATE_ALLOWED);
+    const podAnnotations = { "test.lockstep.dev/stops-after": "1s" };
+    const before = withMetadata(
+      twoPodDeployment("web", "1.0.0", { podAnnotations }),
+      RECREATE_ALLOWED,
+    );
     const labels = { app: "web", part: "front" };
     const after = withMetadata(
-      twoPodDeployment("web", "1.0.0", { pods, labels }),
+      twoPodDeployment("web", "1.0.0", { podAnnotations, labels }),
       RECREATE_ALLOWED,
     );
     await stack.commit(manifestFiles(before));
@@ -191,15 +195,15 @@ describeReal("Immutable fields", () => {
       "patch deployments/web dry-run 201",
       "patch deployments/web 201",
     ]);
-    const deleted = agentRequests.find(({ verb }) => verb === "delete");
-    expect(deleted?.body).toMatchObject({
+    const deleteRequest = agentRequests.find(({ verb }) => verb === "delete");
+    expect(deleteRequest?.body).toMatchObject({
       propagationPolicy: "Foreground",
       preconditions: { uid: uidOf(old), resourceVersion: resourceVersionOf(old) },
     });
     const podDeletionIndexes = entries.flatMap((each, index) =>
       isFinalPodDelete(each) ? [index] : [],
     );
-    const created = entries.findIndex(
+    const createIndex = entries.findIndex(
       (each) =>
         each.user === stack.user.name &&
         each.verb === "patch" &&
@@ -208,7 +212,7 @@ describeReal("Immutable fields", () => {
         each.resource === "deployments",
     );
     expect(podDeletionIndexes.length).toBeGreaterThanOrEqual(2);
-    expect(podDeletionIndexes.every((index) => index < created)).toBe(true);
+    expect(podDeletionIndexes.every((index) => index < createIndex)).toBe(true);
   });
 
   test("claims, volumes and CRDs are never recreated, even with the annotation", async () => {
@@ -261,7 +265,10 @@ function storageClass(name: string, speed: string): JsonObject {
 /** An immutable ConfigMap that is annotated not to be pruned. */
 function unprunableConfigMap(value: string): JsonObject {
   const annotations = { "lockstep.dev/prune": "disabled" };
-  return { ...withMetadata(settings("kept", { value }), { annotations }), immutable: true };
+  return {
+    ...withMetadata(configMapManifest("kept", { value }), { annotations }),
+    immutable: true,
+  };
 }
 
 /** A StatefulSet whose claims are deleted with it. */

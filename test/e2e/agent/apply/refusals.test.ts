@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { denyForbiddenSettings } from "../../../support/cluster/admission-policies.ts";
+import { denyForbiddenConfigMaps } from "../../../support/cluster/admission-policies.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -34,15 +34,15 @@ const DUPLICATE_ENV: JsonObject = deployment("web", {
 describeReal("Refused manifests", () => {
   test("a duplicate environment variable is reported with its location, and the commit is not applied", async () => {
     const stack = await openTestStack();
-    const good = await stack.commit(manifestFiles(settings("a", { mode: "fast" })));
+    const goodCommit = await stack.commit(manifestFiles(configMapManifest("a", { mode: "fast" })));
     await stack.sync();
     const mark = await auditMark();
-    await stack.commit(manifestFiles(DUPLICATE_ENV, settings("a", { mode: "slow" })));
+    await stack.commit(manifestFiles(DUPLICATE_ENV, configMapManifest("a", { mode: "slow" })));
     const status = await stack.pass();
     expect(status.problems.map(({ where, what }) => `${where} ${what}`)).toEqual([
       expect.stringMatching(/^deployment-web\.yaml:\d+:\d+ .*env.*MODE/),
     ]);
-    expect(status.revision).toBe(good);
+    expect(status.revision).toBe(goodCommit);
     expect(await writesSince(stack, mark)).toEqual([]);
   });
 
@@ -77,11 +77,13 @@ describeReal("Refused manifests", () => {
     async ({ manifest, expectedMessage }) => {
       const stack = await openTestStack();
       const { namespace, user } = stack;
-      const next = withMetadata(settings("next", { a: "1" }), {
+      const dependent = withMetadata(configMapManifest("next", { a: "1" }), {
         annotations: { "lockstep.dev/after": idIn("", manifest) },
       });
       const mark = await auditMark();
-      await stack.commit(manifestFiles(manifest, settings("beside", { a: "1" }), next));
+      await stack.commit(
+        manifestFiles(manifest, configMapManifest("beside", { a: "1" }), dependent),
+      );
       const status = await stack.sync();
       // `refusals` lists the errors of rejected manifests and requests.
       expect(status.refusals.map(({ id, code, message }) => `${id} ${code} ${message}`)).toEqual([
@@ -89,29 +91,33 @@ describeReal("Refused manifests", () => {
       ]);
       expect(status.refusals[0]?.message).toContain(expectedMessage);
       expect(JSON.stringify([status, stack.logLines])).not.toContain("987654321");
-      const blockers = stack.object(idIn(namespace, next))?.blockers ?? [];
+      const blockers = stack.object(idIn(namespace, dependent))?.blockers ?? [];
       expect(blockers.map(({ to, reason }) => `${to} ${reason}`)).toEqual([
         `${idIn(namespace, manifest)} Refused`,
       ]);
       const sent = (await auditSince(mark, { user: user.name, namespace }))
         .filter(({ verb }) => verb === "patch")
         .map(summarizeEntry);
-      const refusedAt = sent.findIndex((each) => /web dry-run (?:400|422|500)/.test(each));
-      const writtenAt = sent.findIndex((each) => !each.includes("dry-run"));
-      expect(refusedAt).toBeGreaterThanOrEqual(0);
-      expect(sent[writtenAt]).toBe("patch configmaps/beside 201");
-      expect(refusedAt).toBeLessThan(writtenAt);
-      expect(await admin().find(targetIn(namespace, next))).toBeUndefined();
+      const rejectionIndex = sent.findIndex((each) => /web dry-run (?:400|422|500)/.test(each));
+      const firstWriteIndex = sent.findIndex((each) => !each.includes("dry-run"));
+      expect(rejectionIndex).toBeGreaterThanOrEqual(0);
+      expect(sent[firstWriteIndex]).toBe("patch configmaps/beside 201");
+      expect(rejectionIndex).toBeLessThan(firstWriteIndex);
+      expect(await admin().find(targetIn(namespace, dependent))).toBeUndefined();
     },
   );
 
   test.each(
     sampleRows(
       [
-        { rejectedBy: "a policy", manifest: settings("bad", { forbidden: "1" }), code: 422 },
+        {
+          rejectedBy: "a policy",
+          manifest: configMapManifest("bad", { forbidden: "1" }),
+          code: 422,
+        },
         {
           rejectedBy: "the schema",
-          manifest: { ...settings("bad", {}), data: { a: { b: "c" } } },
+          manifest: { ...configMapManifest("bad", {}), data: { a: { b: "c" } } },
           code: 500,
         },
       ],
@@ -122,25 +128,31 @@ describeReal("Refused manifests", () => {
     async ({ manifest, code }) => {
       const stack = await openTestStack({ config: ["apply: { preflight: false }"] });
       const { namespace } = stack;
-      const before = settings("steady", { a: "1" });
+      const before = configMapManifest("steady", { a: "1" });
       await stack.commit(manifestFiles(before));
       await stack.sync();
-      await denyForbiddenSettings(namespace);
+      await denyForbiddenConfigMaps(namespace);
       const steady = targetIn(namespace, before);
       await admin().patch(steady, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" });
       await untilSeen(stack, steady);
 
-      const onBad = withMetadata(settings("on-bad", { a: "1" }), {
+      const dependsOnBad = withMetadata(configMapManifest("on-bad", { a: "1" }), {
         annotations: { "lockstep.dev/after": "ConfigMap/bad" },
       });
-      const onGood = withMetadata(settings("on-good", { a: "1" }), {
+      const dependsOnGood = withMetadata(configMapManifest("on-good", { a: "1" }), {
         annotations: { "lockstep.dev/after": "ConfigMap/good" },
       });
-      const onBoth = withMetadata(settings("on-both", { a: "1" }), {
+      const dependsOnBoth = withMetadata(configMapManifest("on-both", { a: "1" }), {
         annotations: { "lockstep.dev/after": "ConfigMap/on-good, ConfigMap/on-bad" },
       });
       await stack.commit(
-        manifestFiles(manifest, settings("good", { a: "1" }), onBad, onGood, onBoth),
+        manifestFiles(
+          manifest,
+          configMapManifest("good", { a: "1" }),
+          dependsOnBad,
+          dependsOnGood,
+          dependsOnBoth,
+        ),
       );
       const mark = await auditMark();
       const status = await stack.sync();
@@ -157,10 +169,10 @@ describeReal("Refused manifests", () => {
       expect(
         status.drift.map(({ path, manager, action }) => `${path} ${manager} ${action}`),
       ).toEqual(["/data/extra kubectl-edit reverted"]);
-      expect(stack.object(idIn(namespace, onBad))?.blockers.map(({ reason }) => reason)).toEqual([
-        "Refused",
-      ]);
-      expect(stack.object(idIn(namespace, onBoth))?.phase).toBe("DelayingChanges");
+      expect(
+        stack.object(idIn(namespace, dependsOnBad))?.blockers.map(({ reason }) => reason),
+      ).toEqual(["Refused"]);
+      expect(stack.object(idIn(namespace, dependsOnBoth))?.phase).toBe("DelayingChanges");
 
       const quietMark = await auditMark();
       await runPasses(stack, 5);

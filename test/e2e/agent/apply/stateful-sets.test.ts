@@ -23,11 +23,11 @@ function withClaims({ namespace }: TestStack, storage: string): JsonObject {
 }
 
 function withImage(tag: string, spec: JsonObject = {}): JsonObject {
-  const template = {
+  const requestsPath = {
     metadata: { labels: { app: "db" } },
     spec: { containers: [{ name: "db", image: `db:${tag}` }] },
   };
-  return statefulSet("db", { replicas: 2, template, ...spec });
+  return statefulSet("db", { replicas: 2, template: requestsPath, ...spec });
 }
 
 async function openWithVolumes(
@@ -91,8 +91,8 @@ describeReal("StatefulSets that need a manual step", () => {
     await followAdvice(stack);
     stack.start();
     await stack.until("the stack is in sync", ({ inSync }) => inSync);
-    const template = ["spec", "volumeClaimTemplates", 0, "spec", "resources", "requests"];
-    expect(textAt(await findLive(stack, larger), ...template, "storage")).toBe("2Gi");
+    const requestsPath = ["spec", "volumeClaimTemplates", 0, "spec", "resources", "requests"];
+    expect(textAt(await findLive(stack, larger), ...requestsPath, "storage")).toBe("2Gi");
     expect(await podUids(stack)).toEqual(pods);
   });
 

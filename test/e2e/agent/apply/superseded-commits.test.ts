@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { denyForbiddenSettings } from "../../../support/cluster/admission-policies.ts";
+import { denyForbiddenConfigMaps } from "../../../support/cluster/admission-policies.ts";
 import { type AuditEntry, auditMark } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -58,26 +58,26 @@ describeReal("a push during a bad rollout", () => {
     "%s: the next commit is applied, and the bad one is not written after it",
     async (_, { tag, isNeverReady = false, deniedData = {}, isReported }) => {
       const stack = await openTestStack();
-      await denyForbiddenSettings(stack.namespace);
+      await denyForbiddenConfigMaps(stack.namespace);
       await stack.commit(files("1.0.0", { data: {} }));
       stack.start();
       await stack.until("the stack is in sync", ({ inSync }) => inSync);
       await stack.commit(files("2.0.0", { tag, isNeverReady, data: deniedData }));
       await stack.until("the failure is reported", () => isReported(stack));
-      const waiting = idOf(stack, "api");
-      await stack.until("api waits", () => blockersOf(stack, waiting).length > 0);
+      const apiId = idOf(stack, "api");
+      await stack.until("api waits", () => blockersOf(stack, apiId).length > 0);
 
       const mark = await auditMark();
-      const good = await stack.commit(files("3.0.0", { data: {} }));
+      const goodCommit = await stack.commit(files("3.0.0", { data: {} }));
       await stack.until(
         "the good commit is in sync",
-        (status) => status.inSync && status.revision === good,
+        (status) => status.inSync && status.revision === goodCommit,
       );
       const sent = await writesSince(stack, mark);
       // The refused write may be retried until the agent has fetched the good commit.
-      const sinceGood = sent.slice(sent.findIndex((entry) => revisionOf(entry) === good));
+      const sinceGood = sent.slice(sent.findIndex((entry) => revisionOf(entry) === goodCommit));
       const written = sent.filter(({ code }) => code < 300);
-      expect(new Set([...sinceGood, ...written].map(revisionOf))).toEqual(new Set([good]));
+      expect(new Set([...sinceGood, ...written].map(revisionOf))).toEqual(new Set([goodCommit]));
       expect(written.map(({ name }) => name).toSorted()).toEqual(["api", "db", "notes"]);
     },
   );
@@ -107,15 +107,15 @@ describeReal("a push during a bad rollout", () => {
 /** The manifests of one commit: `db`, `notes`, and `api`, which depends on both. */
 function files(
   version: string,
-  bad: { readonly tag?: string; readonly isNeverReady?: boolean; readonly data: JsonObject },
+  faults: { readonly tag?: string; readonly isNeverReady?: boolean; readonly data: JsonObject },
 ): ReturnType<typeof manifestFiles> {
-  const { tag = version, isNeverReady = false } = bad;
+  const { tag = version, isNeverReady = false } = faults;
   const annotations = isNeverReady ? { "test.lockstep.dev/ready": "never" } : {};
   const after = "Deployment.apps/db, ConfigMap/notes";
   return manifestFiles(
     workload("db", tag, annotations),
     withMetadata(workload("api", version, {}), { annotations: { "lockstep.dev/after": after } }),
-    settings("notes", { version, ...bad.data }),
+    configMapManifest("notes", { version, ...faults.data }),
   );
 }
 

@@ -10,7 +10,7 @@ import {
 } from "../../../support/manifests/hook-manifests.ts";
 import {
   deployment,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -31,7 +31,7 @@ const NOT_IN_SYNC = { inSync: false };
 const RERUN = ["-jobs/migrate", "+jobs/migrate", "~configmaps/app"];
 
 function app(version: number): JsonObject {
-  return settings("app", { version: String(version) });
+  return configMapManifest("app", { version: String(version) });
 }
 
 function secret(value: string, annotations: JsonObject = {}): JsonObject {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type JsonObject } from "../../../../src/core/model/object/json.ts";
 import { freshGroup } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { deployment, settings } from "../../../support/manifests/kube-manifests.ts";
+import { deployment, configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 
@@ -66,7 +66,7 @@ describeReal("Problems reported against other tools", () => {
     await commitOnly(stack, range, deployment("web"));
     await stack.pass();
     expect(await findLive(stack, deployment("web"))).toBeUndefined();
-    await syncOnly(stack, range, deployment("web"), settings("go", {}));
+    await syncOnly(stack, range, deployment("web"), configMapManifest("go", {}));
     await syncOnly(stack, deployment("web"));
   });
 
@@ -85,7 +85,7 @@ describeReal("Problems reported against other tools", () => {
     await commitOnly(stack, binding, deployment("web"));
     await stack.pass();
     expect(await findLive(stack, deployment("web"))).toBeUndefined();
-    await syncOnly(stack, binding, deployment("web"), settings("go", {}));
+    await syncOnly(stack, binding, deployment("web"), configMapManifest("go", {}));
     await syncOnly(stack, deployment("web"));
   });
 

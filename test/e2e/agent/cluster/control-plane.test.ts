@@ -45,7 +45,7 @@ describeReal("The test control plane", () => {
     const namespace = await freshNamespace();
     const slow = deployment(namespace, "web:1.0.0", { "test.lockstep.dev/ready-after": "1s" });
     await admin().create(slow);
-    const conditions = await eventually("a pod is ready", async () => {
+    const readiness = await eventually("a pod is ready", async () => {
       const [pod] = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
       const ready = listAt(pod, "status", "conditions").find(
         (each) => textAt(each, "type") === "Ready" && textAt(each, "status") === "True",
@@ -54,8 +54,8 @@ describeReal("The test control plane", () => {
         ready !== undefined && { created: textAt(pod, "metadata", "creationTimestamp"), ready }
       );
     });
-    const readyAt = Date.parse(textAt(conditions.ready, "lastTransitionTime") ?? "");
-    expect(readyAt - Date.parse(conditions.created ?? "")).toBeGreaterThanOrEqual(1_000);
+    const readyAt = Date.parse(textAt(readiness.ready, "lastTransitionTime") ?? "");
+    expect(readyAt - Date.parse(readiness.created ?? "")).toBeGreaterThanOrEqual(1_000);
   });
 
   test("a write is in the audit log by the time its response arrives", async () => {

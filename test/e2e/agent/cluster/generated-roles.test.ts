@@ -10,14 +10,14 @@ import {
   idIn,
   manifestFiles,
   service,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-function versioned(name: string, tag: string, metadata: JsonObject = {}): JsonObject {
+function taggedDeployment(name: string, tag: string, metadata: JsonObject = {}): JsonObject {
   return deployment(name, {
     metadata,
     pod: { containers: [{ name: "web", image: `web:${tag}` }] },
@@ -47,46 +47,52 @@ describeReal("the generated roles", () => {
     { what: "with a ConfigMap in another namespace", hasSettings: true },
   ])("a stack $what rolls back", async ({ hasSettings }, { onTestFinished }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    const others = hasSettings ? [settings("a", {}, { namespace: await freshNamespace() })] : [];
-    await sync(stack, versioned("web", "1.0.0"), ...others);
-    await sync(stack, versioned("web", "2.0.0"));
-    await sync(stack, versioned("web", "1.0.0"));
+    const others = hasSettings
+      ? [configMapManifest("a", {}, { namespace: await freshNamespace() })]
+      : [];
+    await sync(stack, taggedDeployment("web", "1.0.0"), ...others);
+    await sync(stack, taggedDeployment("web", "2.0.0"));
+    await sync(stack, taggedDeployment("web", "1.0.0"));
     const live = await admin().get(targetIn(stack.namespace, deployment("web")));
     expect(JSON.stringify(live["spec"])).toContain("web:1.0.0");
     expect(stack.user.name).toMatch(/^system:serviceaccount:/);
   });
 
   test("a rollback waits for a dependent in a stack that another replica leads", async () => {
-    const family = await makeStackPair();
-    const first = await openFirst(family);
+    const stackPair = await makeStackPair();
+    const first = await openFirst(stackPair);
     const second = await openTestStack({
-      name: family.names[1],
+      name: stackPair.names[1],
       agentNamespace: first.agentNamespace,
-      repository: family.repositories.get(family.names[1]),
+      repository: stackPair.repositories.get(stackPair.names[1]),
       // A separate registry stands for another replica.
-      family: { names: [], registry: new StackRegistry() },
+      agentStacks: { names: [], registry: new StackRegistry() },
     });
     const annotations = { "lockstep.dev/after": `Deployment.apps/${first.namespace}/db@lockstep` };
-    await sync(first, versioned("db", "2.0.0"));
-    await sync(second, withMetadata(versioned("api", "2.0.0"), { annotations }), service("api"));
+    await sync(first, taggedDeployment("db", "2.0.0"));
+    await sync(
+      second,
+      withMetadata(taggedDeployment("api", "2.0.0"), { annotations }),
+      service("api"),
+    );
 
-    await first.commit(manifestFiles(versioned("db", "1.0.0")));
+    await first.commit(manifestFiles(taggedDeployment("db", "1.0.0")));
     await runPasses(first, 2);
     // A blocker reads `<target> <reason> wants <required state> has <current state>`.
     expect(blockersOf(first, idIn(first.namespace, deployment("db")))).toEqual([
       "Deployment/api VersionAhead wants 1.0.0 has 2.0.0",
     ]);
-    await sync(second, withMetadata(versioned("api", "1.0.0"), { annotations }));
+    await sync(second, withMetadata(taggedDeployment("api", "1.0.0"), { annotations }));
     await passUntil(first, "it rolls back", ({ inSync }) => inSync);
   });
 
   test("a kind is removed from the ApplySet's kinds when its last object is pruned", async () => {
     const stack = await openTestStack();
     const namespace = await freshNamespace();
-    await sync(stack, service("web"), settings("a", {}, { namespace }));
+    await sync(stack, service("web"), configMapManifest("a", {}, { namespace }));
     await remove(stack, service("web"));
     await passUntil(stack, "it is pruned", ({ inSync, orphans }) => inSync && orphans.length === 0);
-    await sync(stack, settings("b", {}, { namespace }));
+    await sync(stack, configMapManifest("b", {}, { namespace }));
     const state = await admin().get(stateConfigMapOf(stack));
     expect(annotationOf(state, "applyset.kubernetes.io/contains-group-kinds")).toBe("ConfigMap");
     expect(stack.stack.status.lints).toEqual([]);
@@ -99,7 +105,7 @@ describeReal("the generated roles", () => {
         "modes: [{ kind: Service, mode: enforce }, { kind: ConfigMap, mode: enforce }]",
       ],
     });
-    await sync(stack, service("web"), settings("a", {}));
+    await sync(stack, service("web"), configMapManifest("a", {}));
     await admin().patch(stateConfigMapOf(stack), { merge: { data: { "status.json": null } } });
     await remove(stack, service("web"));
     expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });

@@ -39,8 +39,8 @@ describeReal("ClusterPort across API server restarts", () => {
     await eventually("synced", () => namesIn(watch).join() === "deleted,kept");
 
     await plane.stopApiServer();
-    const refused = await errorOf(cluster.read(configMapRef("default", "kept")));
-    expect(refused.code).toBe("unreachable");
+    const error = await errorOf(cluster.read(configMapRef("default", "kept")));
+    expect(error.code).toBe("unreachable");
     const lateCluster = connect(plane.address.kubeconfig);
     const discoveryError = await errorOf(lateCluster.findKind({ group: "", kind: "Pod" }));
     expect(`${discoveryError.code}: ${discoveryError.message}`).toContain(
@@ -68,8 +68,8 @@ describeReal("ClusterPort across API server restarts", () => {
     const path = `${plane.address.folder}/wrong.kubeconfig`;
     const kubeconfig = await writeKubeconfig(path, { ...plane.address, token: "nonsense" });
     const cluster = connect(kubeconfig);
-    const refused = await errorOf(cluster.list(CONFIG_MAPS));
-    expect(`${refused.code}: ${refused.message}`).toBe(
+    const error = await errorOf(cluster.list(CONFIG_MAPS));
+    expect(`${error.code}: ${error.message}`).toBe(
       "unauthorized: discovery: the API server rejected the credentials",
     );
     await cluster.close();
@@ -79,11 +79,11 @@ describeReal("ClusterPort across API server restarts", () => {
     const path = `${plane.address.folder}/other-ca.kubeconfig`;
     const { caFile } = await makeCertificate(await mkdtemp(`${plane.address.folder}/other-ca-`));
     const ca = await readFile(caFile, "utf8");
-    const other = await writeKubeconfig(path, { ...plane.address, ca });
-    const cluster = connect(other);
-    const refused = await errorOf(cluster.findKind({ group: "", kind: "Pod" }));
-    expect(refused.code).toBe("unreachable");
-    expect(refused.message).toContain("the API server cannot be reached");
+    const otherKubeconfig = await writeKubeconfig(path, { ...plane.address, ca });
+    const cluster = connect(otherKubeconfig);
+    const error = await errorOf(cluster.findKind({ group: "", kind: "Pod" }));
+    expect(error.code).toBe("unreachable");
+    expect(error.message).toContain("the API server cannot be reached");
     await cluster.close();
   });
 });

@@ -5,15 +5,19 @@ import { startAgent } from "../../../support/cli/killable-agent.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { clearDeadAgent } from "../../../support/cluster/dead-agent.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 /** Wait options that outlast a dead agent's Lease (15 s). */
 const LEASE_WAIT = { timeoutMs: 60_000 };
-const COLOURS = settings("colours", { sky: "blue" });
-const SHAPES = settings("shapes", { sun: "round" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
+const SHAPES = configMapManifest("shapes", { sun: "round" });
 
 describeReal("An agent with an outdated commit", () => {
   test("a paused agent does not undo a newer commit, even while its repository is unreachable", async () => {
@@ -23,15 +27,15 @@ describeReal("An agent with an outdated commit", () => {
     await untilSky(stack, "blue", () => pausedAgent.output());
     pausedAgent.pause();
 
-    const other = await startAgent(stack);
-    const [shapes = ""] = Object.keys(manifestFiles(SHAPES));
-    const files = manifestFiles(settings("colours", { sky: "grey" }));
-    await stack.commit({ ...files, [shapes]: null });
-    await untilSky(stack, "grey", () => other.output());
+    const otherAgent = await startAgent(stack);
+    const [shapesFile = ""] = Object.keys(manifestFiles(SHAPES));
+    const files = manifestFiles(configMapManifest("colours", { sky: "grey" }));
+    await stack.commit({ ...files, [shapesFile]: null });
+    await untilSky(stack, "grey", () => otherAgent.output());
     await eventually("the dropped object is pruned", async () => {
       return (await admin().find(targetIn(stack.namespace, SHAPES))) === undefined;
     });
-    await other.kill();
+    await otherAgent.kill();
     await clearDeadAgent(stack);
 
     await rename(stack.repository, `${stack.repository}.away`);
@@ -44,7 +48,7 @@ describeReal("An agent with an outdated commit", () => {
     );
     expect(await writesSince(stack, mark)).toEqual([]);
     await rename(`${stack.repository}.away`, stack.repository);
-    await stack.commit(manifestFiles(settings("colours", { sky: "red" })));
+    await stack.commit(manifestFiles(configMapManifest("colours", { sky: "red" })));
     await untilSky(stack, "red", () => pausedAgent.output());
   }, 150_000);
 });

@@ -5,7 +5,7 @@ import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { MINUTE_MS } from "../../../support/drift/fight-fixture.ts";
-import { manifestFiles, settings } from "../../../support/manifests/kube-manifests.ts";
+import { manifestFiles, configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
@@ -14,8 +14,8 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
  * Runs `status` in a separate agent, and returns the summary and its notes, without the object
  * lines.
  */
-async function statusLinesOf(like: TestStack, clock = movableClock()): Promise<readonly string[]> {
-  const reader = await openTestStack({ like, clock });
+async function statusLinesOf(stack: TestStack, clock = movableClock()): Promise<readonly string[]> {
+  const reader = await openTestStack({ reuseFrom: stack, clock });
   const mark = await auditMark();
   const status = await readStatusWithLiveness(reader.stack);
   expect(await auditSince(mark, { user: reader.user.name, isWrite: true })).toEqual([]);
@@ -27,7 +27,7 @@ async function statusLinesOf(like: TestStack, clock = movableClock()): Promise<r
 describeReal("The age of a status", () => {
   test("after the agent exits, the status shows its age and that the stack is unwatched", async () => {
     const stack = await openTestStack();
-    await stack.commit(manifestFiles(settings("sea", { sky: "blue" })));
+    await stack.commit(manifestFiles(configMapManifest("sea", { sky: "blue" })));
     expect((await stack.sync()).inSync).toBe(true);
     // A one-shot sync releases the Lease when it finishes.
     expect(await statusLinesOf(stack)).toEqual([
@@ -42,13 +42,16 @@ describeReal("The age of a status", () => {
 
   test("an idle agent counts as running until its Lease expires", async () => {
     const stack = await openTestStack();
-    await stack.commit(manifestFiles(settings("sea", { sky: "blue" })));
+    await stack.commit(manifestFiles(configMapManifest("sea", { sky: "blue" })));
     stack.start();
-    const current = await eventually("the stack is in sync", async () => {
+    const currentLines = await eventually("the stack is in sync", async () => {
       const lines = await statusLinesOf(stack);
       return lines[0]?.includes("in sync") === true ? lines : undefined;
     });
-    expect(current).toEqual([expect.stringMatching(/: in sync at [0-9a-f]{7} \(1 object\)$/), ""]);
+    expect(currentLines).toEqual([
+      expect.stringMatching(/: in sync at [0-9a-f]{7} \(1 object\)$/),
+      "",
+    ]);
     // Simulates a killed agent: the Lease still has a holder, and an hour has passed.
     const later = movableClock();
     later.move(60 * MINUTE_MS);

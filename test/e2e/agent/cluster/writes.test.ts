@@ -69,8 +69,8 @@ describeReal("ClusterPort on a real API server", () => {
         await admin().delete(target);
       }
       if (stale === "uid") await admin().create(configMap(namespace, "raced"));
-      const refusal = await errorOf(cluster.apply({ ref, body, isDryRun: false }));
-      expect(refusal.code).toBe("conflict");
+      const error = await errorOf(cluster.apply({ ref, body, isDryRun: false }));
+      expect(error.code).toBe("conflict");
       expect((await cluster.read(ref)).kind).toBe(stale === "object" ? "absent" : "present");
     });
 
@@ -96,22 +96,22 @@ describeReal("ClusterPort on a real API server", () => {
       expect((await errorOf(cluster.patchOwnership({ ref, patch }))).code).toBe("conflict");
       expect(managersOf(await admin().get(target))).toEqual(managersOf(later));
 
-      const guard = {
+      const precondition = {
         op: "replace",
         path: "/metadata/resourceVersion",
         value: resourceVersionOf(later),
       } as const;
-      const patched = await cluster.patchOwnership({ ref, patch: [patch[0], guard] });
+      const patched = await cluster.patchOwnership({ ref, patch: [patch[0], precondition] });
       expect(managersOf(patched)).toEqual(["lockstep Apply"]);
     });
 
     test("a missing namespace has its own error code", async () => {
       const { cluster } = await connectTestCluster();
       const body = configMap("no-such-namespace", "a");
-      const refusal = await errorOf(
+      const error = await errorOf(
         cluster.apply({ ref: configMapRef("no-such-namespace", "a"), body, isDryRun: true }),
       );
-      expect(`${refusal.code}: ${refusal.message}`).toBe(
+      expect(`${error.code}: ${error.message}`).toBe(
         'missing-namespace: ConfigMap/no-such-namespace/a: namespaces "no-such-namespace" not found',
       );
     });
@@ -121,10 +121,15 @@ describeReal("ClusterPort on a real API server", () => {
       const namespace = await freshNamespace();
       const object = await admin().create(configMap(namespace, "web"));
       const regarding = { ...configMapRef(namespace, "web"), uid: uidOf(object) };
-      const held = { regarding, type: "Normal", reason: "Held", note: "waits for db" } as const;
-      await Promise.all([cluster.recordEvent(held), cluster.recordEvent(held)]);
-      await cluster.recordEvent({ ...held, note: "ü".repeat(2_000) });
-      await cluster.recordEvent(held);
+      const heldEvent = {
+        regarding,
+        type: "Normal",
+        reason: "Held",
+        note: "waits for db",
+      } as const;
+      await Promise.all([cluster.recordEvent(heldEvent), cluster.recordEvent(heldEvent)]);
+      await cluster.recordEvent({ ...heldEvent, note: "ü".repeat(2_000) });
+      await cluster.recordEvent(heldEvent);
       const events = await admin().list({ apiVersion: "v1", kind: "Event", namespace });
       const summaries = events.map(
         (event) =>

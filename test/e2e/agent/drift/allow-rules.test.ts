@@ -4,7 +4,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   manifestFiles,
   service,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
@@ -25,7 +25,7 @@ const UPDATERS = ["exact", "exact-not", "prefix-a", "prefix", "blue-1", "blue-10
 describeReal("Allow rules", () => {
   test("rules match by name, prefix, expression, operation, kind and path, and all other additions are reverted", async () => {
     const stack = await openTestStack({ config: [`ownership: { allow: [${RULES.join(", ")}] }`] });
-    const objects = [settings("a", { one: "1" }), service("a")];
+    const objects = [configMapManifest("a", { one: "1" }), service("a")];
     const [config, web] = objects.map((each) => targetIn(stack.namespace, each));
     if (config === undefined || web === undefined) throw new Error("expected two targets");
     await stack.commit(manifestFiles(...objects));
@@ -47,12 +47,20 @@ describeReal("Allow rules", () => {
 
     await stack.pass();
 
-    expect(await addedTo(config)).toEqual(["applied", "blue-1", "exact", "of-path", "prefix-a"]);
-    expect(await addedTo(web)).toEqual(["of-kind"]);
+    expect(await foreignAnnotationKeys(config)).toEqual([
+      "applied",
+      "blue-1",
+      "exact",
+      "of-path",
+      "prefix-a",
+    ]);
+    expect(await foreignAnnotationKeys(web)).toEqual(["of-kind"]);
   });
 });
 
-async function addedTo(target: ReturnType<typeof targetIn>): Promise<readonly string[]> {
+async function foreignAnnotationKeys(
+  target: ReturnType<typeof targetIn>,
+): Promise<readonly string[]> {
   const annotations = objectAt(await admin().get(target), "metadata", "annotations") ?? {};
   return Object.keys(annotations)
     .filter((key) => !key.startsWith("lockstep.dev/"))

@@ -10,7 +10,7 @@ import { passUntilInSync } from "../../../support/drift/unmanaged-path-fixture.t
 import {
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
@@ -24,7 +24,7 @@ const RULES = [
 
 describeReal("Ignored and allowed differences", () => {
   test("the drift command lists ignored and allowed differences with their rules, and none counts as unresolved", async () => {
-    const sea = settings("sea", { sky: "blue", depth: "9" });
+    const sea = configMapManifest("sea", { sky: "blue", depth: "9" });
     const stack = await openTestStack({ config: RULES });
     await stack.commit(manifestFiles(sea));
     await passUntilInSync(stack);
@@ -48,12 +48,12 @@ describeReal("Ignored and allowed differences", () => {
       const found = await findDifferences(stack.stack);
       expect(found.open).toBe(0);
       checkSchema("differences", renderJson({ stacks: [found] }));
-      const reported = renderDifferences(
+      const outputLines = renderDifferences(
         { stacks: [found] },
         { nowMs: Date.now(), palette: PLAIN },
       ).split("\n");
-      expect(reported[0]).toMatch(/: 2 differences from [0-9a-f]{7}, 0 unresolved$/);
-      for (const line of expected) expect(reported.join("\n")).toContain(line);
+      expect(outputLines[0]).toMatch(/: 2 differences from [0-9a-f]{7}, 0 unresolved$/);
+      for (const line of expected) expect(outputLines.join("\n")).toContain(line);
       const { drift } = await passUntilInSync(stack);
       expect(drift.map(({ path, action, rule }) => [path, action, rule])).toEqual([
         ["/data/sky", "ignored", "ignore /data/sky of painter*"],
@@ -66,24 +66,24 @@ describeReal("Ignored and allowed differences", () => {
 
   test("an allowed value survives unrelated writes, until Git changes that value", async () => {
     const stack = await openTestStack({ config: RULES });
-    await stack.commit(manifestFiles(settings("sea", { depth: "9", waves: "1" })));
+    await stack.commit(manifestFiles(configMapManifest("sea", { depth: "9", waves: "1" })));
     await passUntilInSync(stack);
-    const target = targetIn(stack.namespace, settings("sea", {}));
+    const target = targetIn(stack.namespace, configMapManifest("sea", {}));
     await admin().patch(target, { merge: { data: { depth: "11" } } }, { as: "tuner" });
     await admin().patch(target, { merge: { data: { waves: "2" } } }, { as: "anna" });
     await untilSeen(stack, target);
     await passUntilInSync(stack);
     expect((await admin().get(target))["data"]).toEqual({ depth: "11", waves: "1" });
 
-    await stack.commit(manifestFiles(settings("sea", { depth: "9", waves: "3" })));
+    await stack.commit(manifestFiles(configMapManifest("sea", { depth: "9", waves: "3" })));
     await passUntilInSync(stack);
     expect((await admin().get(target))["data"]).toEqual({ depth: "11", waves: "3" });
-    const restarted = await openTestStack({ like: stack, config: RULES });
+    const restarted = await openTestStack({ reuseFrom: stack, config: RULES });
     const mark = await auditMark();
     await runPasses(restarted, 3);
     expect(await writesSince(restarted, mark)).toEqual([]);
 
-    await stack.commit(manifestFiles(settings("sea", { depth: "10", waves: "3" })));
+    await stack.commit(manifestFiles(configMapManifest("sea", { depth: "10", waves: "3" })));
     await passUntilInSync(stack);
     expect((await admin().get(target))["data"]).toEqual({ depth: "10", waves: "3" });
   });

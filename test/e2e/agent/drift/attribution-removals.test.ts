@@ -8,7 +8,7 @@ import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entryOf } from "../../../support/ownership/managed-fields.ts";
@@ -16,14 +16,14 @@ import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const COLOURS = settings("colours", { sky: "blue", sea: "green", sun: "red" });
+const COLOURS = configMapManifest("colours", { sky: "blue", sea: "green", sun: "red" });
 
 /** Syncs a stack, then continues with an agent in observe mode. */
 async function openObserving(): Promise<TestStack> {
   const synced = await openTestStack();
   await synced.commit(manifestFiles(COLOURS));
   expect((await synced.sync()).inSync).toBe(true);
-  const stack = await openTestStack({ like: synced, config: ["mode: observe"] });
+  const stack = await openTestStack({ reuseFrom: synced, config: ["mode: observe"] });
   await stack.pass();
   return stack;
 }
@@ -55,7 +55,7 @@ describeReal("Attribution of removals", () => {
       "removed /data/sea by nobody (unknown)",
       "removed /data/sky by kubectl-edit Update (recorded)",
     ]);
-    const restarted = await openTestStack({ like: stack, config: ["mode: observe"] });
+    const restarted = await openTestStack({ reuseFrom: stack, config: ["mode: observe"] });
     expect(await driftOf(restarted)).toEqual([
       "added /data/moon by kubectl-edit Update (recorded)",
       "removed /data/sea by nobody (unknown)",
@@ -97,13 +97,13 @@ describeReal("Attribution of removals", () => {
     );
     const live = await admin().get(target);
     // The last column classifies the manager: foreign, allowed by a rule, or Lockstep's own.
-    for (const [where, who, standing] of [
+    for (const [where, entryName, standing] of [
       ["data.sky", "lockstep Update", "foreign"],
       ["data.moon", "kube-controller-manager Update", "allowed"],
       ["data.sun", "lockstep Apply", "own"],
     ] as const) {
       expect(ownerLines).toContain(
-        `${where} ${who} ${standing} ${textAt(entryOf(live, who), "time")}`,
+        `${where} ${entryName} ${standing} ${textAt(entryOf(live, entryName), "time")}`,
       );
     }
     expect(await writesSince(stack, mark)).toEqual([]);

@@ -33,8 +33,8 @@ describeReal("Attribution", () => {
     const synced = await openTestStack();
     await synced.commit(manifestFiles(...HISTORIES.map(({ manifest }) => manifest)));
     await synced.pass();
-    const watching = await openTestStack({ like: synced, config: ["mode: observe"] });
-    await watching.pass();
+    const watchingAgent = await openTestStack({ reuseFrom: synced, config: ["mode: observe"] });
+    await watchingAgent.pass();
     const records = new Map(
       await Promise.all(
         HISTORIES.map(async (history): Promise<[string, FieldRecord]> => {
@@ -47,12 +47,12 @@ describeReal("Attribution", () => {
       ),
     );
     await untilSeen(
-      watching,
+      watchingAgent,
       ...HISTORIES.map(({ manifest }) => targetIn(synced.namespace, manifest)),
     );
-    const lateAgent = await openTestStack({ like: synced, config: ["mode: observe"] });
+    const lateAgent = await openTestStack({ reuseFrom: synced, config: ["mode: observe"] });
 
-    for (const stack of [watching, lateAgent]) {
+    for (const stack of [watchingAgent, lateAgent]) {
       const { drift } = await stack.pass();
       expect(attributionErrors(drift, records)).toEqual([]);
       // Most drift must be attributed, because attributing nothing would pass the check above.
@@ -61,10 +61,10 @@ describeReal("Attribution", () => {
       expect(counts.get("changed recorded")).toBeGreaterThan(counts.get("changed unknown") ?? 0);
       expect(counts.get("added recorded")).toBeGreaterThan(counts.get("added unknown") ?? 0);
       // Only a watch shows which manager removed a field.
-      const removers = counts.get("removed recorded") ?? 0;
-      expect(removers > 0).toBe(stack === watching);
+      const attributedRemovalCount = counts.get("removed recorded") ?? 0;
+      expect(attributedRemovalCount > 0).toBe(stack === watchingAgent);
       // Likewise, only a watch shows that an Apply changed or added a value.
-      expect(drift.some(isRecordedApply)).toBe(stack === watching);
+      expect(drift.some(isRecordedApply)).toBe(stack === watchingAgent);
     }
   });
 });
@@ -81,8 +81,8 @@ function attributionErrors(
 }
 
 function isRecordedApply({ class: kind, operation, attribution }: DriftStatus): boolean {
-  const isValue = kind === "changed" || kind === "added";
-  return isValue && operation === "Apply" && attribution === "recorded";
+  const isChangeOrAddition = kind === "changed" || kind === "added";
+  return isChangeOrAddition && operation === "Apply" && attribution === "recorded";
 }
 
 /** Counts drift entries by class and attribution, with keys such as `changed recorded`. */

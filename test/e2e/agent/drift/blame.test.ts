@@ -13,7 +13,11 @@ import {
   syncWithAutoscaler,
   web,
 } from "../../../support/drift/unmanaged-path-fixture.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -63,13 +67,18 @@ describeReal("Blame", () => {
 
   test("a pending change in Git is not blamed on the owner of the applied value", async () => {
     const stack = await openTestStack();
-    const applied = await stack.commit(manifestFiles(settings("sea", { sky: "blue", deep: "9" })));
+    const appliedCommit = await stack.commit(
+      manifestFiles(configMapManifest("sea", { sky: "blue", deep: "9" })),
+    );
     await passUntilInSync(stack);
-    const target = targetIn(stack.namespace, settings("sea", {}));
+    const target = targetIn(stack.namespace, configMapManifest("sea", {}));
     await edit(stack, target, { deep: "11" });
-    await stack.commit(manifestFiles(settings("sea", { sky: "red", deep: "10" })), "Not synced");
-    const [head, ...lines] = await blameLines(stack, settings("sea", {}));
-    expect(head).toMatch(new RegExp(`applied at ${applied.slice(0, 7)}$`));
+    await stack.commit(
+      manifestFiles(configMapManifest("sea", { sky: "red", deep: "10" })),
+      "Not synced",
+    );
+    const [heading, ...lines] = await blameLines(stack, configMapManifest("sea", {}));
+    expect(heading).toMatch(new RegExp(`applied at ${appliedCommit.slice(0, 7)}$`));
     expect(lines.find((line) => line.includes("data.sky"))).toMatch(
       /^lockstep Apply \S+ data\.sky = "blue"$/,
     );
@@ -81,13 +90,20 @@ describeReal("Blame", () => {
 
   test("if the applied commit is unavailable, blame uses the newest one and reports that", async () => {
     const stack = await openTestStack();
-    await stack.commit(manifestFiles(settings("sea", { sky: "blue" })));
+    await stack.commit(manifestFiles(configMapManifest("sea", { sky: "blue" })));
     await passUntilInSync(stack);
-    const newest = await stack.commit(manifestFiles(settings("sea", { sky: "red" })), "Not synced");
-    const lost = { metadata: { annotations: { "lockstep.dev/revision": "f".repeat(40) } } };
-    await admin().patch(targetIn(stack.namespace, settings("sea", {})), { merge: lost });
-    const [head, ...lines] = await blameLines(stack, settings("sea", {}));
-    expect(head).toMatch(
+    const newest = await stack.commit(
+      manifestFiles(configMapManifest("sea", { sky: "red" })),
+      "Not synced",
+    );
+    const unknownRevisionPatch = {
+      metadata: { annotations: { "lockstep.dev/revision": "f".repeat(40) } },
+    };
+    await admin().patch(targetIn(stack.namespace, configMapManifest("sea", {})), {
+      merge: unknownRevisionPatch,
+    });
+    const [heading, ...lines] = await blameLines(stack, configMapManifest("sea", {}));
+    expect(heading).toMatch(
       new RegExp(`applied at fffffff, compared with Git at ${newest.slice(0, 7)}$`),
     );
     expect(lines.find((line) => line.includes("data.sky"))).toContain('Git says "red"');

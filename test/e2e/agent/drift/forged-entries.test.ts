@@ -7,7 +7,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
@@ -46,7 +46,10 @@ function deploymentForgery(
 /** An object in two commits. The second drops the key `two` or the label `tier`. */
 function manifestsOf({ kind }: Forgery, name: string): { first: JsonObject; second: JsonObject } {
   return kind === "ConfigMap"
-    ? { first: settings(name, { one: "1", two: "2" }), second: settings(name, { one: "1" }) }
+    ? {
+        first: configMapManifest(name, { one: "1", two: "2" }),
+        second: configMapManifest(name, { one: "1" }),
+      }
     : {
         first: deployment(name, { metadata: { labels: { tier: "front" } } }),
         second: deployment(name),
@@ -138,9 +141,11 @@ describeReal("Forged entries of managedFields", () => {
 
     const { drift } = await stack.pass();
 
-    const values = drift.filter((each) => ["added", "changed", "removed"].includes(each.class));
+    const valueDrifts = drift.filter((each) =>
+      ["added", "changed", "removed"].includes(each.class),
+    );
     for (const { forgery, first } of rows) {
-      const lines = values
+      const lines = valueDrifts
         .filter(({ id }) => id === idIn(stack.namespace, first))
         .map((each) => `${each.class} ${each.path} ${each.manager}`);
       expect

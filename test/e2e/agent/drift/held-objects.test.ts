@@ -69,10 +69,25 @@ function isHeld(stack: TestStack): boolean {
 async function editAll(ui: Target): Promise<void> {
   const spec = { version: NEW, count: 3, config: { theme: null, mode: "dark" } };
   const patch = JSON.stringify({ spec });
-  const where = [`--namespace=${ui.namespace}`];
-  await runKubectl(["patch", "kibana", ui.name, "--type=merge", `--patch=${patch}`, ...where]);
-  await runKubectl(["label", "kibana", ui.name, "stage=next", "team=red", "--overwrite", ...where]);
-  await runKubectl(["annotate", "kibana", ui.name, "note=hotfix", ...where]);
+  const namespaceArgs = [`--namespace=${ui.namespace}`];
+  await runKubectl([
+    "patch",
+    "kibana",
+    ui.name,
+    "--type=merge",
+    `--patch=${patch}`,
+    ...namespaceArgs,
+  ]);
+  await runKubectl([
+    "label",
+    "kibana",
+    ui.name,
+    "stage=next",
+    "team=red",
+    "--overwrite",
+    ...namespaceArgs,
+  ]);
+  await runKubectl(["annotate", "kibana", ui.name, "note=hotfix", ...namespaceArgs]);
 }
 
 /** Edits the held Kibana, and runs passes until the edits are reverted. */
@@ -113,7 +128,7 @@ describeReal("Drift on a held object", () => {
     const { stack, ui } = await openHeld();
     const before = await admin().get(ui);
     await editAll(ui);
-    const restarted = await openTestStack({ like: stack });
+    const restarted = await openTestStack({ reuseFrom: stack });
     await passUntil(
       restarted,
       "the edits are reverted",

@@ -4,10 +4,10 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, realCluster } from "../../../support/cluster/real-cluster.ts";
 import {
-  briefDrift,
+  formatDriftStatus,
   passUntilInSync,
   web,
-  withBundle,
+  withCaBundle,
 } from "../../../support/drift/unmanaged-path-fixture.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
@@ -40,12 +40,12 @@ describeReal("Ignored paths", () => {
     await passUntilInSync(stack);
     expect(ownersOf(await admin().get(target), imagePath)).toEqual([]);
 
-    const where = `--namespace=${stack.namespace}`;
-    await runKubectl(["set", "image", "deployment/web", "web=web:1.5.0", where]);
+    const namespaceFlag = `--namespace=${stack.namespace}`;
+    await runKubectl(["set", "image", "deployment/web", "web=web:1.5.0", namespaceFlag]);
     await untilSeen(stack, target);
     await stack.commit(manifestFiles(web({ image: "web:1.0.0", tier: "b" })));
     const changed = await passUntilInSync(stack);
-    expect(changed.drift.map(briefDrift)).toEqual([
+    expect(changed.drift.map(formatDriftStatus)).toEqual([
       `changed ${path} = "web:1.5.0" by kubectl-set: ignored`,
     ]);
     expect(changed.drift[0]?.desired).toBe("web:1.0.0");
@@ -75,7 +75,7 @@ describeReal("Ignored paths", () => {
     await admin().patch(target, { merge: annotationPatch("noted") }, { as: "somebody" });
     await untilSeen(stack, target);
     const status = await stack.sync();
-    expect(status.drift.map(briefDrift).toSorted()).toEqual([
+    expect(status.drift.map(formatDriftStatus).toSorted()).toEqual([
       'added /metadata/annotations/noted = "1" by somebody: reverted',
       'added /metadata/annotations/tuned = "1" by tuner-1: ignored',
     ]);
@@ -100,8 +100,8 @@ describeReal("Ignored paths", () => {
     await admin().patch(target, { json }, { as: "somebody" });
     await untilSeen(stack, target);
     const status = await stack.sync();
-    const args = ["spec", "template", "spec", "containers", 0, "args"] as const;
-    expect(valueAt(await admin().get(target), ...args)).toEqual(["a", "b"]);
+    const argsSegments = ["spec", "template", "spec", "containers", 0, "args"] as const;
+    expect(valueAt(await admin().get(target), ...argsSegments)).toEqual(["a", "b"]);
     expect(status.lints.map(({ what }) => what)).toEqual([
       "ignoring spec.template.spec.containers[name=web].args[0] has no effect on " +
         `${idIn(stack.namespace, manifest)}: spec.template.spec.containers[name=web].args is an atomic field; ignore the whole field`,
@@ -113,7 +113,7 @@ describeReal("Ignored paths", () => {
     const injectAnnotation = { annotations: { "cert-manager.io/inject-ca-from": "shop/web" } };
     const webhook = mutatingWebhook(`web-${stack.name}`);
     const annotatedWebhook = withMetadata(
-      withBundle(webhook, "UExBQ0VIT0xERVI="),
+      withCaBundle(webhook, "UExBQ0VIT0xERVI="),
       injectAnnotation,
     );
     const target = targetOf(annotatedWebhook);
@@ -122,7 +122,7 @@ describeReal("Ignored paths", () => {
     await stack.commit(manifestFiles(annotatedWebhook));
     await passUntilInSync(stack);
     const bundle = Buffer.from(realCluster().ca).toString("base64");
-    const injected = { ...withBundle(webhook, bundle), metadata: { name: target.name } };
+    const injected = { ...withCaBundle(webhook, bundle), metadata: { name: target.name } };
     await admin().apply(injected, { as: "cert-manager-cainjector", force: true });
     await untilSeen(stack, target);
     await passUntilInSync(stack);

@@ -18,8 +18,8 @@ describeReal("Merge keys", () => {
     await stack.pass();
     const before = await admin().get(target);
     const patch = JSON.stringify([{ op: "replace", path: "/spec/ports/0/port", value: 8080 }]);
-    const on = ["service/web", `--namespace=${stack.namespace}`];
-    await runKubectl(["patch", ...on, "--type=json", `--patch=${patch}`]);
+    const serviceArgs = ["service/web", `--namespace=${stack.namespace}`];
+    await runKubectl(["patch", ...serviceArgs, "--type=json", `--patch=${patch}`]);
     expect(listAt(await admin().get(target), "spec", "ports")).toMatchObject([{ port: 8080 }]);
     await untilSeen(stack, target);
 

@@ -59,10 +59,12 @@ async function applyProtectedObjects(
   for (const [index, field] of fields.entries()) {
     await field.installCrd?.();
     const manifest = field.manifest(`web-${index}-${stack.name}`);
-    const bare = targetOf(manifest);
-    const target = CLUSTER_SCOPED.includes(bare.kind) ? bare : { ...bare, namespace };
+    const unscopedTarget = targetOf(manifest);
+    const target = CLUSTER_SCOPED.includes(unscopedTarget.kind)
+      ? unscopedTarget
+      : { ...unscopedTarget, namespace };
     onTestFinished(async () => admin().delete(target));
-    const existing = await field.existing?.(target.name, namespace);
+    const existing = await field.existingObject?.(target.name, namespace);
     if (existing !== undefined) {
       const metadata = { ...objectAt(existing, "metadata"), namespace };
       await admin().create({ ...existing, metadata }, { as: FOREIGN_MANAGER });
@@ -155,17 +157,17 @@ describeReal("Protected fields", () => {
 
   test("webhook injections and server defaults stay when a label is reverted", async () => {
     const stack = await openTestStack();
-    const side = { name: "proxy", image: "proxy:1.0.0" };
+    const sidecar = { name: "proxy", image: "proxy:1.0.0" };
     await installWebhook({
       namespace: stack.namespace,
       apiGroup: "apps",
       resource: "deployments",
       mutate: (object) => {
         const containers = valueAt(object, "spec", "template", "spec", "containers");
-        const isThere = isJsonList(containers) && containers.length > 1;
-        return isThere
+        const hasSidecar = isJsonList(containers) && containers.length > 1;
+        return hasSidecar
           ? []
-          : [{ op: "add", path: "/spec/template/spec/containers/-", value: side }];
+          : [{ op: "add", path: "/spec/template/spec/containers/-", value: sidecar }];
       },
     });
     const manifest = deployment("web");

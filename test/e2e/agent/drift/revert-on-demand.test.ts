@@ -9,7 +9,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, ownersOf } from "../../../support/ownership/managed-fields.ts";
@@ -22,7 +22,7 @@ import {
 } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const SKY = settings("sky", { day: "blue", night: "black" });
+const SKY = configMapManifest("sky", { day: "blue", night: "black" });
 const REVERT = "lockstep.dev/revert";
 
 /** A stack in observe mode, with one ConfigMap that was applied earlier. */
@@ -30,7 +30,7 @@ async function openObserved(options: TestStackOptions = {}): Promise<TestStack> 
   const stack = await openTestStack();
   await stack.commit(manifestFiles(SKY));
   await stack.sync();
-  return openTestStack({ like: stack, config: ["mode: observe"], ...options });
+  return openTestStack({ reuseFrom: stack, config: ["mode: observe"], ...options });
 }
 
 async function skyOf({ namespace }: TestStack): Promise<JsonObject> {
@@ -42,9 +42,9 @@ async function editSky(stack: TestStack, as: string, data: JsonObject): Promise<
 }
 
 /** Requests a revert by annotation, and waits for the watch to deliver the change. */
-async function requestRevert(stack: TestStack, what: string): Promise<void> {
+async function requestRevert(stack: TestStack, managerOrAll: string): Promise<void> {
   const target = targetIn(stack.namespace, SKY);
-  await annotate(target, `${REVERT}=${what}`);
+  await annotate(target, `${REVERT}=${managerOrAll}`);
   await untilSeen(stack, target);
 }
 
@@ -84,11 +84,11 @@ describeReal("A revert on demand", () => {
       "/data/day anna",
     ]);
 
-    const later = await auditMark();
+    const laterMark = await auditMark();
     await editSky(stack, "anna", { day: "red" });
     await untilSeen(stack, targetIn(stack.namespace, SKY));
     await runPasses(stack, 3);
-    expect((await writesSince(stack, later)).map(summarizeEntry)).toEqual([]);
+    expect((await writesSince(stack, laterMark)).map(summarizeEntry)).toEqual([]);
     expect(textAt(await skyOf(stack), "data", "day")).toBe("red");
   });
 
@@ -110,7 +110,7 @@ describeReal("A revert on demand", () => {
       { as: "ben" },
     );
     await annotate(target, `${REVERT}=anna`);
-    const observer = await openTestStack({ like: stack, config: ["mode: observe"] });
+    const observer = await openTestStack({ reuseFrom: stack, config: ["mode: observe"] });
     await passUntil(observer, "the request is acknowledged", ({ writes }) => writes === 3);
 
     const live = await admin().get(target);
@@ -123,9 +123,9 @@ describeReal("A revert on demand", () => {
     expect(entriesOf(live).filter((each) => each.startsWith("anna"))).toEqual([]);
     await runPasses(observer, 2);
     const id = idIn(stack.namespace, web);
-    const open = observer.stack.status.drift.filter((each) => each.id === id);
+    const webDrift = observer.stack.status.drift.filter((each) => each.id === id);
     expect(
-      open.filter(({ action }) => action === "observed").map(({ manager }) => manager),
+      webDrift.filter(({ action }) => action === "observed").map(({ manager }) => manager),
     ).toEqual(["ben", "ben"]);
   });
 
@@ -150,20 +150,20 @@ describeReal("A revert on demand", () => {
     expect(annotationOf(await skyOf(stack), REVERT)).toBe("all");
 
     await editSky(stack, "anna", { cloud: "grey" });
-    const restarted = await openTestStack({ like: stack, config: ["mode: observe"] });
+    const restarted = await openTestStack({ reuseFrom: stack, config: ["mode: observe"] });
     const live = await untilAcknowledged(restarted);
     expect(live["data"]).toEqual({ day: "blue", night: "black" });
   });
 
   test("a write between the revert and the annotation's removal is reverted too", async () => {
-    let isDone = false;
+    let hasInterfered = false;
     const writers: (() => Promise<void>)[] = [];
     const stack = await openObserved({
       wrapCluster: (cluster) =>
         interpose(cluster, {
           beforePatch: async () => {
-            if (isDone) return;
-            isDone = true;
+            if (hasInterfered) return;
+            hasInterfered = true;
             await writers[0]?.();
           },
         }),

@@ -39,13 +39,13 @@ async function restartedAtOf(target: Target): Promise<string | undefined> {
 describeReal("kubectl rollout restart", () => {
   test("a manual restart survives further passes and a later commit, with one new ReplicaSet", async () => {
     const { stack, target } = await openRestarted([]);
-    const written = await restartedAtOf(target);
+    const restartedAt = await restartedAtOf(target);
     const mark = await auditMark();
     await runPasses(stack, 3);
     expect(await writesSince(stack, mark)).toEqual([]);
     await stack.commit(manifestFiles(deployment("web", { metadata: { labels: { tier: "b" } } })));
     const status = await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
-    expect([written, await restartedAtOf(target)]).toEqual([expect.any(String), written]);
+    expect([restartedAt, await restartedAtOf(target)]).toEqual([expect.any(String), restartedAt]);
     const replicaSets = { apiVersion: "apps/v1", kind: "ReplicaSet", namespace: stack.namespace };
     expect(await admin().list(replicaSets)).toHaveLength(2);
     expect(status.drift).toEqual([]);

@@ -9,7 +9,7 @@ import {
 } from "../../../support/cluster/real-cluster.ts";
 import {
   autoscaler,
-  briefDrift,
+  formatDriftStatus,
   grantAllButAutoscalers,
   passUntilInSync,
   replicaSetsOf,
@@ -37,7 +37,7 @@ describeReal("Unmanaged paths", () => {
     expect(await replicasOf(target)).toBe(2);
     await passUntilInSync(stack);
     expect(ownersOf(await admin().get(target), "spec.replicas")).toEqual([]);
-    const [first] = await replicaSetsOf(target);
+    const [firstReplicaSet] = await replicaSetsOf(target);
 
     await scale(target, 5);
     await untilSeen(stack, target);
@@ -50,7 +50,7 @@ describeReal("Unmanaged paths", () => {
     await passUntilInSync(stack);
     expect(await replicasOf(target)).toBe(5);
     expect((await replicaSetsOf(target)).map((each) => valueAt(each, "metadata", "uid"))).toEqual([
-      valueAt(first, "metadata", "uid"),
+      valueAt(firstReplicaSet, "metadata", "uid"),
     ]);
     await stack.commit(manifestFiles(web({ tier: "b", image: "web:2.0.0" }), autoscaler()));
     const status = await passUntilInSync(stack);
@@ -76,16 +76,16 @@ describeReal("Unmanaged paths", () => {
     expect(ownersOf(before, "spec.replicas")).toEqual(["lockstep Apply"]);
 
     const mark = await auditMark();
-    const where = `--namespace=${stack.namespace}`;
-    await runKubectl(["autoscale", "deployment/web", "--min=1", "--max=9", where]);
+    const namespaceFlag = `--namespace=${stack.namespace}`;
+    await runKubectl(["autoscale", "deployment/web", "--min=1", "--max=9", namespaceFlag]);
     await passUntil(
       stack,
       "the path is unmanaged",
       ({ lints, inSync }) => inSync && lints.length > 0,
     );
-    const released = await admin().get(target);
-    expect(ownersOf(released, "spec.replicas")).toEqual([]);
-    expect([released["spec"], valueAt(released, "metadata", "generation")]).toEqual([
+    const afterHandover = await admin().get(target);
+    expect(ownersOf(afterHandover, "spec.replicas")).toEqual([]);
+    expect([afterHandover["spec"], valueAt(afterHandover, "metadata", "generation")]).toEqual([
       before["spec"],
       valueAt(before, "metadata", "generation"),
     ]);
@@ -99,21 +99,23 @@ describeReal("Unmanaged paths", () => {
     expect(await replicasOf(target)).toBe(5);
     expect(await replicaSetsOf(target)).toHaveLength(1);
 
-    await runKubectl(["delete", "hpa/web", where]);
+    await runKubectl(["delete", "hpa/web", namespaceFlag]);
     const status = await passUntil(
       stack,
       "the path is enforced again",
       ({ drift, inSync }) => inSync && drift.length > 0,
     );
     // The manager is empty, because the scaled field has no owner.
-    expect(status.drift.map(briefDrift)).toEqual(["changed /spec/replicas = 5 by : reverted"]);
+    expect(status.drift.map(formatDriftStatus)).toEqual([
+      "changed /spec/replicas = 5 by : reverted",
+    ]);
     const after = await admin().get(target);
     expect(valueAt(after, "spec", "replicas")).toBe(2);
     expect(ownersOf(after, "spec.replicas")).toEqual(["lockstep Apply"]);
     await untilSeen(stack, target);
-    const quiet = await auditMark();
+    const quietMark = await auditMark();
     await runPasses(stack, 3);
-    expect(await writesSince(stack, quiet)).toEqual([]);
+    expect(await writesSince(stack, quietMark)).toEqual([]);
   });
 
   test("without an autoscaler, kubectl scale is reported, reverted and counted as a write", async () => {
@@ -124,7 +126,7 @@ describeReal("Unmanaged paths", () => {
     await runKubectl(["scale", "deployment/web", "--replicas=5", `--namespace=${stack.namespace}`]);
     await untilSeen(stack, target);
     const status = await stack.sync();
-    expect(status.drift.map(briefDrift)).toEqual([
+    expect(status.drift.map(formatDriftStatus)).toEqual([
       "changed /spec/replicas = 5 by kubectl: reverted",
     ]);
     expect(status.writes).toBe(1);
@@ -134,8 +136,10 @@ describeReal("Unmanaged paths", () => {
   test("a KEDA ScaledObject with only a target name takes over a Deployment's replicas", async () => {
     await installThirdPartyCrd("ScaledObject");
     const stack = await openTestStack();
-    const scaled = thirdPartyObject("ScaledObject", "web", { scaleTargetRef: { name: "web" } });
-    await stack.commit(manifestFiles(web(), scaled));
+    const scaledObject = thirdPartyObject("ScaledObject", "web", {
+      scaleTargetRef: { name: "web" },
+    });
+    await stack.commit(manifestFiles(web(), scaledObject));
     const target = targetIn(stack.namespace, web());
     await passUntil(
       stack,
@@ -146,7 +150,7 @@ describeReal("Unmanaged paths", () => {
     await runPasses(stack, 1);
     await scale(target, 5);
     await untilSeen(stack, target);
-    await stack.commit(manifestFiles(web({ tier: "b" }), scaled));
+    await stack.commit(manifestFiles(web({ tier: "b" }), scaledObject));
     await passUntil(stack, "the change is applied", ({ objects, revision }) =>
       objects.some((each) => each.id.endsWith("/web") && each.appliedRevision === revision),
     );
@@ -166,7 +170,7 @@ describeReal("Unmanaged paths", () => {
     await stack.commit(manifestFiles(web()));
     const target = targetIn(namespace, web());
     const status = await passUntilInSync(stack);
-    expect(status.lints.map(({ where }) => where)).toEqual([
+    expect(status.lints.map(({ where: namespaceFlag }) => namespaceFlag)).toEqual([
       `HorizontalPodAutoscaler.autoscaling/${namespace}`,
     ]);
     await runKubectl(["scale", "deployment/web", "--replicas=4", `--namespace=${namespace}`]);

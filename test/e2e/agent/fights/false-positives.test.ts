@@ -8,9 +8,14 @@ import {
   contestedMessage,
   type FightFixture,
   objectWrites,
-  openFight,
+  openFightFixture,
 } from "../../../support/drift/fight-fixture.ts";
-import { deployment, idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  deployment,
+  idIn,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 
@@ -67,8 +72,8 @@ describeReal("Not a fight", () => {
     async ({ data, stored }) => {
       const namespace = await freshNamespace();
       await installRewritingWebhook(namespace, stored);
-      const manifest = settings("web", data);
-      const fixture = await openFight([manifest], { namespace, config: CONFIG });
+      const manifest = configMapManifest("web", data);
+      const fixture = await openFightFixture([manifest], { namespace, config: CONFIG });
       const { data: live } = await admin().get(targetIn(namespace, manifest));
       expect(live).toEqual(stored);
 
@@ -82,8 +87,8 @@ describeReal("Not a fight", () => {
   test.each(sampleRows(REWRITES, ({ data }) => "interval" in data))(
     "a webhook that is installed after the first apply and $what causes no fight or loop",
     async ({ data, stored }) => {
-      const manifest = settings("web", data);
-      const fixture = await openFight([manifest], { config: CONFIG });
+      const manifest = configMapManifest("web", data);
+      const fixture = await openFightFixture([manifest], { config: CONFIG });
       const { namespace } = fixture.stack;
       await installRewritingWebhook(namespace, stored);
       await writeAllowedAnnotations(fixture, manifest);
@@ -94,8 +99,8 @@ describeReal("Not a fight", () => {
   test("a real fight is reported without the field that a webhook rewrites", async () => {
     const namespace = await freshNamespace();
     await installRewritingWebhook(namespace, { interval: "1m" });
-    const manifest = settings("web", { interval: "60s", mode: "fast" });
-    const fixture = await openFight([manifest], { namespace, config: CONFIG });
+    const manifest = configMapManifest("web", { interval: "60s", mode: "fast" });
+    const fixture = await openFightFixture([manifest], { namespace, config: CONFIG });
     const target = targetIn(namespace, manifest);
     for (let round = 0; round < 3; round += 1) {
       const patch = { data: { mode: `slow-${round}` } };
@@ -108,8 +113,8 @@ describeReal("Not a fight", () => {
   });
 
   test("writes that change no value are not a fight", async () => {
-    const manifest = settings("web", { mode: "fast" });
-    const fixture = await openFight([manifest], { config: CONFIG });
+    const manifest = configMapManifest("web", { mode: "fast" });
+    const fixture = await openFightFixture([manifest], { config: CONFIG });
     const target = targetIn(fixture.stack.namespace, manifest);
     for (let round = 0; round < WRITES; round += 1) {
       const change = { as: `peer-${round % 3}`, patch: { data: { mode: "fast" } } };
@@ -120,7 +125,7 @@ describeReal("Not a fight", () => {
 
   test("server defaults and a constantly changing status cause no fight or write", async () => {
     const web = deployment("web");
-    const fixture = await openFight([web], { config: CONFIG });
+    const fixture = await openFightFixture([web], { config: CONFIG });
     const { namespace } = fixture.stack;
     const target = targetIn(namespace, web);
     for (let round = 0; round < WRITES; round += 1) {

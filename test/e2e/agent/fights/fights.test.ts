@@ -8,20 +8,20 @@ import {
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
-  briefFights,
+  formatFights,
   changeAndReconcile,
   contestedMessage,
   type FightFixture,
   MINUTE_MS,
-  openFight,
+  openFightFixture,
   type PassWithWrites,
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
-import { idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { idIn, configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 
-const COLOURS = settings("colours", { sky: "blue" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
 const ONE_WRITE = ["patch configmaps/colours 200"];
 
 interface SkyFixture extends FightFixture {
@@ -30,7 +30,7 @@ interface SkyFixture extends FightFixture {
 }
 
 async function openSky(config: readonly string[] = []): Promise<SkyFixture> {
-  const fixture = await openFight([COLOURS], { config });
+  const fixture = await openFightFixture([COLOURS], { config });
   const { namespace } = fixture.stack;
   return { ...fixture, target: targetIn(namespace, COLOURS), id: idIn(namespace, COLOURS) };
 }
@@ -59,13 +59,13 @@ async function expectDelayedRevert(
   { colour, minutes }: { readonly colour: string; readonly minutes: number },
 ): Promise<void> {
   const { clock, id } = sky;
-  const held = await changeColour(sky, colour);
-  expect(held.writes).toEqual([]);
-  expect(held.status.inSync).toBe(false);
-  expect(held.status.drift[0]).toMatchObject({ path: "/data/sky", action: "contested" });
-  const dueMs = Date.parse(held.status.drift[0]?.nextRevertAt ?? "");
+  const rateLimited = await changeColour(sky, colour);
+  expect(rateLimited.writes).toEqual([]);
+  expect(rateLimited.status.inSync).toBe(false);
+  expect(rateLimited.status.drift[0]).toMatchObject({ path: "/data/sky", action: "contested" });
+  const dueMs = Date.parse(rateLimited.status.drift[0]?.nextRevertAt ?? "");
   expect(Math.ceil((dueMs - clock.now()) / MINUTE_MS)).toBe(minutes);
-  expect(contestedMessage(held.status, id)).toMatch(/^painter changed data\.sky \d times/);
+  expect(contestedMessage(rateLimited.status, id)).toMatch(/^painter changed data\.sky \d times/);
   expect(await skyOf(sky)).toBe(colour);
 
   clock.move(dueMs - clock.now() - 5_000);
@@ -103,7 +103,7 @@ describeReal("Fights", () => {
       await expectDelayedRevert(sky, { colour: `grey-${index}`, minutes });
     }
     // Each fight reads `<path> by <managers>: <reverts>`. `contested` means over the revert budget.
-    expect(briefFights(stack.stack.status.fights)).toEqual(["/data/sky by painter: 9, contested"]);
+    expect(formatFights(stack.stack.status.fights)).toEqual(["/data/sky by painter: 9, contested"]);
     expect(await eventsOf(sky, "Contested")).toEqual([
       "5 painter changed data.sky 9 times: further reverts are rate-limited",
     ]);
@@ -114,7 +114,7 @@ describeReal("Fights", () => {
       undefined,
       true,
     ]);
-    expect(briefFights(afterExpiry.status.fights)).toEqual(["/data/sky by painter: 9"]);
+    expect(formatFights(afterExpiry.status.fights)).toEqual(["/data/sky by painter: 9"]);
     expect((await changeColour(sky, "red")).writes).toEqual(ONE_WRITE);
 
     for (const _ of ["report of the fight", "report of its end"]) {
@@ -152,11 +152,11 @@ describeReal("Fights", () => {
         jobTemplate: { spec: { template: { spec: pod } } },
       },
     };
-    const fixture = await openFight([role, nightly], {
+    const fixture = await openFightFixture([role, nightly], {
       config: ["fights: { budget: 2, onBudget: stop }"],
     });
     const { namespace } = fixture.stack;
-    const rival = {
+    const rivalPatches = {
       Role: { rules: [{ apiGroups: ["*"], resources: ["*"], verbs: ["*"] }] },
       CronJob: {
         spec: {
@@ -167,16 +167,16 @@ describeReal("Fights", () => {
       },
     };
     for (const [manifest, patch] of [
-      [role, rival.Role],
-      [nightly, rival.CronJob],
+      [role, rivalPatches.Role],
+      [nightly, rivalPatches.CronJob],
     ] as const) {
       const target = targetIn(namespace, manifest);
-      const counts: number[] = [];
+      const writeCounts: number[] = [];
       for (let round = 0; round < 3; round += 1) {
         const { writes } = await changeAndReconcile(fixture, target, { as: "rival", patch });
-        counts.push(writes.length);
+        writeCounts.push(writes.length);
       }
-      expect(counts.map((each) => each > 0)).toEqual([true, true, false]);
+      expect(writeCounts.map((each) => each > 0)).toEqual([true, true, false]);
       fixture.clock.move(MINUTE_MS);
       expect((await reconcile(fixture, target)).writes.length).toBeGreaterThan(0);
     }

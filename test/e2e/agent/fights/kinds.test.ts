@@ -3,14 +3,19 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
-  briefFights,
+  formatFights,
   changeAndReconcile,
   contestedMessage,
   MINUTE_MS,
-  openFight,
+  openFightFixture,
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
-import { idIn, service, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  idIn,
+  service,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 
 const BUDGET = ["fights: { budget: 3 }"];
@@ -31,13 +36,13 @@ const NON_SPEC_CHANGES: readonly {
 }[] = [
   {
     what: "data of a ConfigMap",
-    manifest: settings("colours", { sky: "blue" }),
+    manifest: configMapManifest("colours", { sky: "blue" }),
     patch: (round) => ({ data: { sky: `green-${round}` } }),
     path: "/data/sky",
   },
   {
     what: "an added ConfigMap key",
-    manifest: settings("colours", { sky: "blue" }),
+    manifest: configMapManifest("colours", { sky: "blue" }),
     patch: (round) => ({ data: { sea: `green-${round}` } }),
     path: "/data/sea",
   },
@@ -78,20 +83,20 @@ describeReal("Fights over any kind", () => {
   )(
     "$what: reverts use up the budget, are then rate-limited and reported, and the fight expires",
     async (row) => {
-      const fixture = await openFight([row.manifest], { config: BUDGET });
+      const fixture = await openFightFixture([row.manifest], { config: BUDGET });
       const target = targetIn(fixture.stack.namespace, row.manifest);
       const id = idIn(fixture.stack.namespace, row.manifest);
-      const counts: number[] = [];
+      const writeCounts: number[] = [];
       for (let round = 0; round < 5; round += 1) {
         const change = { as: "rival", patch: row.patch(round) };
-        counts.push((await changeAndReconcile(fixture, target, change)).writes.length);
+        writeCounts.push((await changeAndReconcile(fixture, target, change)).writes.length);
       }
-      expect(counts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
+      expect(writeCounts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
       // A removal leaves no entry in `managedFields`.
       const isRemoval = row.what === "a removed label";
       // Each fight reads `<path> by <managers>: <reverts>`. `contested` means over the revert
       // budget.
-      expect(briefFights(fixture.stack.stack.status.fights)).toEqual([
+      expect(formatFights(fixture.stack.stack.status.fights)).toEqual([
         `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
       ]);
       expect(contestedMessage(fixture.stack.stack.status, id)).toMatch(
@@ -121,7 +126,7 @@ describeReal("Fights over any kind", () => {
     };
     const core = service("web", {}, { labels: { team: "blue" } });
     await admin().create(crd);
-    const fixture = await openFight([core, other], { config: BUDGET });
+    const fixture = await openFightFixture([core, other], { config: BUDGET });
     const { namespace, stack } = fixture.stack;
     const [coreId, otherId] = [idIn(namespace, core), idIn(namespace, other)];
     const patch = { metadata: { labels: { team: "red" } } };

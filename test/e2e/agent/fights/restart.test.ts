@@ -4,22 +4,22 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
-  briefFights,
+  formatFights,
   changeAndReconcile,
   contestedMessage,
   type FightFixture,
   MINUTE_MS,
   objectWrites,
-  openFight,
+  openFightFixture,
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
-import { idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { idIn, configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-const COLOURS = settings("colours", { sky: "blue" });
-const CALM = settings("calm", { sea: "green" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
+const UNTOUCHED = configMapManifest("calm", { sea: "green" });
 
 async function changeColour(
   fixture: FightFixture,
@@ -53,13 +53,13 @@ async function restart(fixture: FightFixture): Promise<FightFixture> {
   await fixture.stack.stop();
   return {
     clock: fixture.clock,
-    stack: await openTestStack({ like: fixture.stack, clock: fixture.clock }),
+    stack: await openTestStack({ reuseFrom: fixture.stack, clock: fixture.clock }),
   };
 }
 
 describeReal("Fights and restarts", () => {
   test("a restart during a fight writes nothing, and keeps the count, managers, rate limit and Event series", async () => {
-    const before = await openFight([COLOURS, CALM]);
+    const before = await openFightFixture([COLOURS, UNTOUCHED]);
     const target = targetIn(before.stack.namespace, COLOURS);
     const id = idIn(before.stack.namespace, COLOURS);
     for (let round = 1; round <= 6; round += 1) {
@@ -77,7 +77,7 @@ describeReal("Fights and restarts", () => {
     await runPasses(after.stack, 5);
     expect(await objectWrites(after.stack, mark)).toEqual([]);
     // Each fight reads `<path> by <managers>: <reverts>`. `contested` means over the revert budget.
-    expect(briefFights(after.stack.stack.status.fights)).toEqual([
+    expect(formatFights(after.stack.stack.status.fights)).toEqual([
       "/data/sky by painter: 5, contested",
     ]);
     expect(contestedMessage(after.stack.stack.status, id)).toMatch(
@@ -91,7 +91,7 @@ describeReal("Fights and restarts", () => {
     expect((await reconcile(after, target)).writes).toEqual([]);
     after.clock.move(MINUTE_MS);
     expect((await reconcile(after, target)).writes).toEqual(["patch configmaps/colours 200"]);
-    expect(briefFights(after.stack.stack.status.fights)).toEqual([
+    expect(formatFights(after.stack.stack.status.fights)).toEqual([
       "/data/sky by painter: 7, contested",
     ]);
     const events = await admin().list({

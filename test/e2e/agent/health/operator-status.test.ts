@@ -144,10 +144,10 @@ describeReal("the status that operators write", () => {
     const stack = await openTestStack({ clock });
     const cases = CASES.map(([kind, unhealthy, blockerText, healthy], index) => {
       // `label` is the expected verdict: "waiting" or "failed".
-      const { label, object } = parseState(kind, unhealthy);
+      const { expectedVerdict, object } = parseState(kind, unhealthy);
       const target = customResource(kind, `case-${index}`, object["spec"] ?? {});
       return {
-        label,
+        label: expectedVerdict,
         unhealthy,
         blockerText,
         healthy,

@@ -13,7 +13,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -49,7 +49,7 @@ function stoppedClock(): ClockPort & { advance(durationMs: number): void } {
 
 /** A ConfigMap that waits for `target`. Its `step` shows which commit was applied. */
 function dependent(target: string, step: string): JsonObject {
-  return withMetadata(settings("follower", { step }), {
+  return withMetadata(configMapManifest("follower", { step }), {
     annotations: { "lockstep.dev/after": target },
   });
 }
@@ -59,7 +59,7 @@ async function getLive(stack: TestStack, object: JsonObject): Promise<JsonObject
 }
 
 async function dependentStep(stack: TestStack): Promise<string | undefined> {
-  return textAt(await getLive(stack, settings("follower", {})), "data", "step");
+  return textAt(await getLive(stack, configMapManifest("follower", {})), "data", "step");
 }
 
 /** Writes a status as the operator. `observedGeneration` defaults to the current generation. */
@@ -97,12 +97,12 @@ async function createWarningEvent(
 async function untilStatusMatches(
   stack: TestStack,
   object: JsonObject,
-  text: RegExp,
+  pattern: RegExp,
 ): Promise<ObjectStatus> {
   const id = idIn(stack.namespace, object);
-  return eventually(`${id} matches ${text.source}`, async () => {
+  return eventually(`${id} matches ${pattern.source}`, async () => {
     await stack.pass();
-    expect(JSON.stringify(stack.object(id))).toMatch(text);
+    expect(JSON.stringify(stack.object(id))).toMatch(pattern);
     return stack.object(id);
   });
 }
@@ -155,7 +155,7 @@ describeReal("a custom resource that runs pods", () => {
     const clock = stoppedClock();
     const stack = await openTestStack({ clock });
     const [before, after] = [kibana("extra-1"), kibana("extra-2")];
-    const [oldConfigMap, target] = [settings("extra-1", { a: "b" }), `${KIBANA}/solo`];
+    const [oldConfigMap, target] = [configMapManifest("extra-1", { a: "b" }), `${KIBANA}/solo`];
     await commitAndApply(stack, [before, oldConfigMap, dependent(target, "one")]);
     await applyOwnedWorkload(
       await getLive(stack, before),
@@ -164,7 +164,11 @@ describeReal("a custom resource that runs pods", () => {
     await rollOut(targetIn(stack.namespace, before));
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
 
-    const files = manifestFiles(after, settings("extra-2", { a: "b" }), dependent(target, "two"));
+    const files = manifestFiles(
+      after,
+      configMapManifest("extra-2", { a: "b" }),
+      dependent(target, "two"),
+    );
     const revision = await stack.commit({ ...files, "configmap-extra-1.yaml": null });
     await untilStatusMatches(stack, after, new RegExp(revision));
     await rollOut(targetIn(stack.namespace, after));

@@ -7,7 +7,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -21,17 +21,21 @@ import { realClock } from "../../../support/time/real-clock.ts";
 describeReal("health rules of the config", () => {
   test("a health rule's `failed` expression stalls the object and holds its dependents until it recovers", async () => {
     const clock = movableClock();
-    const { stack, database, object } = await openDatabase(
+    const {
+      stack,
+      database,
+      object: manifestWith,
+    } = await openDatabase(
       [`ready: status.phase == "Ready"`, `failed: status.phase == "Broken"`],
       clock,
     );
-    const app = withMetadata(settings("app", { a: "1" }), {
+    const app = withMetadata(configMapManifest("app", { a: "1" }), {
       annotations: { "lockstep.dev/after": `Database.${groupOf(database)}/db` },
     });
-    await stack.commit(manifestFiles(object({}), app));
+    await stack.commit(manifestFiles(manifestWith({}), app));
     await passUntil(stack, "the database exists", ({ writes }) => writes === 1);
     await writeStatus(database, { phase: "Broken" });
-    const id = idIn(stack.namespace, object({}));
+    const id = idIn(stack.namespace, manifestWith({}));
     await untilSeen(stack, database);
     await stack.pass();
     // A reported failure stalls the object only after ten seconds.
@@ -55,12 +59,12 @@ describeReal("health rules of the config", () => {
 
   test("without a rule or a status, a kind opens no gate and its health is unknown after a minute", async () => {
     const clock = movableClock();
-    const { stack, database, object } = await openDatabase([], clock);
-    const app = withMetadata(settings("app", { a: "1" }), {
+    const { stack, database, object: manifestWith } = await openDatabase([], clock);
+    const app = withMetadata(configMapManifest("app", { a: "1" }), {
       annotations: { "lockstep.dev/after": `Database.${groupOf(database)}/db` },
     });
-    const id = idIn(stack.namespace, object({}));
-    await stack.commit(manifestFiles(object({}), app));
+    const id = idIn(stack.namespace, manifestWith({}));
+    await stack.commit(manifestFiles(manifestWith({}), app));
     await passUntil(stack, "the database exists", ({ writes }) => writes === 1);
     await runPasses(stack, 3);
     const expectedBlocker = "Database/db NotReady wants ready has it has no status yet";
@@ -80,22 +84,26 @@ describeReal("health rules of the config", () => {
   });
 
   test("gates read the versions from the paths that a health rule configures", async () => {
-    const { stack, database, object } = await openDatabase([
+    const {
+      stack,
+      database,
+      object: manifestWith,
+    } = await openDatabase([
       `ready: status.phase == "Ready"`,
       "version: { declared: spec.image.tag, running: status.image }",
     ]);
     const after = `Database.${groupOf(database)}/db`;
     function app(version: string): JsonObject {
-      return withMetadata(settings("app", { version }), {
+      return withMetadata(configMapManifest("app", { version }), {
         annotations: { "lockstep.dev/after": after },
       });
     }
-    await stack.commit(manifestFiles(object({ image: { tag: "1.4.0" } }), app("1.4.0")));
+    await stack.commit(manifestFiles(manifestWith({ image: { tag: "1.4.0" } }), app("1.4.0")));
     await passUntil(stack, "the database exists", ({ writes }) => writes === 1);
     await writeStatus(database, { phase: "Ready", image: "1.4.0" });
     await passUntil(stack, "in sync", (status) => status.inSync);
 
-    await stack.commit(manifestFiles(object({ image: { tag: "1.5.0" } }), app("1.5.0")));
+    await stack.commit(manifestFiles(manifestWith({ image: { tag: "1.5.0" } }), app("1.5.0")));
     await passUntil(stack, "the database is changed", ({ writes }) => writes === 3);
     await runPasses(stack, 5);
     expect(blockersOf(stack, idIn(stack.namespace, app("1.5.0")))).toEqual([

@@ -8,7 +8,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -17,8 +17,8 @@ import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts"
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const SKY = settings("sky", { colour: "blue" });
-const SEA = settings("sea", { colour: "green" });
+const SKY = configMapManifest("sky", { colour: "blue" });
+const SEA = configMapManifest("sea", { colour: "green" });
 
 function withMode(object: JsonObject, mode: string): JsonObject {
   return withMetadata(object, { annotations: { "lockstep.dev/mode": mode } });
@@ -56,9 +56,9 @@ describeReal("Modes", () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(SKY, SEA));
     await stack.sync();
-    const grey = settings("sky", { colour: "grey" });
+    const grey = configMapManifest("sky", { colour: "grey" });
     await stack.commit({ ...manifestFiles(grey, deployment("web")), "configmap-sea.yaml": null });
-    const observer = await openTestStack({ like: stack, config: ["mode: observe"] });
+    const observer = await openTestStack({ reuseFrom: stack, config: ["mode: observe"] });
     const mark = await auditMark();
 
     await observer.pass();
@@ -82,7 +82,7 @@ describeReal("Modes", () => {
     expect((await writesSince(observer, mark)).map(summarizeEntry)).toEqual([]);
 
     // Switching to enforce mode applies the pending changes and prunes the orphan.
-    const enforcer = await openTestStack({ like: stack });
+    const enforcer = await openTestStack({ reuseFrom: stack });
     expect((await enforcer.sync()).inSync).toBe(true);
     expect(await colourOf(enforcer, SKY)).toBe("grey");
     expect(await admin().find(targetIn(stack.namespace, SEA))).toBeUndefined();
@@ -109,8 +109,10 @@ describeReal("Modes", () => {
     const mark = await auditMark();
     await edit(stack, SKY, "s/blue/red/");
     await runPasses(stack, 2);
-    await stack.commit(manifestFiles(withMode(settings("sky", { colour: "grey" }), "create-only")));
-    const restarted = await openTestStack({ like: stack });
+    await stack.commit(
+      manifestFiles(withMode(configMapManifest("sky", { colour: "grey" }), "create-only")),
+    );
+    const restarted = await openTestStack({ reuseFrom: stack });
     const status = await restarted.sync();
     await runPasses(restarted, 3);
     expect([status.inSync, await colourOf(stack, SKY)]).toEqual([true, "red"]);
@@ -126,7 +128,7 @@ describeReal("Modes", () => {
       { id, action: "keep", reason: "mode create-only (set by annotation) disables pruning" },
     ]);
     // An agent that never saw the object in Git keeps it too.
-    const later = await openTestStack({ like: stack });
+    const later = await openTestStack({ reuseFrom: stack });
     expect((await later.sync()).orphans).toMatchObject([{ id, action: "keep" }]);
     expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);
 

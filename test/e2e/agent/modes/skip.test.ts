@@ -38,7 +38,7 @@ describeReal("Skip", () => {
     await runPasses(stack, 3);
     await stack.commit(manifestFiles(GREY_SKY));
     const status = await stack.sync();
-    const restarted = await openTestStack({ like: stack });
+    const restarted = await openTestStack({ reuseFrom: stack });
     await runPasses(restarted, 3);
     await readReportBranch(restarted);
 
@@ -82,7 +82,7 @@ describeReal("Skip", () => {
     ]);
     expect(listAt(report, "entries")).toMatchObject([{ id, action: "skipped", state: "open" }]);
     expect(markdown).toContain(`| \`${id}\` | \`${SKIP_LABEL}\` | \`kubectl-label\` |`);
-    const events = await eventually("an Event", async () => {
+    const event = await eventually("an Event", async () => {
       const all = await admin().list({
         apiVersion: "v1",
         kind: "Event",
@@ -90,7 +90,7 @@ describeReal("Skip", () => {
       });
       return all.find((each: JsonObject) => textAt(each, "reason") === "Skipped");
     });
-    expect(textAt(events, "message")).toBe(
+    expect(textAt(event, "message")).toBe(
       `no changes are applied until ${until} (label ${SKIP_LABEL}, set by kubectl-label)`,
     );
   });

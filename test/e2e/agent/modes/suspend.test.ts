@@ -6,7 +6,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { patchAsForeignManager } from "../../../support/ownership/protected-fields.ts";
@@ -15,8 +15,8 @@ import { passUntil, runPasses, writesSince } from "../../../support/stack/stack-
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
-const SKY = settings("sky", { colour: "blue" });
-const GREY = settings("sky", { colour: "grey" });
+const SKY = configMapManifest("sky", { colour: "blue" });
+const GREY = configMapManifest("sky", { colour: "grey" });
 
 async function colourOf({ namespace }: TestStack): Promise<string | undefined> {
   return textAt(await admin().get(targetIn(namespace, SKY)), "data", "colour");
@@ -51,7 +51,7 @@ describeReal("A suspended stack", () => {
     await stack.commit(manifestFiles(SKY));
     stack.start();
     await stack.until("the stack is in sync", ({ inSync }) => inSync);
-    const cli = await openTestStack({ like: stack });
+    const cli = await openTestStack({ reuseFrom: stack });
     await suspendStack(cli.stack, { reason: "freeze", until: "" });
     await stack.until(
       "the agent has seen the change",
@@ -61,11 +61,11 @@ describeReal("A suspended stack", () => {
     const mark = await auditMark();
     const commit = await stack.commit(manifestFiles(GREY));
     await patchAsForeignManager(targetIn(stack.namespace, SKY), { data: { cloud: "white" } });
-    const held = await stack.until(
+    const suspendedStatus = await stack.until(
       "the commit and the drift are seen",
       ({ revision, drift }) => revision === commit && drift.length > 0,
     );
-    expect([held.inSync, await writesSince(stack, mark)]).toEqual([false, []]);
+    expect([suspendedStatus.inSync, await writesSince(stack, mark)]).toEqual([false, []]);
     expect(await colourOf(stack)).toBe("blue");
 
     await suspendStack(cli.stack, undefined);
@@ -84,7 +84,7 @@ describeReal("A suspended stack", () => {
     const until = new Date(clock.now() + 600_000).toISOString();
     await suspendStack(stack.stack, { reason: "", until });
     await stack.commit(manifestFiles(GREY));
-    const restarted = await openTestStack({ like: stack, clock });
+    const restarted = await openTestStack({ reuseFrom: stack, clock });
     await runPasses(restarted, 2);
     expect(restarted.stack.status.suspended).toBeDefined();
     expect(await colourOf(restarted)).toBe("blue");

@@ -11,7 +11,11 @@ import {
 } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
-import { service, settings, withMetadata } from "../../../support/manifests/kube-manifests.ts";
+import {
+  service,
+  configMapManifest,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -32,12 +36,12 @@ describeReal("What operators add", () => {
   }) => {
     const object = await OperatedObject.open({ registerCleanup }, bucket());
     const annotations = { "crossplane.io/external-name": "b-17", "operator-version": "1" };
-    const added = {
+    const controllerAdditions = {
       metadata: { annotations, labels: { "secret.example/17": "true" } },
       spec: { region: "north" },
     };
     await object.patch("provider", READY, "status");
-    await object.patch("provider", added);
+    await object.patch("provider", controllerAdditions);
     expect(await object.reconcile()).toMatchObject({ inSync: true, drift: [] });
     expect(await object.explainOwners("/spec/region")).toBe(
       "allowed: added by the object's controller, which writes its status",
@@ -55,7 +59,7 @@ describeReal("What operators add", () => {
 
     await object.commit(bucket({ versioned: true }));
     await object.restart();
-    expect(await object.live()).toMatchObject(added);
+    expect(await object.live()).toMatchObject(controllerAdditions);
 
     await object.restart(["ownership: { strict: true }"]);
     expect(JSON.stringify(await object.live())).not.toMatch(/north|b-17/);
@@ -228,7 +232,7 @@ describeReal("What operators add", () => {
   test.concurrent("the ownership.allow entries that a fight suggests end the fight", async ({
     onTestFinished: registerCleanup,
   }) => {
-    const manifest = settings("sky", { colour: "blue" });
+    const manifest = configMapManifest("sky", { colour: "blue" });
     const object = await OperatedObject.open(
       { registerCleanup, config: ["fights: { budget: 2 }"] },
       manifest,
@@ -255,7 +259,7 @@ describeReal("What operators add", () => {
     "a takeover from %s removes its managedFields entry",
     async (as, { onTestFinished: registerCleanup }) => {
       const namespace = await freshNamespace();
-      const manifest = settings("sky", { colour: "blue" }, { namespace });
+      const manifest = configMapManifest("sky", { colour: "blue" }, { namespace });
       const installed = withMetadata(manifest, { labels: { by: as }, annotations: { by: as } });
       await (as === "argocd-controller"
         ? admin().create(installed, { as })

@@ -6,7 +6,7 @@ import {
   deployment,
   idIn,
   service,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -125,11 +125,15 @@ describeReal("Operators' references and versions", () => {
     await runPasses(stack, 3);
     expect(await findLive(stack, dependents)).toEqual([]);
 
-    await commitOnly(stack, ...dependents, ...targets, settings("go", {}));
-    const existenceGated = rows
+    await commitOnly(stack, ...dependents, ...targets, configMapManifest("go", {}));
+    const dependentsOfStatuslessTargets = rows
       .filter(({ status }) => status === "")
       .map(({ dependent }) => dependent);
-    await expectLive(stack, [...targets, ...dependents], [...targets, ...existenceGated]);
+    await expectLive(
+      stack,
+      [...targets, ...dependents],
+      [...targets, ...dependentsOfStatuslessTargets],
+    );
 
     for (const { target, status } of rows) {
       if (status !== "") await writeStatus(stack, target, `| ${status}`);

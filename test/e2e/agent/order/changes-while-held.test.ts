@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { type AuditEntry, auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { settingsInOrder } from "../../../support/manifests/settings-in-order.ts";
+import { configMapsInOrder } from "../../../support/manifests/settings-in-order.ts";
 import { rollOut, rollOutAll } from "../../../support/rollout/elastic-operator.ts";
 import {
   elasticFiles,
   NEW,
   openElasticStack,
-  patchesSince,
+  summarizeWritesSince,
 } from "../../../support/rollout/elastic-stack.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
@@ -50,7 +50,7 @@ describeReal("Changes while a gate is closed", () => {
         interpose(cluster, {
           async afterApply({ ref }) {
             if (ref.id.name !== "a2" || second !== "") return;
-            second = await stack.commit(settingsInOrder(names, "second"));
+            second = await stack.commit(configMapsInOrder(names, "second"));
             await eventually(
               "the agent has fetched the second commit",
               () => stack.stack.source.tip === second,
@@ -59,7 +59,7 @@ describeReal("Changes while a gate is closed", () => {
         }),
     });
     const mark = await auditMark();
-    const first = await stack.commit(settingsInOrder(names, "first"));
+    const first = await stack.commit(configMapsInOrder(names, "first"));
     stack.start();
     await stack.until("in sync", (status) => status.inSync && status.revision === second);
     const written = await writesSince(stack, mark);
@@ -83,7 +83,7 @@ describeReal("Changes while a gate is closed", () => {
     });
     expect(recreated["status"]).toBeUndefined();
     await runPasses(stack, 5);
-    expect(await patchesSince(fixture, mark)).toEqual([
+    expect(await summarizeWritesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch elasticsearches/logs 201",
     ]);

@@ -7,7 +7,7 @@ import type {
 import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";
-import { manifestFiles, settings } from "../../../support/manifests/kube-manifests.ts";
+import { manifestFiles, configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 import {
   elasticId,
   elasticObject,
@@ -41,9 +41,9 @@ describeReal("A deadlock caused by running versions", () => {
       "these objects block each other: " +
       `${rules} → ${es} (${range}, annotation:lockstep.dev/after) → ${kibana} (lockstep, association:spec.elasticsearchRef) → ${rules} (rolled-out, annotation:lockstep.dev/after); ` +
       `in Git, remove or relax ${es} in lockstep.dev/after of ${rules}, at least until all of them are applied`;
-    const reported = new Map([es, kibana, rules].toSorted().map((id) => [id, message]));
-    expect(deadlocks(await stack.preview())).toEqual(reported);
-    expect(deadlocks(await stack.pass())).toEqual(reported);
+    const expectedDeadlocks = new Map([es, kibana, rules].toSorted().map((id) => [id, message]));
+    expect(deadlocks(await stack.preview())).toEqual(expectedDeadlocks);
+    expect(deadlocks(await stack.pass())).toEqual(expectedDeadlocks);
     const since = deadlockSince(stack, kibana);
     await runPasses(stack, 3);
     expect(deadlockSince(stack, kibana)).toBe(since);
@@ -103,7 +103,7 @@ function downgradeFiles(after: { readonly kibana: string; readonly rules?: strin
   const order = after.rules === undefined ? {} : { "lockstep.dev/after": after.rules };
   return manifestFiles(
     ...elasticPair(OLD, { "lockstep.dev/after": after.kibana }),
-    settings("rules", { mode: "1" }, { annotations: order }),
+    configMapManifest("rules", { mode: "1" }, { annotations: order }),
   );
 }
 

@@ -108,11 +108,11 @@ describeReal("gates of a reference", () => {
     "with targets $refs, allowing the unknown version of $unversioned does not hide that $lagging is behind",
     async (row) => {
       const stack = await openTestStack({ config: ["gates: { unknownVersion: allow }"] });
-      const silent = elasticTarget("Elasticsearch", stack.namespace, row.unversioned);
+      const unversioned = elasticTarget("Elasticsearch", stack.namespace, row.unversioned);
       const lagging = elasticTarget("Elasticsearch", stack.namespace, row.lagging);
       await admin().create(elasticsearch(stack.namespace, row.unversioned, NEW));
       await admin().create(elasticsearch(stack.namespace, row.lagging, NEW));
-      await setElasticStatus(admin(), silent, { health: "green", observedGeneration: 1 });
+      await setElasticStatus(admin(), unversioned, { health: "green", observedGeneration: 1 });
       await rollOut(lagging, { version: OLD });
       const mark = await auditMark();
       const refs = row.refs.map((name) => ({ name, clusterName: name }));
@@ -133,8 +133,8 @@ describeReal("gates of a reference", () => {
     const stack = await openTestStack();
     await admin().create(elasticsearch(stack.namespace, "unversioned", NEW));
     await admin().create(elasticsearch(stack.namespace, "lagging", NEW));
-    const silent = elasticTarget("Elasticsearch", stack.namespace, "unversioned");
-    await setElasticStatus(admin(), silent, { health: "green", observedGeneration: 1 });
+    const unversioned = elasticTarget("Elasticsearch", stack.namespace, "unversioned");
+    await setElasticStatus(admin(), unversioned, { health: "green", observedGeneration: 1 });
     const lagging = elasticTarget("Elasticsearch", stack.namespace, "lagging");
     await rollOut(lagging, { version: OLD });
     const refs = [{ name: "lagging" }, { name: "unversioned" }];
@@ -207,8 +207,8 @@ describeReal("gates of a reference", () => {
     const { name: user } = stack.user;
     const written = await auditSince(mark, { user, namespace: otherNamespace, isWrite: true });
     expect(written.map(summarizeEntry)).toEqual([]);
-    const fields = listAt(await admin().get(es), "metadata", "managedFields");
-    expect(fields.map((each) => textAt(each, "manager"))).not.toContain("lockstep");
+    const managedFields = listAt(await admin().get(es), "metadata", "managedFields");
+    expect(managedFields.map((each) => textAt(each, "manager"))).not.toContain("lockstep");
   });
 });
 

@@ -72,8 +72,8 @@ describeReal("the first install", () => {
       "logs status, ui",
     ]);
     const requests = await auditSince(mark, { user: stack.user.name });
-    const refused = requests.filter((each) => each.verb === "patch" && each.code >= 400);
-    expect(refused.filter((each) => each.namespace !== stack.agentNamespace)).toEqual([]);
+    const failedRequests = requests.filter((each) => each.verb === "patch" && each.code >= 400);
+    expect(failedRequests.filter((each) => each.namespace !== stack.agentNamespace)).toEqual([]);
   });
 });
 

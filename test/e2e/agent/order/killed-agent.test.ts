@@ -4,13 +4,13 @@ import { type KillableAgent, startAgent } from "../../../support/cli/killable-ag
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { settingsInOrder } from "../../../support/manifests/settings-in-order.ts";
+import { configMapsInOrder } from "../../../support/manifests/settings-in-order.ts";
 import { rollOut } from "../../../support/rollout/elastic-operator.ts";
 import {
   elasticFiles,
   NEW,
   OLD,
-  patchesSince,
+  summarizeWritesSince,
   wrapElasticStack,
 } from "../../../support/rollout/elastic-stack.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -51,7 +51,7 @@ describeReal("an agent that is killed", () => {
     const restartMark = await auditMark();
     const third = await startAgent(stack);
     await untilDryRunsSent(stack, restartMark, third);
-    expect(await patchesSince(fixture, mark)).toEqual([
+    expect(await summarizeWritesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch kibanas/ui 200",
     ]);
@@ -60,7 +60,7 @@ describeReal("an agent that is killed", () => {
     await rollOut(kibana);
     await untilVersion(apm, NEW, third);
     await rollOut(apm);
-    expect(await patchesSince(fixture, mark)).toEqual([
+    expect(await summarizeWritesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch kibanas/ui 200",
       "patch apmservers/traces 200",
@@ -70,7 +70,7 @@ describeReal("an agent that is killed", () => {
   test("after a kill within a tier, the next agent writes the rest once, in order", async () => {
     const stack = await openTestStack();
     const names = Array.from({ length: 100 }, (_, index) => `a${String(index).padStart(3, "0")}`);
-    await stack.commit(settingsInOrder(names, "first"));
+    await stack.commit(configMapsInOrder(names, "first"));
     const mark = await auditMark();
     const first = await startAgent(stack);
     await eventually(

@@ -60,9 +60,9 @@ function workload(name: string, version: string): JsonObject {
 }
 
 function apiAfterDb(version: string): JsonObject {
-  const { spec, ...rest } = workload("api", version);
+  const { spec, ...manifest } = workload("api", version);
   const annotations = { "lockstep.dev/after": "Deployment.apps/db@lockstep" };
-  return { ...rest, metadata: { name: "api", annotations }, spec: spec ?? {} };
+  return { ...manifest, metadata: { name: "api", annotations }, spec: spec ?? {} };
 }
 
 async function podsOf(stack: TestStack, app: string): Promise<readonly JsonObject[]> {

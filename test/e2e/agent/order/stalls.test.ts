@@ -6,7 +6,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -66,7 +66,7 @@ describeReal("A stalled upgrade", () => {
     expect(written.toSorted()).toEqual(["db", "notes", "on-other", "other"]);
 
     // Drift in other objects is still reverted.
-    const notes = targetIn(namespace, settings("notes", {}));
+    const notes = targetIn(namespace, configMapManifest("notes", {}));
     await admin().patch(notes, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" });
     await untilSeen(stack, notes);
     await runPasses(stack, 2);
@@ -116,7 +116,7 @@ function files(dbTag: string, version: string): ReturnType<typeof manifestFiles>
     withDependency(workload("web", version), "Deployment.apps/api@lockstep"),
     workload("other", version),
     withDependency(workload("on-other", version), "Deployment.apps/other@lockstep"),
-    settings("notes", { version }),
+    configMapManifest("notes", { version }),
   );
 }
 

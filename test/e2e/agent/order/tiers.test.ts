@@ -8,7 +8,7 @@ import {
   NEW,
   OLD,
   openElasticStack,
-  patchesSince,
+  summarizeWritesSince,
 } from "../../../support/rollout/elastic-stack.ts";
 import { setElasticStatus } from "../../../support/rollout/elastic-status.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -23,7 +23,7 @@ describeReal("the order of tiers", () => {
     await stack.commit(elasticFiles(NEW, { kibanaCount: 3 }));
     await fixture.untilApplied("Elasticsearch");
     await runPasses(stack, 5);
-    expect(await patchesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
+    expect(await summarizeWritesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
 
     // The status is healthy and current, but has the old version.
     await rollOut(es, { version: OLD });
@@ -33,21 +33,21 @@ describeReal("the order of tiers", () => {
     // A blocker reads `<target> <reason> wants <required> has <observed>`.
     expect(blocker).toBe(`Elasticsearch/logs VersionBehind wants ${NEW} has ${OLD}`);
     await runPasses(stack, 5);
-    expect(await patchesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
+    expect(await summarizeWritesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
     expect(await admin().get(kibana)).toEqual(kibanaBefore);
 
     await rollOut(es);
     await fixture.untilApplied("Kibana");
     expect((await admin().get(kibana))["spec"]).toMatchObject({ count: 3, version: NEW });
     await runPasses(stack, 5);
-    expect(await patchesSince(fixture, mark)).toEqual([
+    expect(await summarizeWritesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch kibanas/ui 200",
     ]);
 
     await rollOut(kibana);
     await fixture.untilApplied("ApmServer");
-    expect(await patchesSince(fixture, mark)).toEqual([
+    expect(await summarizeWritesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch kibanas/ui 200",
       "patch apmservers/traces 200",
@@ -73,7 +73,7 @@ describeReal("the order of tiers", () => {
       `Elasticsearch/logs NotObserved wants ${NEW} has generation ${observed + 1} of the Elasticsearch, observed ${observed}`,
     );
     await runPasses(stack, 5);
-    expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
+    expect(await summarizeWritesSince(fixture, mark, "kibanas")).toEqual([]);
 
     // Another manager bumps the generation, and the operator then reports the previous one.
     const patched = await admin().patch(
@@ -87,7 +87,7 @@ describeReal("the order of tiers", () => {
       line.endsWith(`observed ${observed + 1}`),
     );
     await runPasses(stack, 5);
-    expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
+    expect(await summarizeWritesSince(fixture, mark, "kibanas")).toEqual([]);
 
     await eventually("the live generation is observed, and Kibana is upgraded", async () => {
       await rollOut(es);

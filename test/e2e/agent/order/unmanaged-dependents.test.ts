@@ -40,7 +40,7 @@ function dependentObject(version: string): JsonObject {
 }
 
 /** A stack with the target at the higher version, rolled out. */
-async function openTargetStack(user?: TestUser): Promise<TestStack> {
+async function openStackWithTarget(user?: TestUser): Promise<TestStack> {
   const stack = await openTestStack(user === undefined ? {} : { user });
   await stack.commit(targetFiles(NEW));
   await rollOutAll(stack, [elasticTarget("Elasticsearch", stack.namespace, "logs")]);
@@ -111,7 +111,7 @@ const READABLE_GROUPS = [
 
 describeReal("Downgrades with dependents that the agent does not manage", () => {
   test("a target is not downgraded below a dependent in another agent's stack", async () => {
-    const first = await openTargetStack();
+    const first = await openStackWithTarget();
     const second = await openOtherStack(first);
     const ui = elasticTarget("Kibana", first.namespace, "ui");
     await second.commit(manifestFiles(dependentObject(NEW)));
@@ -146,7 +146,7 @@ describeReal("Downgrades with dependents that the agent does not manage", () => 
   });
 
   test("a manually created dependent holds its target until it is deleted", async () => {
-    const stack = await openTargetStack();
+    const stack = await openStackWithTarget();
     const { namespace } = stack;
     const ui = elasticTarget("Kibana", namespace, "ui");
     const object = dependentObject(NEW);
@@ -187,7 +187,7 @@ describeReal("Downgrades with dependents that the agent does not manage", () => 
 
   test("a target is not downgraded while a dependent kind cannot be listed, and the status gives advice", async () => {
     const { user, widen } = await createRestrictedUser();
-    const stack = await openTargetStack(user);
+    const stack = await openStackWithTarget(user);
     const id = elasticId("Elasticsearch", stack.namespace, "logs");
     const mark = await auditMark();
     await stack.commit(targetFiles(OLD));

@@ -8,7 +8,7 @@ import {
   idIn,
   manifestFiles,
   service,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -21,8 +21,8 @@ import {
 } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const SHARED = settings("shared", { from: "one", only: "one" });
-const OTHER = settings("shared", { from: "two" });
+const SHARED = configMapManifest("shared", { from: "one", only: "one" });
+const SHARED_IN_SECOND_STACK = configMapManifest("shared", { from: "two" });
 
 /** `second` returns the options that open the second stack, given the first. */
 const PAIRS: readonly {
@@ -39,12 +39,14 @@ const PAIRS: readonly {
   },
 ];
 
-function takeOverOf(stack: TestStack): ReturnType<typeof withMetadata> {
-  return withMetadata(OTHER, { annotations: { "lockstep.dev/take-over": stack.name } });
+function takeOverManifest(stack: TestStack): ReturnType<typeof withMetadata> {
+  return withMetadata(SHARED_IN_SECOND_STACK, {
+    annotations: { "lockstep.dev/take-over": stack.name },
+  });
 }
 
 /** Alternates passes of the stacks, as if their agents ran side by side. */
-async function passesOf(...stacks: readonly TestStack[]): Promise<void> {
+async function alternatePasses(...stacks: readonly TestStack[]): Promise<void> {
   for (let round = 0; round < 4; round += 1) {
     for (const stack of stacks) {
       await stack.pass();
@@ -69,9 +71,11 @@ describeReal("An object has only one owning stack", () => {
       const mark = await auditMark();
 
       const secondStack = await openTestStack(second(first));
-      await secondStack.commit(manifestFiles(OTHER, settings("own", { from: "two" })));
+      await secondStack.commit(
+        manifestFiles(SHARED_IN_SECOND_STACK, configMapManifest("own", { from: "two" })),
+      );
       const status = await secondStack.sync();
-      await passesOf(first, secondStack);
+      await alternatePasses(first, secondStack);
 
       expect(status.inSync).toBe(false);
       expect(blockersOfShared(secondStack)).toEqual([`OwnedByOther ${first.name}`]);
@@ -92,10 +96,10 @@ describeReal("An object has only one owning stack", () => {
       await first.commit(manifestFiles(SHARED));
       await first.sync();
       const secondStack = await openTestStack(second(first));
-      await secondStack.commit(manifestFiles(takeOverOf(first)));
+      await secondStack.commit(manifestFiles(takeOverManifest(first)));
       const mark = await auditMark();
       expect((await secondStack.sync()).inSync).toBe(true);
-      await passesOf(first, secondStack);
+      await alternatePasses(first, secondStack);
 
       const after = await admin().get(target);
       expect(after["data"]).toEqual({ from: "two" });
@@ -116,13 +120,13 @@ describeReal("An object has only one owning stack", () => {
     await first.sync();
     const { namespace, name, repository } = first;
     const secondStack = await openTestStack({ namespace, name, repository });
-    await first.commit(manifestFiles(takeOverOf(first)));
+    await first.commit(manifestFiles(takeOverManifest(first)));
     await secondStack.sync();
     const mark = await auditMark();
     await passUntil(first, "the first stack is blocked", () => blockersOfShared(first).length > 0);
-    await passesOf(first, secondStack);
-    const restarted = await openTestStack({ like: secondStack });
-    await passesOf(first, restarted);
+    await alternatePasses(first, secondStack);
+    const restarted = await openTestStack({ reuseFrom: secondStack });
+    await alternatePasses(first, restarted);
 
     expect((await writesSince(first, mark)).map(summarizeEntry)).toEqual([]);
     expect((await writesSince(secondStack, mark)).map(summarizeEntry)).toEqual([]);
@@ -137,13 +141,13 @@ describeReal("An object has only one owning stack", () => {
     });
     await first.commit(manifestFiles(takeBackManifest));
     await first.sync();
-    await secondStack.commit(manifestFiles(takeOverOf(first)));
+    await secondStack.commit(manifestFiles(takeOverManifest(first)));
     await secondStack.sync();
     const mark = await auditMark();
     await passUntil(first, "the first stack is blocked", () => blockersOfShared(first).length > 0);
-    await passesOf(first, secondStack);
-    const restarted = await openTestStack({ like: first });
-    await passesOf(restarted, secondStack);
+    await alternatePasses(first, secondStack);
+    const restarted = await openTestStack({ reuseFrom: first });
+    await alternatePasses(restarted, secondStack);
     expect([await writesSince(first, mark), await writesSince(secondStack, mark)]).toEqual([
       [],
       [],
@@ -164,13 +168,19 @@ describeReal("An object has only one owning stack", () => {
       ports: [],
     };
     const endpoints = { apiVersion: "v1", kind: "Endpoints", metadata: { name: "own" } };
-    const gone = settings("gone", { a: "1" });
-    await stack.commit(manifestFiles(SHARED, service("web"), slice, endpoints, gone));
+    const droppedConfigMap = configMapManifest("gone", { a: "1" });
+    await stack.commit(manifestFiles(SHARED, service("web"), slice, endpoints, droppedConfigMap));
     await stack.sync();
-    const where = `--namespace=${namespace}`;
-    const read = await runKubectl(["get", "configmap", "shared", "--output=yaml", where]);
-    const copy = read.replace("name: shared", "name: copy").replace(/\n {2}uid: .*/, "");
-    await runKubectl(["create", "--filename=-", where], {
+    const namespaceFlag = `--namespace=${namespace}`;
+    const originalYaml = await runKubectl([
+      "get",
+      "configmap",
+      "shared",
+      "--output=yaml",
+      namespaceFlag,
+    ]);
+    const copy = originalYaml.replace("name: shared", "name: copy").replace(/\n {2}uid: .*/, "");
+    await runKubectl(["create", "--filename=-", namespaceFlag], {
       input: copy.replace(/\n {2}resourceVersion: .*/, ""),
     });
     const mirrored = await admin().list(
@@ -184,6 +194,8 @@ describeReal("An object has only one owning stack", () => {
     expect(stack.stack.status.orphans).toEqual([]);
     await stack.commit({ "configmap-gone.yaml": "# nothing\n" });
     await stack.pass();
-    expect(stack.stack.status.orphans.map(({ id }) => id)).toEqual([idIn(namespace, gone)]);
+    expect(stack.stack.status.orphans.map(({ id }) => id)).toEqual([
+      idIn(namespace, droppedConfigMap),
+    ]);
   });
 });

@@ -34,8 +34,9 @@ const LOGIN = {
   metadata: { name: "login" },
   data: { user: "YWRh" },
 };
-const MOUNTED = "/spec/template/spec/containers/[name=web]/volumeMounts/[mountPath=~1scratch]";
-const VOLUME = "/spec/template/spec/volumes/[name=scratch]";
+const VOLUME_MOUNT_PATH =
+  "/spec/template/spec/containers/[name=web]/volumeMounts/[mountPath=~1scratch]";
+const VOLUME_PATH = "/spec/template/spec/volumes/[name=scratch]";
 
 /** A stack in sync that has applied these manifests. */
 async function openSynced(
@@ -53,50 +54,57 @@ async function openSynced(
  * with `kubectl edit`.
  */
 async function addForeignFields({ namespace, name }: Target): Promise<void> {
-  const where = [`--namespace=${namespace}`];
+  const namespaceFlag = [`--namespace=${namespace}`];
   const pod = {
     containers: [{ name: "web", volumeMounts: [{ name: "scratch", mountPath: "/scratch" }] }],
     volumes: [{ name: "scratch", emptyDir: {} }],
   };
   const patch = JSON.stringify({ spec: { template: { spec: pod } } });
-  await runKubectl(["patch", "deployment", name, ...where, `--patch=${patch}`]);
+  await runKubectl(["patch", "deployment", name, ...namespaceFlag, `--patch=${patch}`]);
   const labelled = {
     apiVersion: "apps/v1",
     kind: "Deployment",
     metadata: { name, labels: { costs: "4711" } },
   };
   const apply = ["apply", "--server-side", "--field-manager=costs", "--filename=-"];
-  await runKubectl([...apply, ...where], { input: JSON.stringify(labelled) });
+  await runKubectl([...apply, ...namespaceFlag], { input: JSON.stringify(labelled) });
   const editor = "sed -i 's/^  annotations:$/  annotations:\\n    note: by-hand/'";
-  await runKubectl(["edit", "deployment", name, ...where], { editor });
+  await runKubectl(["edit", "deployment", name, ...namespaceFlag], { editor });
 }
 
 function patchSecretArgs({ namespace, name }: Target): readonly string[] {
   return ["patch", "secret", name, `--namespace=${namespace}`];
 }
 
-function briefDrift({ class: kind, path, live, manager, operation, action }: DriftStatus): string {
+function describeDrift({
+  class: kind,
+  path,
+  live,
+  manager,
+  operation,
+  action,
+}: DriftStatus): string {
   return `${kind} ${path} = ${JSON.stringify(live)} by ${manager} ${operation}: ${action}`;
 }
 
 describeReal("Foreign field managers", () => {
   test("added volumes, labels, annotations and Secret keys are reported with path, manager, operation and time", async () => {
-    const synced = await openSynced([WEB, LOGIN]);
-    const web = targetIn(synced.namespace, WEB);
-    const login = targetIn(synced.namespace, LOGIN);
+    const syncedStack = await openSynced([WEB, LOGIN]);
+    const web = targetIn(syncedStack.namespace, WEB);
+    const login = targetIn(syncedStack.namespace, LOGIN);
     await addForeignFields(web);
     const secret = JSON.stringify({ stringData: { token: "hunter2hunter2" } });
     await runKubectl([...patchSecretArgs(login), `--patch=${secret}`]);
-    const stack = await openTestStack({ like: synced, config: ["mode: observe"] });
+    const stack = await openTestStack({ reuseFrom: syncedStack, config: ["mode: observe"] });
     const mark = await auditMark();
 
     const { drift } = await stack.pass();
 
-    expect(drift.map(briefDrift)).toEqual([
+    expect(drift.map(describeDrift)).toEqual([
       'added /metadata/annotations/note = "by-hand" by kubectl-edit Update: observed',
       'added /metadata/labels/costs = "4711" by costs Apply: observed',
-      `added ${MOUNTED} = {"mountPath":"/scratch","name":"scratch"} by kubectl-patch Update: observed`,
-      `added ${VOLUME} = {"emptyDir":{},"name":"scratch"} by kubectl-patch Update: observed`,
+      `added ${VOLUME_MOUNT_PATH} = {"mountPath":"/scratch","name":"scratch"} by kubectl-patch Update: observed`,
+      `added ${VOLUME_PATH} = {"emptyDir":{},"name":"scratch"} by kubectl-patch Update: observed`,
       'added /data/token = "(secret)" by kubectl-patch Update: observed',
     ]);
     const [liveWeb, liveLogin] = [await admin().get(web), await admin().get(login)];
@@ -112,9 +120,9 @@ describeReal("Foreign field managers", () => {
       idIn(stack.namespace, LOGIN),
     ]);
     expect(await writesSince(stack, mark)).toEqual([]);
-    const reported = JSON.stringify([stack.stack.status, stack.logLines]);
-    expect(reported).not.toContain("hunter2");
-    expect(reported).not.toContain(Buffer.from("hunter2hunter2").toString("base64"));
+    const allOutput = JSON.stringify([stack.stack.status, stack.logLines]);
+    expect(allOutput).not.toContain("hunter2");
+    expect(allOutput).not.toContain(Buffer.from("hunter2hunter2").toString("base64"));
   });
 
   test("one sync removes the additions of three managers and changes nothing else", async () => {
@@ -145,11 +153,11 @@ describeReal("Foreign field managers", () => {
       expect(entryOf(after, name)).toEqual(entryOf(before, name));
     }
     expect(entriesOf(after).toSorted()).toEqual(entriesOf(before).toSorted());
-    expect(status.drift.map(briefDrift)).toEqual([
+    expect(status.drift.map(describeDrift)).toEqual([
       'added /metadata/annotations/note = "by-hand" by kubectl-edit Update: reverted',
       'added /metadata/labels/costs = "4711" by costs Apply: reverted',
-      `added ${MOUNTED} = {"mountPath":"/scratch","name":"scratch"} by kubectl-patch Update: reverted`,
-      `added ${VOLUME} = {"emptyDir":{},"name":"scratch"} by kubectl-patch Update: reverted`,
+      `added ${VOLUME_MOUNT_PATH} = {"mountPath":"/scratch","name":"scratch"} by kubectl-patch Update: reverted`,
+      `added ${VOLUME_PATH} = {"emptyDir":{},"name":"scratch"} by kubectl-patch Update: reverted`,
     ]);
     await untilSeen(stack, web);
     const mark = await auditMark();
@@ -211,7 +219,7 @@ describeReal("Foreign field managers", () => {
       const after = await admin().get(web);
       expect(comparableText(after)).toBe(comparableText(before));
       expect(ownersOf(after, image)).toEqual(["lockstep Apply"]);
-      expect(status.drift.filter((each) => each.class === "changed").map(briefDrift)).toEqual([
+      expect(status.drift.filter((each) => each.class === "changed").map(describeDrift)).toEqual([
         `changed /spec/template/spec/containers/[name=web]/image = "web:6.6.6" by ${manager}: reverted`,
       ]);
     },
@@ -222,13 +230,13 @@ describeReal("Foreign field managers", () => {
     const web = service("web");
     const target = targetIn(stack.namespace, web);
     const byHand = service("web", { sessionAffinity: "ClientIP" }, { labels: { made: "by-hand" } });
-    const where = `--namespace=${stack.namespace}`;
-    await runKubectl(["create", "--filename=-", where], { input: JSON.stringify(byHand) });
+    const namespaceFlag = `--namespace=${stack.namespace}`;
+    await runKubectl(["create", "--filename=-", namespaceFlag], { input: JSON.stringify(byHand) });
     await stack.commit(manifestFiles(web));
 
     const status = await stack.sync();
 
-    expect(status.drift.filter((each) => each.class === "added").map(briefDrift)).toEqual([
+    expect(status.drift.filter((each) => each.class === "added").map(describeDrift)).toEqual([
       'added /metadata/labels/made = "by-hand" by kubectl-create Update: reverted',
       'added /spec/sessionAffinity = "ClientIP" by kubectl-create Update: reverted',
       'added /spec/sessionAffinityConfig = {"clientIP":{"timeoutSeconds":10800}} by kubectl-create Update: reverted',

@@ -13,21 +13,25 @@ import { stackToRelease } from "../../../support/agent/stack-to-release.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { interpose, type RequestHooks } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const SKY = settings("sky", { day: "blue", night: "black" });
-const PART_OF = "applyset.kubernetes.io/part-of";
-const STACK = "lockstep.dev/stack";
+const SKY = configMapManifest("sky", { day: "blue", night: "black" });
+const PART_OF_LABEL = "applyset.kubernetes.io/part-of";
+const STACK_LABEL = "lockstep.dev/stack";
 
 const asAdminBecause = "lockstep release runs with the credentials of its user";
 
 /** A stack that has synced `sky`, which also has a foreign field. */
-async function openSky(): Promise<{ readonly stack: TestStack; readonly target: Target }> {
+async function openStackWithSky(): Promise<{ readonly stack: TestStack; readonly target: Target }> {
   const stack = await openTestStack({ asAdminBecause });
   await stack.commit(manifestFiles(SKY));
   await stack.sync();
@@ -50,12 +54,12 @@ async function releaseSky(
       await concurrentWrite();
     },
   });
-  const leaving = stackToRelease(stack, cluster);
+  const releasedStack = stackToRelease(stack, cluster);
   const ref = { id: { ...idOf(SKY), namespace: stack.namespace }, apiVersion: "v1" };
-  const options = { ...leaving.ports, ...ownershipOptions(leaving), isDryRun: false };
-  const released = await releaseObject(ref, options);
+  const options = { ...releasedStack.ports, ...ownershipOptions(releasedStack), isDryRun: false };
+  const releaseResult = await releaseObject(ref, options);
   expect(isDone).toBe(true);
-  return released;
+  return releaseResult;
 }
 
 /** Writes the object as two other managers, by Update and by Apply. */
@@ -63,7 +67,7 @@ async function writeAsOthers(target: Target): Promise<void> {
   const { namespace = "" } = target;
   const metadata = { labels: { by: "anna" }, annotations: { seen: "here" } };
   await admin().patch(target, { merge: { metadata, data: { cloud: "white" } } }, { as: "anna" });
-  const peer = settings("sky", { night: "black", star: "one" }, { namespace });
+  const peer = configMapManifest("sky", { night: "black", star: "one" }, { namespace });
   await admin().apply(peer, { as: "peer", force: true });
 }
 
@@ -76,12 +80,12 @@ describeReal("A second writer between two requests of a release", () => {
   )(
     "%s: Lockstep's managedFields entry and labels are removed, and all values and other entries stay",
     async (point) => {
-      const { stack, target } = await openSky();
-      const keeper = entryOf(await admin().get(target), "keeper Update");
+      const { stack, target } = await openStackWithSky();
+      const keeperEntry = entryOf(await admin().get(target), "keeper Update");
 
-      const released = await releaseSky(stack, point, async () => writeAsOthers(target));
+      const releaseResult = await releaseSky(stack, point, async () => writeAsOthers(target));
 
-      expect(released).toMatchObject({ outcome: "released", message: "" });
+      expect(releaseResult).toMatchObject({ outcome: "released", message: "" });
       const after = await admin().get(target);
       expect(after["data"]).toEqual({
         day: "blue",
@@ -91,8 +95,11 @@ describeReal("A second writer between two requests of a release", () => {
         star: "one",
       });
       expect([labelOf(after, "by"), annotationOf(after, "seen")]).toEqual(["anna", "here"]);
-      expect([labelOf(after, STACK), labelOf(after, PART_OF)]).toEqual([undefined, undefined]);
-      expect(entryOf(after, "keeper Update")).toEqual(keeper);
+      expect([labelOf(after, STACK_LABEL), labelOf(after, PART_OF_LABEL)]).toEqual([
+        undefined,
+        undefined,
+      ]);
+      expect(entryOf(after, "keeper Update")).toEqual(keeperEntry);
       expect(entriesOf(after).toSorted()).toEqual([
         "anna Update",
         "keeper Update",
@@ -103,53 +110,61 @@ describeReal("A second writer between two requests of a release", () => {
   );
 
   test("if one Lockstep label is removed concurrently, the release still completes", async () => {
-    const { stack, target } = await openSky();
-    const released = await releaseSky(stack, "beforePatch", async () =>
-      admin().patch(target, { merge: { metadata: { labels: { [STACK]: null } } } }, { as: "anna" }),
+    const { stack, target } = await openStackWithSky();
+    const releaseResult = await releaseSky(stack, "beforePatch", async () =>
+      admin().patch(
+        target,
+        { merge: { metadata: { labels: { [STACK_LABEL]: null } } } },
+        { as: "anna" },
+      ),
     );
-    expect(released.outcome).toBe("released");
+    expect(releaseResult.outcome).toBe("released");
     expect(entriesOf(await admin().get(target))).not.toContain("lockstep Apply");
   });
 
   test("an object that another stack takes over concurrently is left unchanged, and that stack is reported", async () => {
-    const { stack, target } = await openSky();
+    const { stack, target } = await openStackWithSky();
     const { namespace } = stack;
-    const labels = { [STACK]: "other", [PART_OF]: "applyset-other-v1" };
-    const taken = settings("sky", {}, { namespace, labels });
-    const released = await releaseSky(stack, "beforePatch", async () =>
-      admin().apply(taken, { as: "other-agent", force: true }),
+    const labels = { [STACK_LABEL]: "other", [PART_OF_LABEL]: "applyset-other-v1" };
+    const takeOverManifest = configMapManifest("sky", {}, { namespace, labels });
+    const releaseResult = await releaseSky(stack, "beforePatch", async () =>
+      admin().apply(takeOverManifest, { as: "other-agent", force: true }),
     );
-    expect(released).toMatchObject({
+    expect(releaseResult).toMatchObject({
       outcome: "not-ours",
       message: "it is now managed by other",
     });
     const after = await admin().get(target);
-    expect([labelOf(after, STACK), labelOf(after, PART_OF)]).toEqual(Object.values(labels));
+    expect([labelOf(after, STACK_LABEL), labelOf(after, PART_OF_LABEL)]).toEqual(
+      Object.values(labels),
+    );
   });
 
   test("an object that is deleted meanwhile is not recreated", async () => {
-    const { stack, target } = await openSky();
-    const released = await releaseSky(stack, "beforePatch", async () => admin().delete(target));
+    const { stack, target } = await openStackWithSky();
+    const releaseResult = await releaseSky(stack, "beforePatch", async () =>
+      admin().delete(target),
+    );
     // `gone`: the object no longer exists.
-    expect(released.outcome).toBe("gone");
+    expect(releaseResult.outcome).toBe("gone");
     expect(await admin().find(target)).toBeUndefined();
   });
 
   test("an object that is recreated meanwhile is left unchanged", async () => {
-    const { stack, target } = await openSky();
+    const { stack, target } = await openStackWithSky();
     const { namespace } = stack;
     const recreatedObjects: JsonObject[] = [];
-    const released = await releaseSky(stack, "beforePatch", async () => {
+    const releaseResult = await releaseSky(stack, "beforePatch", async () => {
       await admin().delete(target);
-      const replacement = settings("sky", { day: "grey" }, { namespace });
+      const replacement = configMapManifest("sky", { day: "grey" }, { namespace });
       recreatedObjects.push(await admin().create(replacement, { as: "anna" }));
     });
-    expect(released.outcome).toBe("not-ours");
+    expect(releaseResult.outcome).toBe("not-ours");
     expect([await admin().get(target)]).toEqual(recreatedObjects);
   });
 
   test("an object under constant writes is left unchanged, with advice", async () => {
-    const { stack, target } = await openSky();
+    const { stack, target } = await openStackWithSky();
     const before = await admin().get(target);
     let count = 0;
     const cluster = interpose(stack.stack.setup.ports.agentCluster, {
@@ -158,34 +173,41 @@ describeReal("A second writer between two requests of a release", () => {
         await admin().patch(target, { merge: { data: { count: String(count) } } }, { as: "anna" });
       },
     });
-    const leaving = stackToRelease(stack, cluster);
-    const result = await releaseStack(leaving, {
+    const releasedStack = stackToRelease(stack, cluster);
+    const result = await releaseStack(releasedStack, {
       isDryRun: false,
-      beforeEach: async () => undefined,
+      beforeEachWrite: async () => undefined,
     });
     // `refused`: the release failed.
     expect(result.objects.map(({ outcome }) => outcome)).toEqual(["refused"]);
     expect(result.objects[0]?.message).toMatch(/stop it, then retry$/);
     const after = await admin().get(target);
     expect(entryOf(after, "lockstep Apply")).toEqual(entryOf(before, "lockstep Apply"));
-    expect([valueAt(after, "data", "count"), labelOf(after, STACK)]).toEqual(["5", stack.name]);
+    expect([valueAt(after, "data", "count"), labelOf(after, STACK_LABEL)]).toEqual([
+      "5",
+      stack.name,
+    ]);
     expect(await admin().find(stateConfigMapOf(stack))).toBeDefined();
   });
 
   test("a webhook that restores our labels is reported as the cause of the failure", async () => {
-    const { stack, target } = await openSky();
-    const value = labelOf(await admin().get(target), PART_OF) ?? "";
+    const { stack, target } = await openStackWithSky();
+    const value = labelOf(await admin().get(target), PART_OF_LABEL) ?? "";
     await installWebhook({
       namespace: stack.namespace,
       apiGroup: "",
       resource: "configmaps",
       mutate: () => [
-        { op: "add", path: "/metadata/labels", value: { [PART_OF]: value, [STACK]: stack.name } },
+        {
+          op: "add",
+          path: "/metadata/labels",
+          value: { [PART_OF_LABEL]: value, [STACK_LABEL]: stack.name },
+        },
       ],
     });
-    const released = await releaseSky(stack, "beforeRead", async () => undefined);
-    expect(released.outcome).toBe("refused");
-    expect(released.message).toContain("restored during the update");
+    const releaseResult = await releaseSky(stack, "beforeRead", async () => undefined);
+    expect(releaseResult.outcome).toBe("refused");
+    expect(releaseResult.message).toContain("restored during the update");
   });
 });
 
@@ -196,16 +218,20 @@ describeReal("Cleanup of the agent's namespace", () => {
     await before.sync();
     const { name, agentNamespace: namespace } = before;
     const renamed = await openTestStack({
-      like: { ...before, name: `${name}-new` },
+      reuseFrom: { ...before, name: `${name}-new` },
       config: [`renamedFrom: [${name}, ${name}-older]`],
     });
-    const foreignManifest = settings(`lockstep-${name}-older`, { mine: "yes" }, { namespace });
+    const foreignManifest = configMapManifest(
+      `lockstep-${name}-older`,
+      { mine: "yes" },
+      { namespace },
+    );
     const foreignConfigMap = await admin().create(foreignManifest);
     await renamed.lease.hold(`lockstep-${name}-new`);
 
     const result = await releaseStack(stackToRelease(renamed), {
       isDryRun: false,
-      beforeEach: async () => undefined,
+      beforeEachWrite: async () => undefined,
     });
 
     expect(result.objects.map(({ outcome }) => outcome)).toEqual(["released"]);
@@ -213,8 +239,8 @@ describeReal("Cleanup of the agent's namespace", () => {
       "lockstep Apply",
     );
     await eventually("its state ConfigMaps are deleted", async () => {
-      const maps = await admin().list({ apiVersion: "v1", kind: "ConfigMap", namespace });
-      return maps.filter((each) => valueAt(each, "metadata", "name") !== ROOT_CA_CONFIG_MAP)
+      const configMaps = await admin().list({ apiVersion: "v1", kind: "ConfigMap", namespace });
+      return configMaps.filter((each) => valueAt(each, "metadata", "name") !== ROOT_CA_CONFIG_MAP)
         .length === 1
         ? true
         : undefined;
@@ -226,7 +252,7 @@ describeReal("Cleanup of the agent's namespace", () => {
   });
 
   test("a state ConfigMap that is written meanwhile is still deleted, and a Lease with another holder stays", async () => {
-    const { stack } = await openSky();
+    const { stack } = await openStackWithSky();
     const { agentNamespace: namespace, name } = stack;
     const apiVersion = "coordination.k8s.io/v1";
     const lease = { apiVersion, kind: "Lease", namespace, name: `lockstep-${name}` };
@@ -241,7 +267,7 @@ describeReal("Cleanup of the agent's namespace", () => {
     });
     const result = await releaseStack(stackToRelease(stack, cluster), {
       isDryRun: false,
-      beforeEach: async () => undefined,
+      beforeEachWrite: async () => undefined,
     });
     expect(result).toMatchObject({ objects: [{ outcome: "released" }], mayHaveMoreMembers: false });
     expect(isDone).toBe(true);

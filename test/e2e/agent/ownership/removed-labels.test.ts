@@ -15,15 +15,15 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const SHARED = settings("shared", { from: "one" });
-const OTHER = settings("shared", { from: "two" });
+const SHARED = configMapManifest("shared", { from: "one" });
+const SHARED_IN_SECOND_STACK = configMapManifest("shared", { from: "two" });
 
 interface Fixture {
   /** The two stacks' shared setup, which makes them stacks of one agent. */
@@ -34,12 +34,12 @@ interface Fixture {
 }
 
 /** Opens two stacks with the same object in Git. The first stack has applied it. */
-async function openBoth(): Promise<Fixture> {
+async function openBothStacks(): Promise<Fixture> {
   const family = await makeStackPair();
   const first = await openFirst(family);
   await first.commit(manifestFiles(SHARED));
   await first.sync();
-  await family.commitSecond(manifestFiles(OTHER));
+  await family.commitSecond(manifestFiles(SHARED_IN_SECOND_STACK));
   const second = await openSecond(family, first);
   await second.pass();
   expect(blockersOf(second)).toEqual([`OwnedByOther ${first.name}`]);
@@ -58,11 +58,11 @@ async function removeLabelsAndAnnotations(target: Target): Promise<void> {
 
 describeReal("An object whose ownership labels were removed", () => {
   test("its owner restores the labels, and another stack does not take it", async () => {
-    const { family, first, second, target } = await openBoth();
+    const { family: agentStacks, first, second, target } = await openBothStacks();
     await removeLabelsAndAnnotations(target);
     const mark = await auditMark();
     await runPasses(second, 2);
-    const restarted = await openTestStack({ like: second, family });
+    const restarted = await openTestStack({ reuseFrom: second, agentStacks });
     await restarted.pass();
 
     expect([blockersOf(second), blockersOf(restarted)]).toEqual([
@@ -80,11 +80,15 @@ describeReal("An object whose ownership labels were removed", () => {
   });
 
   test("another stack can take it once its owner has released it", async () => {
-    const { first, second, target } = await openBoth();
+    const { first, second, target } = await openBothStacks();
     await first.stop();
-    const leaving = stackToRelease(first);
+    const releasedStack = stackToRelease(first);
     const ref = { id: { ...idOf(SHARED), namespace: first.namespace }, apiVersion: "v1" };
-    await releaseObject(ref, { ...leaving.ports, ...ownershipOptions(leaving), isDryRun: false });
+    await releaseObject(ref, {
+      ...releasedStack.ports,
+      ...ownershipOptions(releasedStack),
+      isDryRun: false,
+    });
     expect((await second.sync()).inSync).toBe(true);
     expect((await admin().get(target))["data"]).toEqual({ from: "two" });
   });

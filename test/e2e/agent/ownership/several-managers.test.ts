@@ -3,7 +3,11 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { comparableText, entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
@@ -15,7 +19,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
  * Manager names that sort before and after `lockstep`. Permuting them puts each manager's entry at
  * every position in `managedFields`.
  */
-const NAMES = ["aaa", "bbb", "xxx", "zzz"] as const;
+const MANAGER_NAMES = ["aaa", "bbb", "xxx", "zzz"] as const;
 
 function permutations<Item>(items: readonly Item[]): readonly (readonly Item[])[] {
   if (items.length === 0) return [[]];
@@ -24,13 +28,15 @@ function permutations<Item>(items: readonly Item[]): readonly (readonly Item[])[
   );
 }
 
-async function updateAs(as: string, target: Target, patch: JsonObject): Promise<void> {
-  await admin().patch(target, { merge: patch }, { as });
+async function updateAs(manager: string, target: Target, patch: JsonObject): Promise<void> {
+  await admin().patch(target, { merge: patch }, { as: manager });
 }
 
-async function applyAs(as: string, target: Target, fields: JsonObject): Promise<void> {
+async function applyAs(manager: string, target: Target, fields: JsonObject): Promise<void> {
   const { namespace, name } = target;
-  await admin().apply(settings(name, fields, { namespace: namespace ?? "" }), { as });
+  await admin().apply(configMapManifest(name, fields, { namespace: namespace ?? "" }), {
+    as: manager,
+  });
 }
 
 describeReal("Several foreign managers at once", () => {
@@ -49,19 +55,19 @@ describeReal("Several foreign managers at once", () => {
       const stack = await openTestStack({
         config: [`ownership: { allow: [{ manager: '*', paths: ${paths} }] }`],
       });
-      const objects = permutations(NAMES).map((names, index) => ({
+      const objects = permutations(MANAGER_NAMES).map((names, index) => ({
         names,
-        manifest: settings(`web-${index}`, { mode: "fast" }),
+        manifest: configMapManifest(`web-${index}`, { mode: "fast" }),
       }));
       await stack.commit(manifestFiles(...objects.map(({ manifest }) => manifest)));
       await stack.sync();
       const snapshots = await Promise.all(
         objects.map(async ({ names: [one = "", two = "", three = "", allowed = ""], manifest }) => {
           const target = targetIn(stack.namespace, manifest);
-          const kept = { kept: "yes" };
+          const allowedData = { kept: "yes" };
           await (isApply
-            ? applyAs(allowed, target, kept)
-            : updateAs(allowed, target, { data: kept }));
+            ? applyAs(allowed, target, allowedData)
+            : updateAs(allowed, target, { data: allowedData }));
           const before = await admin().get(target);
           await updateAs(one, target, { data: { mode: "slow", one: "1" } });
           await applyAs(two, target, { two: "2" });
@@ -86,7 +92,7 @@ describeReal("Several foreign managers at once", () => {
   );
 
   test("a write before our ownership patch causes a conflict and a new plan, and no ownership is lost", async () => {
-    const manifest = settings("web", { mode: "fast" });
+    const manifest = configMapManifest("web", { mode: "fast" });
     const raceTargets: Target[] = [];
     async function beforePatch(): Promise<void> {
       const target = raceTargets.pop();
@@ -108,16 +114,14 @@ describeReal("Several foreign managers at once", () => {
 
     const status = await stack.sync();
 
-    const sent = await auditSince(mark, {
+    const writeRequests = await auditSince(mark, {
       user: stack.user.name,
       namespace: stack.namespace,
       isWrite: true,
     });
-    expect(sent.filter(({ resource }) => resource === "configmaps").map(summarizeEntry)).toEqual([
-      "patch configmaps/web 409",
-      "patch configmaps/web 200",
-      "patch configmaps/web 200",
-    ]);
+    expect(
+      writeRequests.filter(({ resource }) => resource === "configmaps").map(summarizeEntry),
+    ).toEqual(["patch configmaps/web 409", "patch configmaps/web 200", "patch configmaps/web 200"]);
     const after = await admin().get(target);
     expect(after["data"]).toEqual({ mode: "fast" });
     expect(after["metadata"]).toMatchObject({ annotations: { tuned: "yes" } });
@@ -132,7 +136,7 @@ describeReal("Several foreign managers at once", () => {
   });
 
   test("a write between our ownership patch and apply causes a conflict, and is then reverted and attributed", async () => {
-    const manifest = settings("web", { mode: "fast" });
+    const manifest = configMapManifest("web", { mode: "fast" });
     const raceTargets: Target[] = [];
     const stack = await openTestStack({
       config: ["ownership: { allow: [{ manager: tuner }] }"],
@@ -160,16 +164,14 @@ describeReal("Several foreign managers at once", () => {
       ["/data/extra", "kubectl-edit", "reverted"],
     ]);
 
-    const sent = await auditSince(mark, {
+    const writeRequests = await auditSince(mark, {
       user: stack.user.name,
       namespace: stack.namespace,
       isWrite: true,
     });
-    expect(sent.filter(({ resource }) => resource === "configmaps").map(summarizeEntry)).toEqual([
-      "patch configmaps/web 200",
-      "patch configmaps/web 409",
-      "patch configmaps/web 200",
-    ]);
+    expect(
+      writeRequests.filter(({ resource }) => resource === "configmaps").map(summarizeEntry),
+    ).toEqual(["patch configmaps/web 200", "patch configmaps/web 409", "patch configmaps/web 200"]);
     const after = await admin().get(target);
     expect(after["data"]).toEqual({ mode: "fast" });
     expect(entriesOf(after).toSorted()).toEqual(["lockstep Apply", "tuner Update"]);

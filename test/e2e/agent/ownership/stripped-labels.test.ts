@@ -6,14 +6,14 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-const SKY = settings("sky", { day: "blue" });
+const SKY = configMapManifest("sky", { day: "blue" });
 
 describeReal("A webhook that removes our labels", () => {
   test.each(
@@ -45,14 +45,14 @@ describeReal("A webhook that removes our labels", () => {
       ]);
       expect(await writesSince(stack, mark)).toEqual([]);
 
-      const later = await openTestStack({ like: stack });
-      await runPasses(later, 3);
-      expect(later.object(idIn(stack.namespace, SKY))?.conditions.map(({ type }) => type)).toEqual([
-        "Unmarked",
-      ]);
+      const restartedStack = await openTestStack({ reuseFrom: stack });
+      await runPasses(restartedStack, 3);
+      expect(
+        restartedStack.object(idIn(stack.namespace, SKY))?.conditions.map(({ type }) => type),
+      ).toEqual(["Unmarked"]);
       expect(await writesSince(stack, mark)).toEqual([]);
       await stack.commit({ "configmap-sky.yaml": null });
-      await runPasses(later, 3);
+      await runPasses(restartedStack, 3);
       expect(await admin().find(targetIn(stack.namespace, SKY))).toBeDefined();
     },
   );

@@ -8,7 +8,7 @@ import {
   idIn,
   manifestFiles,
   service,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { EARLIER_TOOLS } from "../../../support/ownership/earlier-tools.ts";
@@ -17,21 +17,26 @@ import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-const TEAM = { annotations: { team: "red" }, labels: { zone: "a" } };
+const TEAM_METADATA = { annotations: { team: "red" }, labels: { zone: "a" } };
 const DB = {
   ...deployment("db"),
   kind: "StatefulSet",
   spec: { ...objectAt(deployment("db"), "spec"), serviceName: "db" },
 };
-const WEB = deployment("web", { metadata: TEAM });
+const WEB = deployment("web", { metadata: TEAM_METADATA });
 const SERVICE = service("web");
-const SKY = settings("sky", { colour: "blue", cloud: "white" });
+const SKY = configMapManifest("sky", { colour: "blue", cloud: "white" });
 /** The manifests in Git, in the order in which the status lists them. */
-const GIT = [SKY, WEB, SERVICE, DB];
+const GIT_MANIFESTS = [SKY, WEB, SERVICE, DB];
 /**
  * The manifests that the previous deployment tool installed. Git has since dropped the key `old`.
  */
-const INSTALLED = [WEB, DB, SERVICE, settings("sky", { colour: "blue", cloud: "white", old: "x" })];
+const INSTALLED_MANIFESTS = [
+  WEB,
+  DB,
+  SERVICE,
+  configMapManifest("sky", { colour: "blue", cloud: "white", old: "x" }),
+];
 
 /** The uids of pods, ReplicaSets and revisions, which a restart would change. */
 async function workloadUids(namespace: string): Promise<readonly string[]> {
@@ -65,9 +70,9 @@ describeReal("Taking over", () => {
     "from $name: the plan reports it, no pod restarts, and the tool's marks and dropped fields are removed",
     // `agent` is the tool's name in the `OtherAgent` condition. `marks` are the keys of its
     // tracking labels and annotations.
-    async ({ agent, manager, marks, ...tool }) => {
+    async ({ displayName, manager, trackingKeys, ...tool }) => {
       const namespace = await freshNamespace();
-      for (const manifest of INSTALLED) {
+      for (const manifest of INSTALLED_MANIFESTS) {
         await tool.install(namespace, manifest);
       }
       const before = await eventually("it runs", async () => {
@@ -75,11 +80,11 @@ describeReal("Taking over", () => {
         return found.length === 4 ? found : undefined;
       });
       const stack = await openTestStack({ namespace });
-      await stack.commit(manifestFiles(...GIT));
+      await stack.commit(manifestFiles(...GIT_MANIFESTS));
 
       const plan = await stack.preview();
       expect(plan.objects.map(({ id, takesOver }) => [id, takesOver?.includes(manager)])).toEqual(
-        GIT.map((each) => [idIn(namespace, each), true]),
+        GIT_MANIFESTS.map((each) => [idIn(namespace, each), true]),
       );
       expect(plan.objects.flatMap(({ restartsPods }) => restartsPods ?? [])).toEqual([
         false,
@@ -87,19 +92,23 @@ describeReal("Taking over", () => {
       ]);
       const reported = plan.objects.map(otherAgentMessage);
       // A tool that does not reconcile by itself gets no condition.
-      expect(reported.map((each) => each.split(" manages ")[0])).toEqual(GIT.map(() => agent));
+      expect(reported.map((each) => each.split(" manages ")[0])).toEqual(
+        GIT_MANIFESTS.map(() => displayName),
+      );
 
       const synced = await stack.sync();
       expect(synced.inSync).toBe(true);
       expect(synced.objects.map(otherAgentMessage).join("")).toBe("");
       expect(await workloadUids(namespace)).toEqual(before);
       const liveObjects = await Promise.all(
-        GIT.map(async (each) => admin().get(targetIn(namespace, each))),
+        GIT_MANIFESTS.map(async (each) => admin().get(targetIn(namespace, each))),
       );
-      expect(liveObjects.flatMap(keysOf).filter((key) => marks.includes(key))).toEqual([]);
+      expect(liveObjects.flatMap(keysOf).filter((key) => trackingKeys.includes(key))).toEqual([]);
       expect(objectAt(liveObjects[0], "data")).toEqual({ colour: "blue", cloud: "white" });
 
-      await stack.commit(manifestFiles(deployment("web"), settings("sky", { colour: "blue" })));
+      await stack.commit(
+        manifestFiles(deployment("web"), configMapManifest("sky", { colour: "blue" })),
+      );
       expect((await stack.sync()).inSync).toBe(true);
       const web = await admin().get(targetIn(namespace, WEB));
       expect(keysOf(web).filter((key) => key === "team" || key === "zone")).toEqual([]);
@@ -118,13 +127,15 @@ describeReal("Taking over", () => {
       const found = await workloadUids(namespace);
       return found.length === 2 ? found : undefined;
     });
-    const observing = await openTestStack({ namespace, config: ["mode: observe"] });
-    await observing.commit(manifestFiles(WEB));
-    const observed = await observing.preview();
+    const observingStack = await openTestStack({ namespace, config: ["mode: observe"] });
+    await observingStack.commit(manifestFiles(WEB));
+    const observed = await observingStack.preview();
     expect(observed.objects.map(({ restartsPods }) => restartsPods)).toEqual([false]);
     const stack = await openTestStack({ namespace });
-    const newer = { containers: [{ name: "web", image: "web:1.0.1" }] };
-    await stack.commit(manifestFiles(deployment("web", { metadata: TEAM, pod: newer })));
+    const newPodSpec = { containers: [{ name: "web", image: "web:1.0.1" }] };
+    await stack.commit(
+      manifestFiles(deployment("web", { metadata: TEAM_METADATA, pod: newPodSpec })),
+    );
     expect((await stack.preview()).objects.map(({ restartsPods }) => restartsPods)).toEqual([true]);
     await stack.sync();
     expect(await workloadUids(namespace)).not.toEqual(before);
@@ -140,16 +151,18 @@ describeReal("Taking over", () => {
       "Flux (Kustomization flux-system/apps) manages it; suspend that tool first, or the two will overwrite each other: flux suspend kustomization apps -n flux-system";
     expect((await stack.sync()).objects.map(otherAgentMessage)).toEqual([reported]);
 
-    const enforced = await openTestStack({ like: stack, config: [] });
-    expect((await enforced.sync()).objects.map(otherAgentMessage)).toEqual([""]);
+    const enforcingStack = await openTestStack({ reuseFrom: stack, config: [] });
+    expect((await enforcingStack.sync()).objects.map(otherAgentMessage)).toEqual([""]);
     await flux?.install(namespace, SKY);
-    const again = await passUntil(enforced, "the condition is reported", ({ objects }) =>
-      objects.some((each) => otherAgentMessage(each) !== ""),
+    const laterStatus = await passUntil(
+      enforcingStack,
+      "the condition is reported",
+      ({ objects }) => objects.some((each) => otherAgentMessage(each) !== ""),
     );
-    expect(again.objects.map(otherAgentMessage)).toEqual([
+    expect(laterStatus.objects.map(otherAgentMessage)).toEqual([
       reported.replace("manages", "still manages"),
     ]);
-    expect((await enforced.sync()).inSync).toBe(true);
+    expect((await enforcingStack.sync()).inSync).toBe(true);
     const sky = await admin().get(targetIn(namespace, SKY));
     expect(keysOf(sky).filter((key) => key.includes("fluxcd"))).toEqual([]);
   });

@@ -19,7 +19,7 @@ import { sampleRows } from "../../../support/runner/soak.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 /** Fields that were set by hand and that Git does not have. */
-const DROPPED = { externalIPs: ["192.0.2.1"], sessionAffinity: "ClientIP" };
+const MANUAL_FIELDS = { externalIPs: ["192.0.2.1"], sessionAffinity: "ClientIP" };
 
 /** A CRD whose `singular`, `listKind` and conversion the server fills in. */
 function widgetCrd(group: string, names: JsonObject): JsonObject {
@@ -41,22 +41,24 @@ describeReal("The first sync of a manually created object", () => {
       [
         {
           how: "kubectl apply",
-          create: async (body: JsonObject, where: string) =>
-            runKubectl(["apply", "--filename=-", where], { input: JSON.stringify(body) }),
+          create: async (body: JsonObject, namespaceFlag: string) =>
+            runKubectl(["apply", "--filename=-", namespaceFlag], { input: JSON.stringify(body) }),
         },
         {
           how: "kubectl create and replace",
-          create: async (body: JsonObject, where: string) => {
-            await runKubectl(["create", "--filename=-", where], { input: JSON.stringify(body) });
-            await runKubectl(["replace", "--filename=-", where], {
+          create: async (body: JsonObject, namespaceFlag: string) => {
+            await runKubectl(["create", "--filename=-", namespaceFlag], {
+              input: JSON.stringify(body),
+            });
+            await runKubectl(["replace", "--filename=-", namespaceFlag], {
               input: JSON.stringify(withMetadata(body, { labels: { replaced: "yes" } })),
             });
           },
         },
         {
           how: "an Update named lockstep",
-          create: async (body: JsonObject, where: string) => {
-            const [, namespace = ""] = where.split("=");
+          create: async (body: JsonObject, namespaceFlag: string) => {
+            const [, namespace = ""] = namespaceFlag.split("=");
             await admin().create(
               { ...body, metadata: { name: textAt(body, "metadata", "name") ?? "", namespace } },
               { as: "lockstep" },
@@ -73,7 +75,7 @@ describeReal("The first sync of a manually created object", () => {
       const web = service("web", { type: "NodePort" });
       const target = targetIn(stack.namespace, web);
       await create(
-        service("web", { type: "NodePort", ...DROPPED }),
+        service("web", { type: "NodePort", ...MANUAL_FIELDS }),
         `--namespace=${stack.namespace}`,
       );
       const before = await admin().get(target);

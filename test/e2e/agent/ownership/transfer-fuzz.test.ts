@@ -18,7 +18,7 @@ import { DEFINITIONS } from "../../../support/transfer/crds.ts";
 import {
   ALLOWED_MANAGER,
   createInitialObject,
-  EARLIER_NAME,
+  EARLIER_MANAGER_NAME,
   targetIn,
   tryForeignWrite,
 } from "../../../support/transfer/foreign-writes.ts";
@@ -41,12 +41,12 @@ describeReal("Ownership transfer from random starting states", () => {
     "exactly the dropped fields are removed from random starting states (seeds %j)",
     { timeout: 240_000 },
     async (seeds, { onTestFinished, expect }) => {
-      await defineKinds();
+      await installCrds();
       const scenarios = seeds.map(generateCase);
       const stack = await openTestStack({
         registerCleanup: onTestFinished,
         config: [`ownership: { allow: [{ manager: ${ALLOWED_MANAGER} }] }`],
-        renamedFrom: [EARLIER_NAME],
+        renamedFrom: [EARLIER_MANAGER_NAME],
       });
 
       const failures = await runCases(stack, scenarios, {
@@ -73,13 +73,13 @@ async function runCases(
 ): Promise<readonly string[]> {
   const limit = pLimit(CONCURRENCY);
   const targets = scenarios.map((scenario) => targetIn(stack.namespace, scenario));
-  async function each(act: (scenario: FuzzCase) => Promise<void>): Promise<void> {
-    await Promise.all(scenarios.map(async (scenario) => limit(async () => act(scenario))));
+  async function forEachScenario(action: (scenario: FuzzCase) => Promise<void>): Promise<void> {
+    await Promise.all(scenarios.map(async (scenario) => limit(async () => action(scenario))));
   }
-  await each(async (scenario) => createInitialObject(scenario, stack.namespace));
-  await stack.commit(manifestFiles(...scenarios.map(({ first }) => first)));
+  await forEachScenario(async (scenario) => createInitialObject(scenario, stack.namespace));
+  await stack.commit(manifestFiles(...scenarios.map(({ firstManifest }) => firstManifest)));
   await settle(stack, targets);
-  await each(async (scenario) => {
+  await forEachScenario(async (scenario) => {
     for (const write of scenario.writes) {
       await tryForeignWrite(write, scenario, stack.namespace);
     }
@@ -87,15 +87,15 @@ async function runCases(
   await untilSeen(stack, ...targets);
   if (reconcilesBetween) await settle(stack, targets);
   const objectsBefore = await readAll(targets);
-  await stack.commit(manifestFiles(...scenarios.map(({ last }) => last)));
+  await stack.commit(manifestFiles(...scenarios.map(({ lastManifest }) => lastManifest)));
   const snapshot = { scenarios, objectsBefore };
-  const firstPassFailures = await dropInOnePass(stack, snapshot, hasNoOwnership);
+  const firstPassFailures = await findLeftoversAfterOnePass(stack, snapshot, hasNoOwnership);
   await untilSeen(stack, ...targets);
-  const secondPassFailures = await dropInOnePass(stack, snapshot, () => false);
+  const secondPassFailures = await findLeftoversAfterOnePass(stack, snapshot, () => false);
   await settle(stack, targets);
   const objectsAfter = await readAll(targets);
   const freshObjects = await Promise.all(
-    scenarios.map(async ({ last }) => dryRunCreate(last, stack.namespace)),
+    scenarios.map(async ({ lastManifest }) => dryRunCreate(lastManifest, stack.namespace)),
   );
   const failures = scenarios.flatMap((scenario, index) =>
     describeFailures(stack, scenario, {
@@ -122,7 +122,7 @@ function hasNoOwnership(before: JsonObject): boolean {
  * Runs one pass, and returns a failure for each dropped field that remains. Skips objects whose
  * write conflicted (409), for example with the autoscaler controller.
  */
-async function dropInOnePass(
+async function findLeftoversAfterOnePass(
   stack: TestStack,
   {
     scenarios,
@@ -134,16 +134,18 @@ async function dropInOnePass(
   const mark = await auditMark();
   await stack.pass();
   const currentObjects = await readAll(scenarios.map((scenario) => targetIn(namespace, scenario)));
-  const sent = await auditSince(mark, { user: user.name, namespace });
-  const raced = new Set(sent.filter(({ code }) => code === 409).map(({ name }) => name));
+  const requests = await auditSince(mark, { user: user.name, namespace });
+  const conflictedNames = new Set(
+    requests.filter(({ code }) => code === 409).map(({ name }) => name),
+  );
   const freshObjects = await Promise.all(
-    scenarios.map(async ({ last }) => dryRunCreate(last, namespace)),
+    scenarios.map(async ({ lastManifest }) => dryRunCreate(lastManifest, namespace)),
   );
   return scenarios.flatMap((scenario, index) => {
     const [before = {}, after = {}, fresh = {}] = [objectsBefore, currentObjects, freshObjects].map(
       (all) => all[index],
     );
-    if (raced.has(scenario.name) || isExempt(before)) return [];
+    if (conflictedNames.has(scenario.name) || isExempt(before)) return [];
     const leftovers = findLeftovers(scenario, { before, after, fresh });
     return leftovers.length === 0
       ? []
@@ -169,13 +171,13 @@ function describeFailures(
 ): readonly string[] {
   const failures = checkCase(scenario, objects);
   if (failures.length === 0) return [];
-  const status = stack.object(idIn(stack.namespace, scenario.last));
+  const status = stack.object(idIn(stack.namespace, scenario.lastManifest));
   // `refusals` is the status field that lists failed requests.
   const refusalMessage =
     stack.stack.status.refusals.find(({ id }) => id === status?.id)?.message ?? "";
   return [
     `${describeCase(scenario)} ${status?.phase ?? ""} ${refusalMessage}`,
-    ...failures.map((fault) => `  ${fault}`),
+    ...failures.map((failure) => `  ${failure}`),
   ];
 }
 
@@ -190,13 +192,13 @@ async function settle(stack: TestStack, targets: readonly Target[]): Promise<voi
 
 let kindsInstalled: Promise<unknown> | undefined;
 
-async function defineKinds(): Promise<void> {
+async function installCrds(): Promise<void> {
   kindsInstalled ??= Promise.all(
     DEFINITIONS.map(async (definition) => {
       const live = await admin().apply(definition, { as: "definer", force: true });
       await eventually("the kinds are served", async () => {
-        const now = await admin().get(targetOf(live));
-        return JSON.stringify(now["status"] ?? {}).includes('"Established"');
+        const liveDefinition = await admin().get(targetOf(live));
+        return JSON.stringify(liveDefinition["status"] ?? {}).includes('"Established"');
       });
     }),
   );

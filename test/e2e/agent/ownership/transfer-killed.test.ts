@@ -3,14 +3,18 @@ import { isJsonObject, type JsonObject, listAt } from "../../../../src/core/mode
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { interpose, type RequestHooks } from "../../../support/stack/interpose.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const FIRST = settings("a", { one: "1", two: "2" });
+const INITIAL_MANIFEST = configMapManifest("a", { one: "1", two: "2" });
 const CONFIG = ["ownership: { allow: [{ manager: keeper }] }"];
 
 /** The points at which the agent is killed. `never` is the control case. */
@@ -20,22 +24,22 @@ const KILL_POINTS = ["never", "beforePatch", "afterPatch", "beforeApply", "after
 interface Scenario {
   readonly what: string;
   readonly change: (target: Target) => Promise<void>;
-  readonly git: JsonObject;
-  readonly data: JsonObject;
+  readonly manifestInGit: JsonObject;
+  readonly expectedData: JsonObject;
 }
 
 const SCENARIOS: readonly Scenario[] = [
   {
     what: "a value changed and one added by an update",
     change: async (target) => updateAs("anna", target, { data: { one: "9", extra: "1" } }),
-    git: FIRST,
-    data: { one: "1", two: "2", kept: "yes" },
+    manifestInGit: INITIAL_MANIFEST,
+    expectedData: { one: "1", two: "2", kept: "yes" },
   },
   {
     what: "two values forced by an apply, one of which Git drops",
     change: async (target) => applyAs("peer", target, { two: "9", extra: "1" }),
-    git: settings("a", { one: "1" }),
-    data: { one: "1", kept: "yes" },
+    manifestInGit: configMapManifest("a", { one: "1" }),
+    expectedData: { one: "1", kept: "yes" },
   },
   {
     what: "an addition after a managedFields reset",
@@ -44,8 +48,8 @@ const SCENARIOS: readonly Scenario[] = [
       await updateAs("anna", target, { data: { extra: "1" } });
       await applyAs("peer", target, { two: "2" });
     },
-    git: settings("a", { one: "1", three: "3" }),
-    data: { one: "1", three: "3" },
+    manifestInGit: configMapManifest("a", { one: "1", three: "3" }),
+    expectedData: { one: "1", three: "3" },
   },
 ];
 
@@ -57,7 +61,7 @@ describeReal("An agent that is killed during a revert", () => {
         KILL_POINTS.map(async (killPoint) => finalStateOf(scenario, killPoint)),
       );
       const [controlState] = finalStates;
-      expect(controlState?.["data"]).toEqual(scenario.data);
+      expect(controlState?.["data"]).toEqual(scenario.expectedData);
       expect(finalStates).toEqual(KILL_POINTS.map(() => controlState));
     },
   );
@@ -68,30 +72,30 @@ async function finalStateOf(
   killPoint: (typeof KILL_POINTS)[number],
 ): Promise<JsonObject> {
   const first = await openTestStack({ config: CONFIG });
-  await first.commit(manifestFiles(FIRST));
+  await first.commit(manifestFiles(INITIAL_MANIFEST));
   await first.sync();
-  const target = targetIn(first.namespace, FIRST);
+  const target = targetIn(first.namespace, INITIAL_MANIFEST);
   await updateAs("keeper", target, { data: { kept: "yes" } });
   await scenario.change(target);
-  await first.commit(manifestFiles(scenario.git));
+  await first.commit(manifestFiles(scenario.manifestInGit));
   await first.stop();
   if (killPoint !== "never") await killAt(killPoint, first);
-  const next = await openTestStack({ like: first, config: CONFIG });
+  const next = await openTestStack({ reuseFrom: first, config: CONFIG });
   expect((await next.sync()).inSync).toBe(true);
   await untilSeen(next, target);
   const mark = await auditMark();
   await runPasses(next, 3);
   const written = await writesSince(next, mark);
   expect(written.filter(({ resource }) => resource === "configmaps")).toEqual([]);
-  return comparable(await admin().get(target));
+  return comparableState(await admin().get(target));
 }
 
 /** Runs a pass that is aborted at the given point. */
-async function killAt(killPoint: keyof RequestHooks, like: TestStack): Promise<void> {
+async function killAt(killPoint: keyof RequestHooks, previousStack: TestStack): Promise<void> {
   const killError = new Error("killed");
   let hasDied = false;
   const killedStack = await openTestStack({
-    like,
+    reuseFrom: previousStack,
     config: CONFIG,
     wrapCluster: (cluster) =>
       interpose(cluster, {
@@ -108,20 +112,20 @@ async function killAt(killPoint: keyof RequestHooks, like: TestStack): Promise<v
   await expect(killedStack.pass()).rejects.toBe(killError);
 }
 
-async function updateAs(as: string, target: Target, merge: JsonObject): Promise<void> {
-  await admin().patch(target, { merge }, { as });
+async function updateAs(manager: string, target: Target, merge: JsonObject): Promise<void> {
+  await admin().patch(target, { merge }, { as: manager });
 }
 
 async function applyAs(
-  as: string,
+  manager: string,
   { namespace = "", name }: Target,
   data: JsonObject,
 ): Promise<void> {
-  await admin().apply(settings(name, data, { namespace }), { as, force: true });
+  await admin().apply(configMapManifest(name, data, { namespace }), { as: manager, force: true });
 }
 
 /** The data and `managedFields`, without timestamps. */
-function comparable(object: JsonObject): JsonObject {
+function comparableState(object: JsonObject): JsonObject {
   const entries = listAt(object, "metadata", "managedFields").filter(isJsonObject);
   return {
     data: object["data"] ?? null,

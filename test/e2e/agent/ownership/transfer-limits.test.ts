@@ -9,14 +9,18 @@ import {
 import { resourceVersionOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const MANAGERS = suiteSize({ sample: 100, soak: 1_000 });
+const MANAGER_COUNT = suiteSize({ sample: 100, soak: 1_000 });
 const BIG_BYTES = 900_000;
 /**
  * A long timeout, because the server is slow to update an object with a thousand field managers.
@@ -24,12 +28,14 @@ const BIG_BYTES = 900_000;
 const SYNC_TIMEOUT_MS = 100_000;
 
 /** Opens a stack that has applied a ConfigMap with the keys `one` and `two`, plus `data`. */
-async function openWith(data: JsonObject = {}): Promise<{ stack: TestStack; target: Target }> {
+async function openWithConfigMap(
+  data: JsonObject = {},
+): Promise<{ stack: TestStack; target: Target }> {
   const stack = await openTestStack();
-  const a = settings("a", { one: "1", two: "2", ...data });
-  await stack.commit(manifestFiles(a));
+  const configMap = configMapManifest("a", { one: "1", two: "2", ...data });
+  await stack.commit(manifestFiles(configMap));
   await stack.sync();
-  return { stack, target: targetIn(stack.namespace, a) };
+  return { stack, target: targetIn(stack.namespace, configMap) };
 }
 
 /** Replaces the live object's `managedFields`. */
@@ -59,7 +65,7 @@ async function dropKeyTwo(
   target: Target,
   data: JsonObject = {},
 ): Promise<JsonObject> {
-  await stack.commit(manifestFiles(settings("a", { one: "1", ...data })));
+  await stack.commit(manifestFiles(configMapManifest("a", { one: "1", ...data })));
   await untilSeen(stack, target);
   // `refusals` is the status field that lists failed requests.
   expect(await stack.sync(SYNC_TIMEOUT_MS)).toMatchObject({ inSync: true, refusals: [] });
@@ -67,7 +73,7 @@ async function dropKeyTwo(
 }
 
 /** Unusual entries of `managedFields` that the server accepts. */
-const ODD_ENTRIES: readonly {
+const UNUSUAL_ENTRIES: readonly {
   readonly what: string;
   readonly unusualEntry: JsonObject;
   /** The dropped field stays, because ownership through a subresource is not transferred. */
@@ -112,15 +118,15 @@ const ODD_ENTRIES: readonly {
 
 describeReal("Ownership transfer in extreme cases", () => {
   test("a dropped field with many co-owners is removed, with each of their additions", async () => {
-    const { stack, target } = await openWith();
-    const names = Array.from({ length: MANAGERS }, (_, index) => `m-${index}`);
+    const { stack, target } = await openWithConfigMap();
+    const names = Array.from({ length: MANAGER_COUNT }, (_, index) => `m-${index}`);
     const data = Object.fromEntries(names.map((name) => [name, "1"]));
     await admin().patch(target, { merge: { data } }, { as: "m-0" });
     await writeEntries(target, (entries) => [
       ...entries.filter((each) => isJsonObject(each) && each["manager"] !== "m-0"),
       ...names.map((name) => entry(name, { "f:data": { "f:two": {}, [`f:${name}`]: {} } })),
     ]);
-    expect(entriesOf(await admin().get(target))).toHaveLength(MANAGERS + 1);
+    expect(entriesOf(await admin().get(target))).toHaveLength(MANAGER_COUNT + 1);
 
     const after = await dropKeyTwo(stack, target);
 
@@ -129,9 +135,9 @@ describeReal("Ownership transfer in extreme cases", () => {
 
   test("a co-owned field is removed from an object of nearly 1 MiB", async () => {
     const big = { big: "x".repeat(BIG_BYTES) };
-    const { stack, target } = await openWith(big);
+    const { stack, target } = await openWithConfigMap(big);
     const { namespace } = stack;
-    const peerManifest = settings("a", { two: "2", zz: "1" }, { namespace });
+    const peerManifest = configMapManifest("a", { two: "2", zz: "1" }, { namespace });
     await admin().apply(peerManifest, { as: "peer", force: true });
 
     const after = await dropKeyTwo(stack, target, big);
@@ -142,12 +148,14 @@ describeReal("Ownership transfer in extreme cases", () => {
 
   test("unusual managedFields entries stay unchanged when a co-owned field is removed", async () => {
     const stack = await openTestStack();
-    const rows = ODD_ENTRIES.map((row, index) => ({
+    const rows = UNUSUAL_ENTRIES.map((row, index) => ({
       ...row,
-      target: targetIn(stack.namespace, settings(`odd-${index}`, {})),
+      target: targetIn(stack.namespace, configMapManifest(`odd-${index}`, {})),
     }));
     async function commit(data: JsonObject): Promise<void> {
-      await stack.commit(manifestFiles(...rows.map(({ target }) => settings(target.name, data))));
+      await stack.commit(
+        manifestFiles(...rows.map(({ target }) => configMapManifest(target.name, data))),
+      );
     }
     await commit({ one: "1", two: "2" });
     await stack.sync();
@@ -168,11 +176,13 @@ describeReal("Ownership transfer in extreme cases", () => {
       expect
         .soft(after["data"], what)
         .toEqual(keepsField === true ? { one: "1", two: "2" } : { one: "1" });
-      const others = entriesOf(before).filter((name) => !/^(?:peer|lockstep) /.test(name));
+      const untouchedEntries = entriesOf(before).filter(
+        (name) => !/^(?:peer|lockstep) /.test(name),
+      );
       expect
         .soft(entriesOf(after).toSorted(), what)
-        .toEqual([...others, "lockstep Apply"].toSorted());
-      for (const name of others) {
+        .toEqual([...untouchedEntries, "lockstep Apply"].toSorted());
+      for (const name of untouchedEntries) {
         expect.soft(entryOf(after, name), what).toEqual(entryOf(before, name));
       }
     }
@@ -191,16 +201,16 @@ describeReal("Ownership transfer in extreme cases", () => {
             },
           }),
       });
-      const a = settings("a", { one: "1", two: "2" });
-      const target = targetIn(stack.namespace, a);
-      await stack.commit(manifestFiles(a));
+      const configMap = configMapManifest("a", { one: "1", two: "2" });
+      const target = targetIn(stack.namespace, configMap);
+      await stack.commit(manifestFiles(configMap));
       await stack.sync();
       const before = await admin().get(target);
-      await admin().apply(settings("a", { two: "2" }, { namespace: stack.namespace }), {
+      await admin().apply(configMapManifest("a", { two: "2" }, { namespace: stack.namespace }), {
         as: "peer",
         force: true,
       });
-      await stack.commit(manifestFiles(settings("a", { one: "1" })));
+      await stack.commit(manifestFiles(configMapManifest("a", { one: "1" })));
       await untilSeen(stack, target);
       raceTargets.push(target);
 

@@ -2,19 +2,23 @@ import { expect, test } from "vitest";
 import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-async function updateAs(as: string, target: Target, merge: JsonObject): Promise<void> {
-  await admin().patch(target, { merge }, { as });
+async function updateAs(manager: string, target: Target, merge: JsonObject): Promise<void> {
+  await admin().patch(target, { merge }, { as: manager });
 }
 
-async function applyAs(as: string, { namespace = "", name }: Target, data: JsonObject) {
-  await admin().apply(settings(name, data, { namespace }), { as, force: true });
+async function applyAs(manager: string, { namespace = "", name }: Target, data: JsonObject) {
+  await admin().apply(configMapManifest(name, data, { namespace }), { as: manager, force: true });
 }
 
 describeReal("A second writer between two requests", () => {
@@ -28,7 +32,7 @@ describeReal("A second writer between two requests", () => {
     "%s: dropped fields and the writer's additions are removed, and allowed fields stay",
     async (point) => {
       const raceTargets: Target[] = [];
-      async function write(): Promise<void> {
+      async function writeConcurrently(): Promise<void> {
         const target = raceTargets.pop();
         if (target === undefined) return;
         await updateAs("tuner", target, { metadata: { annotations: { tuned: "late" } } });
@@ -42,17 +46,17 @@ describeReal("A second writer between two requests", () => {
               readonly ref: { readonly id: { readonly name: string } };
             }) => {
               // Ignores writes to the state ConfigMap.
-              if (request === undefined || request.ref.id.name === "a") await write();
+              if (request === undefined || request.ref.id.name === "a") await writeConcurrently();
             },
           }),
       });
-      const target = targetIn(stack.namespace, settings("a", {}));
-      await stack.commit(manifestFiles(settings("a", { one: "1", two: "2" })));
+      const target = targetIn(stack.namespace, configMapManifest("a", {}));
+      await stack.commit(manifestFiles(configMapManifest("a", { one: "1", two: "2" })));
       await stack.sync();
       await updateAs("keeper", target, { data: { kept: "yes" } });
       await applyAs("peer", target, { two: "2", extra: "1" });
       const before = await admin().get(target);
-      await stack.commit(manifestFiles(settings("a", { one: "1" })));
+      await stack.commit(manifestFiles(configMapManifest("a", { one: "1" })));
       await untilSeen(stack, target);
       raceTargets.push(target);
 

@@ -1,7 +1,11 @@
 import { expect, test } from "vitest";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -9,7 +13,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 describeReal("Fields in Git that another manager owns", () => {
   test("a value that was changed and changed back is removed when Git drops it, and is not reported as an addition", async () => {
     const stack = await openTestStack();
-    const colours = settings("colours", { sky: "blue", sea: "green" });
+    const colours = configMapManifest("colours", { sky: "blue", sea: "green" });
     const target = targetIn(stack.namespace, colours);
     await stack.commit(manifestFiles(colours));
     await stack.sync();
@@ -20,7 +24,7 @@ describeReal("Fields in Git that another manager owns", () => {
     await stack.pass();
     expect(ownersOf(await admin().get(target), "data.sky")).toEqual(["k9s Update"]);
 
-    await stack.commit(manifestFiles(settings("colours", { sea: "green" })));
+    await stack.commit(manifestFiles(configMapManifest("colours", { sea: "green" })));
     const { drift } = await stack.pass();
 
     expect(objectAt(await admin().get(target), "data")).toEqual({ sea: "green" });

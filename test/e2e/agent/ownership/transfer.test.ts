@@ -12,7 +12,7 @@ import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   deployment,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -22,46 +22,45 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const PAUSED = { paused: true };
 const WEB = deployment("web", { spec: PAUSED });
-async function updateAs(as: string, target: Target, merge: JsonObject): Promise<void> {
-  await admin().patch(target, { merge }, { as });
+async function updateAs(manager: string, target: Target, merge: JsonObject): Promise<void> {
+  await admin().patch(target, { merge }, { as: manager });
 }
 
-async function applyAs(as: string, { namespace = "", name }: Target, data: JsonObject) {
-  await admin().apply(settings(name, data, { namespace }), { as, force: true });
+async function applyAs(manager: string, { namespace = "", name }: Target, data: JsonObject) {
+  await admin().apply(configMapManifest(name, data, { namespace }), { as: manager, force: true });
 }
 
 describeReal("Ownership transfer from different initial managedFields", () => {
   test("fields of an earlier manager name are taken over by one patch, and removed when Git drops them", async () => {
     const stack = await openTestStack();
-    const target = targetIn(stack.namespace, settings("a", {}));
-    await stack.commit(manifestFiles(settings("a", { one: "1", two: "2", three: "3" })));
+    const target = targetIn(stack.namespace, configMapManifest("a", {}));
+    await stack.commit(manifestFiles(configMapManifest("a", { one: "1", two: "2", three: "3" })));
     await stack.sync();
     const live = await admin().get(target);
     const entries = [{ ...entryOf(live, "lockstep Apply"), manager: "oldstep" }];
     const resourceVersion = textAt(live, "metadata", "resourceVersion") ?? "";
     await updateAs("somebody", target, { metadata: { managedFields: entries, resourceVersion } });
     await applyAs("peer", target, { two: "2" });
-    await stack.commit(manifestFiles(settings("a", { one: "1", three: "3" })));
-    const renamed = await openTestStack({ like: stack, renamedFrom: ["oldstep"] });
+    await stack.commit(manifestFiles(configMapManifest("a", { one: "1", three: "3" })));
+    const renamed = await openTestStack({ reuseFrom: stack, renamedFrom: ["oldstep"] });
     const mark = await auditMark();
 
     expect((await renamed.sync()).inSync).toBe(true);
 
-    const sent = await auditSince(mark, {
+    const writeRequests = await auditSince(mark, {
       user: renamed.user.name,
       namespace: renamed.namespace,
       isWrite: true,
     });
-    expect(sent.filter(({ resource }) => resource === "configmaps").map(summarizeEntry)).toEqual([
-      "patch configmaps/a 200",
-      "patch configmaps/a 200",
-    ]);
+    expect(
+      writeRequests.filter(({ resource }) => resource === "configmaps").map(summarizeEntry),
+    ).toEqual(["patch configmaps/a 200", "patch configmaps/a 200"]);
     const after = await admin().get(target);
     expect([after["data"], entriesOf(after)]).toEqual([
       { one: "1", three: "3" },
       ["lockstep Apply"],
     ]);
-    await renamed.commit(manifestFiles(settings("a", { one: "1" })));
+    await renamed.commit(manifestFiles(configMapManifest("a", { one: "1" })));
     await renamed.sync();
     expect((await admin().get(target))["data"]).toEqual({ one: "1" });
   });
@@ -71,17 +70,17 @@ describeReal("Ownership transfer from different initial managedFields", () => {
     const target = targetIn(stack.namespace, WEB);
     await stack.commit(manifestFiles(WEB));
     await stack.pass();
-    const where = `--namespace=${stack.namespace}`;
-    const on = ["deployment/web", where];
-    await runKubectl(["label", ...on, "by-label=1"]);
-    await runKubectl(["annotate", ...on, "by-annotate=1"]);
-    await runKubectl(["set", "env", ...on, "BY_SET=1"]);
-    await runKubectl(["patch", ...on, "--patch", '{"spec":{"minReadySeconds":7}}']);
-    await runKubectl(["scale", ...on, "--replicas=3"]);
-    await runKubectl(["edit", ...on], {
+    const namespaceFlag = `--namespace=${stack.namespace}`;
+    const targetArgs = ["deployment/web", namespaceFlag];
+    await runKubectl(["label", ...targetArgs, "by-label=1"]);
+    await runKubectl(["annotate", ...targetArgs, "by-annotate=1"]);
+    await runKubectl(["set", "env", ...targetArgs, "BY_SET=1"]);
+    await runKubectl(["patch", ...targetArgs, "--patch", '{"spec":{"minReadySeconds":7}}']);
+    await runKubectl(["scale", ...targetArgs, "--replicas=3"]);
+    await runKubectl(["edit", ...targetArgs], {
       editor: "sed -i 's/revisionHistoryLimit: 10/revisionHistoryLimit: 4/'",
     });
-    const full = withMetadata(
+    const manifestWithAllFields = withMetadata(
       deployment("web", {
         spec: { ...PAUSED, minReadySeconds: 7, replicas: 3, revisionHistoryLimit: 4 },
         pod: {
@@ -90,11 +89,11 @@ describeReal("Ownership transfer from different initial managedFields", () => {
       }),
       { labels: { "by-label": "1" }, annotations: { "by-annotate": "1" } },
     );
-    await stack.commit(manifestFiles(full));
+    await stack.commit(manifestFiles(manifestWithAllFields));
     await untilSeen(stack, target);
     await stack.pass();
-    const shared = await admin().get(target);
-    expect(ownersOf(shared, "spec.replicas")).toEqual(["lockstep Apply", "kubectl Update scale"]);
+    const coOwned = await admin().get(target);
+    expect(ownersOf(coOwned, "spec.replicas")).toEqual(["lockstep Apply", "kubectl Update scale"]);
 
     await stack.commit(manifestFiles(WEB));
     await untilSeen(stack, target);
@@ -111,9 +110,9 @@ describeReal("Ownership transfer from different initial managedFields", () => {
   test("fields in the server's ancient-changes entry are attributed as unknown, and reverted only by a path rule", async () => {
     const config = ["ownership: { allow: [{ manager: many-1 }], revert: [/data/m2] }"];
     const stack = await openTestStack({ config });
-    const a = settings("a", { keep: "1" });
-    const target = targetIn(stack.namespace, a);
-    await stack.commit(manifestFiles(a));
+    const configMap = configMapManifest("a", { keep: "1" });
+    const target = targetIn(stack.namespace, configMap);
+    await stack.commit(manifestFiles(configMap));
     await stack.sync();
     // Above ten Update entries, the server merges the oldest into one named `ancient-changes`.
     for (let index = 0; index < 12; index += 1) {
@@ -146,9 +145,9 @@ describeReal("Ownership transfer from different initial managedFields", () => {
 
   test("a manager that applied the whole object is reported as a co-owner, and dropped fields are still removed", async () => {
     const stack = await openTestStack();
-    const a = settings("a", { one: "1", two: "2" });
-    const target = targetIn(stack.namespace, a);
-    await stack.commit(manifestFiles(a));
+    const configMap = configMapManifest("a", { one: "1", two: "2" });
+    const target = targetIn(stack.namespace, configMap);
+    await stack.commit(manifestFiles(configMap));
     await stack.sync();
     await applyAs("peer", target, { one: "1", two: "2" });
     await untilSeen(stack, target);
@@ -159,7 +158,7 @@ describeReal("Ownership transfer from different initial managedFields", () => {
       "coowned /data by peer",
     ]);
     expect(entriesOf(await admin().get(target))).toContain("peer Apply");
-    await stack.commit(manifestFiles(settings("a", { one: "1" })));
+    await stack.commit(manifestFiles(configMapManifest("a", { one: "1" })));
     await stack.sync();
     expect((await admin().get(target))["data"]).toEqual({ one: "1" });
   });
@@ -168,9 +167,9 @@ describeReal("Ownership transfer from different initial managedFields", () => {
     const stack = await openTestStack({
       config: ["ownership: { allow: [{ manager: tuner, paths: [/metadata/annotations] }] }"],
     });
-    const a = settings("a", { one: "1" });
-    const target = targetIn(stack.namespace, a);
-    await stack.commit(manifestFiles(a));
+    const configMap = configMapManifest("a", { one: "1" });
+    const target = targetIn(stack.namespace, configMap);
+    await stack.commit(manifestFiles(configMap));
     await stack.sync();
     await updateAs("lockstep", target, { data: { ours: "?" } });
     await updateAs("tuner", target, {

@@ -6,7 +6,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { gadgetCrd } from "../../../support/manifests/normalized-manifests.ts";
@@ -15,8 +15,8 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const KEPT = settings("kept", { a: "1" });
-const BASE = settings("base", { a: "1" });
+const KEPT = configMapManifest("kept", { a: "1" });
+const BASE = configMapManifest("base", { a: "1" });
 
 /** A test's own CRD, and a resource of it that depends on `base`. */
 function createGadgetManifests(): {

@@ -11,7 +11,7 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -19,9 +19,9 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const KEPT = settings("kept", { a: "1" });
-const ONE = settings("one", { a: "1" });
-const TWO = settings("two", { a: "1" });
+const KEPT = configMapManifest("kept", { a: "1" });
+const ONE = configMapManifest("one", { a: "1" });
+const TWO = configMapManifest("two", { a: "1" });
 
 async function removeFromGit(stack: TestStack, name: string): Promise<void> {
   await stack.commit({ [`configmap-${name}.yaml`]: null });
@@ -48,8 +48,8 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
     const { shop, billing, family } = await openCycle(TWO);
     const replica = { ...family, registry: new StackRegistry() };
     const [otherShop, otherBilling] = [
-      await openTestStack({ like: shop, family: familyOf(replica, billing) }),
-      await openTestStack({ like: billing, family: familyOf(replica, shop) }),
+      await openTestStack({ reuseFrom: shop, agentStacks: withRepositoryOf(replica, billing) }),
+      await openTestStack({ reuseFrom: billing, agentStacks: withRepositoryOf(replica, shop) }),
     ];
     // Each replica leads one stack and observes both.
     setLeader(billing.stack, false);
@@ -103,7 +103,9 @@ async function openCycle(two: typeof TWO): Promise<{
   await shop.commit(manifestFiles(KEPT, ONE));
   await passUntil(shop, "ConfigMap one is applied", isInSync);
   const after = { annotations: { "lockstep.dev/after": "ConfigMap/one@exists" } };
-  await billing.commit(manifestFiles(settings("stays", { a: "1" }), withMetadata(two, after)));
+  await billing.commit(
+    manifestFiles(configMapManifest("stays", { a: "1" }), withMetadata(two, after)),
+  );
   await passUntil(billing, "ConfigMap two is applied", isInSync);
   const reverseEdge = { annotations: { "lockstep.dev/after": "ConfigMap/two@exists" } };
   await shop.commit(manifestFiles(withMetadata(ONE, reverseEdge)));
@@ -114,6 +116,6 @@ async function openCycle(two: typeof TWO): Promise<{
 /**
  * Returns the stack pair with only the other stack's repository, which is what one stack is given.
  */
-function familyOf(family: StackPair, other: TestStack): StackPair {
+function withRepositoryOf(family: StackPair, other: TestStack): StackPair {
   return { ...family, repositories: new Map([[other.name, other.repository]]) };
 }

@@ -6,7 +6,7 @@ import {
   deployment,
   idIn,
   service,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -16,7 +16,7 @@ import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 
-function ingress(name: string): JsonObject {
+function ingressTo(name: string): JsonObject {
   return {
     apiVersion: "networking.k8s.io/v1",
     kind: "Ingress",
@@ -89,27 +89,27 @@ describeReal("Pruning that could deadlock", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncOnly(stack, nodePortService("web", 30_072), ingress("web"));
-    await commitOnly(stack, nodePortService("shop", 30_072, 99_999), ingress("shop"));
+    await syncOnly(stack, nodePortService("web", 30_072), ingressTo("web"));
+    await commitOnly(stack, nodePortService("shop", 30_072, 99_999), ingressTo("shop"));
     expect((await stack.sync()).orphans).toMatchObject([{ action: "hold" }]);
-    await syncOnly(stack, nodePortService("shop", 30_072), ingress("shop"));
-    expect(await findLive(stack, ingress("shop"))).toMatchObject(ingress("shop"));
+    await syncOnly(stack, nodePortService("shop", 30_072), ingressTo("shop"));
+    expect(await findLive(stack, ingressTo("shop"))).toMatchObject(ingressTo("shop"));
   });
 
   test.concurrent("an unready workload that has no pods of an earlier revision does not delay any prune", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await commitOnly(stack, UNSCHEDULABLE, ingress("admin"));
+    await commitOnly(stack, UNSCHEDULABLE, ingressTo("admin"));
     await stack.pass();
     await passUntil(
       stack,
       "the Ingress is applied",
-      () => stack.object(idIn(stack.namespace, ingress("admin")))?.phase === "Ready",
+      () => stack.object(idIn(stack.namespace, ingressTo("admin")))?.phase === "Ready",
     );
     await commitOnly(stack, UNSCHEDULABLE);
     await passUntil(stack, "the Ingress is pruned", ({ orphans }) => orphans.length === 0);
-    expect(await findLive(stack, ingress("admin"))).toBeUndefined();
+    expect(await findLive(stack, ingressTo("admin"))).toBeUndefined();
   });
 
   test.concurrent.for([
@@ -120,13 +120,20 @@ describeReal("Pruning that could deadlock", () => {
     async ({ pods, held }, { onTestFinished }) => {
       const queue = await serveKind("Queue", freshGroup(), { hasStatus: true });
       const stack = await openTestStack({ registerCleanup: onTestFinished });
-      const changed = queue("orders", { size: 2 });
-      const configMaps = ["mounted", "named", "unrelated"].map((name) => settings(name, {}));
-      const dropped = [...configMaps, service("backend"), ingress("admin")];
-      const keptConfigMaps = ["a", "b", "c", "d"].map((name) => settings(name, {}));
-      await commitOnly(stack, queue("orders", { config: "named" }), ...dropped, ...keptConfigMaps);
+      const changedQueue = queue("orders", { size: 2 });
+      const configMaps = ["mounted", "named", "unrelated"].map((name) =>
+        configMapManifest(name, {}),
+      );
+      const droppedObjects = [...configMaps, service("backend"), ingressTo("admin")];
+      const keptConfigMaps = ["a", "b", "c", "d"].map((name) => configMapManifest(name, {}));
+      await commitOnly(
+        stack,
+        queue("orders", { config: "named" }),
+        ...droppedObjects,
+        ...keptConfigMaps,
+      );
       await stack.pass();
-      const owner = await reportReady(targetIn(stack.namespace, changed));
+      const owner = await reportReady(targetIn(stack.namespace, changedQueue));
       await stack.sync();
       if (pods !== "no pods") {
         const volumes = [{ name: "config", configMap: { name: "mounted" } }];
@@ -138,14 +145,14 @@ describeReal("Pruning that could deadlock", () => {
         );
       }
       // The part after `|` lists the status conditions.
-      await writeStatus(stack, changed, "| Ready=False");
-      await commitOnly(stack, changed, ...keptConfigMaps);
+      await writeStatus(stack, changedQueue, "| Ready=False");
+      await commitOnly(stack, changedQueue, ...keptConfigMaps);
       await passUntil(stack, "the rest is pruned", ({ orphans }) => orphans.length <= held.length);
       await runPasses(stack, 2);
-      const live = await Promise.all(dropped.map(async (each) => findLive(stack, each)));
+      const live = await Promise.all(droppedObjects.map(async (each) => findLive(stack, each)));
       expect(live.filter(Boolean)).toMatchObject(held.map((name) => ({ metadata: { name } })));
       if (pods !== "no pods") await applyOwnedWorkload(owner, deployment("orders-broker"));
-      await reportReady(targetIn(stack.namespace, changed));
+      await reportReady(targetIn(stack.namespace, changedQueue));
       expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
     },
   );

@@ -7,7 +7,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   service,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -27,21 +27,21 @@ function web(name: string, pod: JsonObject = {}): JsonObject {
   return { ...deployment("web", { pod }), metadata: { name } };
 }
 
-function jobSpec(config: string): JsonObject {
+function jobSpec(configMapName: string): JsonObject {
   return {
     template: {
       metadata: { annotations: { "test.lockstep.dev/completes-after": "1h" } },
-      spec: { restartPolicy: "Never", containers: CONTAINERS, ...configMapVolume(config) },
+      spec: { restartPolicy: "Never", containers: CONTAINERS, ...configMapVolume(configMapName) },
     },
   };
 }
 
-function cronJob(config: string): JsonObject {
-  const spec = { schedule: "0 0 29 2 *", jobTemplate: { spec: jobSpec(config) } };
+function cronJob(configMapName: string): JsonObject {
+  const spec = { schedule: "0 0 29 2 *", jobTemplate: { spec: jobSpec(configMapName) } };
   return { apiVersion: "batch/v1", kind: "CronJob", metadata: { name: "report" }, spec };
 }
 
-async function untilHeld(stack: TestStack, text: string): Promise<StackStatus> {
+async function untilOrphanHeld(stack: TestStack, text: string): Promise<StackStatus> {
   return passUntil(stack, `an orphan is held with "${text}"`, ({ orphans }) =>
     orphans.some(({ action, reason }) => action === "hold" && reason.includes(text)),
   );
@@ -53,12 +53,12 @@ describeReal("Pruning what pods use", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const { namespace } = stack;
-    await syncOnly(stack, cronJob("one"), settings("one", {}));
+    await syncOnly(stack, cronJob("one"), configMapManifest("one", {}));
     const metadata = { name: "run", namespace };
     const job = { apiVersion: "batch/v1", kind: "Job", metadata };
     await admin().create({ ...job, spec: { ...jobSpec("one"), suspend: true } });
-    await commitOnly(stack, cronJob("two"), settings("two", {}));
-    await untilHeld(stack, `waits for Job.batch/${namespace}/run, whose next pod uses it`);
+    await commitOnly(stack, cronJob("two"), configMapManifest("two", {}));
+    await untilOrphanHeld(stack, `waits for Job.batch/${namespace}/run, whose next pod uses it`);
 
     await admin().patch(targetIn(namespace, job), { merge: { spec: { suspend: false } } });
     const kind = { apiVersion: "v1", kind: "Pod", namespace };
@@ -67,13 +67,13 @@ describeReal("Pruning what pods use", () => {
     );
     stack.start();
     const [pod = {}] = await admin().list(kind);
-    expect(await findLive(stack, settings("one", {}))).toBeDefined();
+    expect(await findLive(stack, configMapManifest("one", {}))).toBeDefined();
 
-    const finished = { merge: { status: { phase: "Succeeded" } } };
-    await admin().patch({ ...kind, name: nameOf(pod) }, finished, { subresource: "status" });
+    const succeededPatch = { merge: { status: { phase: "Succeeded" } } };
+    await admin().patch({ ...kind, name: nameOf(pod) }, succeededPatch, { subresource: "status" });
     await eventually(
       "the ConfigMap is pruned",
-      async () => (await findLive(stack, settings("one", {}))) === undefined,
+      async () => (await findLive(stack, configMapManifest("one", {}))) === undefined,
       { timeoutMs: 60_000 },
     );
     expect(await admin().list(kind)).toHaveLength(1);
@@ -84,7 +84,7 @@ describeReal("Pruning what pods use", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const { namespace } = stack;
-    await syncOnly(stack, deployment("web"), settings("shared", {}));
+    await syncOnly(stack, deployment("web"), configMapManifest("shared", {}));
     const pod = await admin().create({
       apiVersion: "v1",
       kind: "Pod",
@@ -92,7 +92,7 @@ describeReal("Pruning what pods use", () => {
       spec: { containers: CONTAINERS, ...configMapVolume("shared") },
     });
     await commitOnly(stack, deployment("web"));
-    const status = await untilHeld(stack, `waits for Pod/${namespace}/debug, which uses it`);
+    const status = await untilOrphanHeld(stack, `waits for Pod/${namespace}/debug, which uses it`);
     expect(status.inSync).toBe(false);
     await runPasses(stack, 3);
     const mark = await auditMark();
@@ -101,7 +101,7 @@ describeReal("Pruning what pods use", () => {
 
     await admin().delete(targetIn(namespace, pod));
     await passUntil(stack, "it is pruned", ({ inSync }) => inSync);
-    expect(await findLive(stack, settings("shared", {}))).toBeUndefined();
+    expect(await findLive(stack, configMapManifest("shared", {}))).toBeUndefined();
   });
 
   test.concurrent("sync waits for a terminating pod, and then prunes what it used", async ({
@@ -109,7 +109,7 @@ describeReal("Pruning what pods use", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const { namespace } = stack;
-    await syncOnly(stack, deployment("web"), settings("shared", {}));
+    await syncOnly(stack, deployment("web"), configMapManifest("shared", {}));
     const pod = await admin().create({
       apiVersion: "v1",
       kind: "Pod",
@@ -118,17 +118,17 @@ describeReal("Pruning what pods use", () => {
     });
     await admin().delete(targetIn(namespace, pod));
     await commitOnly(stack, deployment("web"));
-    const synced = stack.sync();
+    const syncPromise = stack.sync();
     await stack.until("it is held", ({ orphans }) => orphans[0]?.action === "hold");
     await admin().patch(targetIn(namespace, pod), { merge: { metadata: { finalizers: null } } });
-    expect(await synced).toMatchObject({ inSync: true, orphans: [] });
+    expect(await syncPromise).toMatchObject({ inSync: true, orphans: [] });
   });
 
   test.concurrent("a stuck rollout holds only the ConfigMap that its pods mount", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    const [mounted, unused] = [settings("mounted", {}), settings("unused", {})];
+    const [mounted, unused] = [configMapManifest("mounted", {}), configMapManifest("unused", {})];
     await syncOnly(stack, web("web", configMapVolume("mounted")), mounted, unused);
     await commitOnly(stack, web("web", UNSCHEDULABLE));
     await passUntil(stack, "one orphan is left", ({ orphans }) => orphans.length === 1);
@@ -157,7 +157,7 @@ describeReal("Pruning what is replaced", () => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     await syncOnly(stack, service("web"), web("web"));
     await commitOnly(stack, service("web"), web("shop-web", UNSCHEDULABLE));
-    await untilHeld(stack, `its successor Deployment.apps/${stack.namespace}/shop-web`);
+    await untilOrphanHeld(stack, `its successor Deployment.apps/${stack.namespace}/shop-web`);
     await runPasses(stack, 3);
     expect(await findLive(stack, web("web"))).not.toHaveProperty("metadata.deletionTimestamp");
     await syncOnly(stack, service("web"), web("shop-web"));
@@ -189,7 +189,7 @@ describeReal("Pruning what is replaced", () => {
     await admin().patch(node, { merge: { metadata: { labels: { "test/node": "fake" } } } });
     await syncOnly(stack, service("web"), web("web", pod));
     await commitOnly(stack, service("web"), web("shop-web", pod));
-    const { objects } = await untilHeld(
+    const { objects } = await untilOrphanHeld(
       stack,
       `kubectl delete deployment.apps web --namespace ${namespace}`,
     );

@@ -15,7 +15,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -23,8 +23,8 @@ import { passUntil } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
-const KEPT = settings("kept", { a: "1" });
-const DROPPED = settings("dropped", { a: "1" });
+const KEPT = configMapManifest("kept", { a: "1" });
+const DROPPED = configMapManifest("dropped", { a: "1" });
 const DATABASE = deployment("database");
 const WEB = deployment("web", {
   metadata: { annotations: { "lockstep.dev/after": "Deployment.apps/database" } },
@@ -125,7 +125,7 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     const stack = await openSyncedStack(DATABASE, WEB);
     await deleteStateConfigMap(stack);
     await removeFromGit(stack, DATABASE, WEB);
-    const restartedStack = await openTestStack({ like: stack });
+    const restartedStack = await openTestStack({ reuseFrom: stack });
     expect(await restartedStack.sync()).toMatchObject({ inSync: true, orphans: [] });
     expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeUndefined();
   });
@@ -153,7 +153,10 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     const stack = await openSyncedStack(DROPPED, SECRET);
     await deleteStateConfigMap(stack);
     await removeFromGit(stack, DROPPED, SECRET);
-    const restartedStack = await openTestStack({ like: stack, user: await createRestrictedUser() });
+    const restartedStack = await openTestStack({
+      reuseFrom: stack,
+      user: await createRestrictedUser(),
+    });
     const status = await restartedStack.sync();
     // `refusals` is the status field that lists failed requests.
     expect([status.inSync, status.refusals, status.orphans]).toEqual([true, [], []]);
@@ -167,7 +170,7 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     expect(await admin().find(targetIn(stack.namespace, SECRET))).toBeDefined();
     expect(await inventoryKinds(restartedStack)).toContain("Secret");
     const asAdminBecause = "only a list of every kind clears the rebuilt inventory";
-    const adminStack = await openTestStack({ like: stack, asAdminBecause });
+    const adminStack = await openTestStack({ reuseFrom: stack, asAdminBecause });
     expect(await adminStack.sync()).toMatchObject({ inSync: true, orphans: [], lints: [] });
     expect(await admin().find(targetIn(stack.namespace, SECRET))).toBeUndefined();
     expect(await inventoryKinds(adminStack)).toEqual(["ConfigMap"]);
@@ -180,7 +183,7 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     await removeFromGit(stack, DROPPED);
     const mark = await auditMark();
     const asAdminBecause = "the rebuilt inventory would also name each kind that is forbidden";
-    const restartedStack = await openTestStack({ like: stack, asAdminBecause });
+    const restartedStack = await openTestStack({ reuseFrom: stack, asAdminBecause });
     const status = await passUntil(
       restartedStack,
       "it is held",
@@ -191,8 +194,8 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     ]);
     expect(status.orphans[0]?.reason).toContain(`*.${group} cannot be listed`);
     expect(await inventoryKinds(restartedStack)).toEqual([`*.${group}`, "ConfigMap"]);
-    const deletes = await auditSince(mark, { user: restartedStack.user.name, isWrite: true });
-    expect(deletes.filter(({ verb }) => verb === "delete")).toEqual([]);
+    const writes = await auditSince(mark, { user: restartedStack.user.name, isWrite: true });
+    expect(writes.filter(({ verb }) => verb === "delete")).toEqual([]);
     await admin().delete(targetOf(api));
     await passUntil(
       restartedStack,
@@ -216,7 +219,7 @@ describeReal("Pruning while an aggregated API is down", () => {
       },
     });
     await removeFromGit(stack, DROPPED);
-    const restartedStack = await openTestStack({ like: stack });
+    const restartedStack = await openTestStack({ reuseFrom: stack });
     const status = await passUntil(
       restartedStack,
       "it is held",
@@ -246,7 +249,7 @@ describeReal("Pruning while an aggregated API is down", () => {
       },
     });
     const clock = movableClock();
-    const restartedStack = await openTestStack({ like: stack, clock });
+    const restartedStack = await openTestStack({ reuseFrom: stack, clock });
     await passUntil(restartedStack, "it is in sync", ({ inSync }) => inSync);
     for (let minutes = 0; minutes < 7; minutes += 1) {
       clock.move(MINUTE_MS);

@@ -11,14 +11,14 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const KEPT = settings("kept", { a: "1" });
-const ONE = settings("one", { a: "1" });
-const TWO = settings("two", { a: "1" });
+const KEPT = configMapManifest("kept", { a: "1" });
+const ONE = configMapManifest("one", { a: "1" });
+const TWO = configMapManifest("two", { a: "1" });
 
 async function removeFromGit(stack: TestStack, ...names: readonly string[]): Promise<void> {
   await stack.commit(Object.fromEntries(names.map((name) => [`configmap-${name}.yaml`, null])));
@@ -44,23 +44,23 @@ async function writesOf(stack: TestStack, mark: number): Promise<readonly AuditE
 describeReal("Pruning with several stacks in one agent", () => {
   test("a sync or plan of one stack reads the other repositories to find moved objects", async () => {
     // Stacks that share `agentStacks` belong to one agent.
-    const family = await makeStackPair();
-    const shop = await openFirst(family);
+    const agentStacks = await makeStackPair();
+    const shop = await openFirst(agentStacks);
     await shop.commit(manifestFiles(KEPT, ONE, TWO));
     await shop.sync();
     const mark = await auditMark();
     await removeFromGit(shop, "one", "two");
-    await family.commitSecond(manifestFiles(TWO));
+    await agentStacks.commitSecond(manifestFiles(TWO));
     const expected = [
       { id: idIn(shop.namespace, ONE), action: "prune" },
       {
         id: idIn(shop.namespace, TWO),
         action: "keep",
-        reason: `it is moving to stack ${family.names[1]}`,
+        reason: `it is moving to stack ${agentStacks.names[1]}`,
       },
     ];
     expect((await shop.preview()).orphans).toMatchObject(expected);
-    const restartedStack = await openTestStack({ like: shop, family });
+    const restartedStack = await openTestStack({ reuseFrom: shop, agentStacks });
     expect(await restartedStack.sync()).toMatchObject({ inSync: true, orphans: [expected[1]] });
     expect((await writesOf(shop, mark)).map(({ verb, name }) => `${verb} ${name}`)).toEqual([
       "delete one",
@@ -85,12 +85,12 @@ describeReal("Pruning with several stacks in one agent", () => {
     await billing.commit(
       manifestFiles(deploymentUsing(undefined, { "test.lockstep.dev/ready": "never" })),
     );
-    const web = idIn(shop.namespace, deploymentUsing(undefined));
+    const webId = idIn(shop.namespace, deploymentUsing(undefined));
     await shop.until("its pods hold the prune", ({ orphans }) =>
       orphans.some(
         ({ reason }) =>
           reason ===
-          `waits for ${web} in stack ${billing.name}, which may use it until its rollout completes`,
+          `waits for ${webId} in stack ${billing.name}, which may use it until its rollout completes`,
       ),
     );
     expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
@@ -115,8 +115,8 @@ describeReal("Pruning with several stacks in one agent", () => {
       manifestFiles(deploymentUsing(undefined, { "test.lockstep.dev/ready-after": "1s" })),
     );
     const mark = await auditMark();
-    const all = await Promise.all([shop.sync(), billing.sync()]);
-    expect(all.map(({ inSync, orphans }) => [inSync, orphans])).toEqual([
+    const statuses = await Promise.all([shop.sync(), billing.sync()]);
+    expect(statuses.map(({ inSync, orphans }) => [inSync, orphans])).toEqual([
       [true, []],
       [true, []],
     ]);

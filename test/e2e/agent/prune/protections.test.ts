@@ -10,7 +10,7 @@ import {
   idIn,
   manifestFiles,
   service,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -22,14 +22,14 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const FLUX_PREFIX = "kustomize.toolkit.fluxcd.io";
 const ARGO_SYNC_OPTIONS = "argocd.argoproj.io/sync-options";
 const HELM_RESOURCE_POLICY = "helm.sh/resource-policy";
-const UNCHANGED = settings("stays", { a: "b" });
+const UNCHANGED = configMapManifest("stays", { a: "b" });
 
 function secret(name: string, annotations: JsonObject = {}): JsonObject {
   const metadata = { name, annotations };
   return { apiVersion: "v1", kind: "Secret", metadata, stringData: { key: "placeholder" } };
 }
 
-async function remove(stack: TestStack, ...objects: readonly JsonObject[]): Promise<string> {
+async function removeFromGit(stack: TestStack, ...objects: readonly JsonObject[]): Promise<string> {
   const files = Object.keys(manifestFiles(...objects));
   return stack.commit(Object.fromEntries(files.map((file) => [file, null])));
 }
@@ -41,7 +41,7 @@ async function existenceOf(stack: TestStack, objects: readonly JsonObject[]): Pr
 
 describeReal("Protections of other tools", () => {
   test("a keep annotation in Git protects an object although its apply was rejected, also after a restart", async () => {
-    const before = { ...settings("frozen", { a: "b" }), immutable: true };
+    const before = { ...configMapManifest("frozen", { a: "b" }), immutable: true };
     const after = withMetadata(
       { ...before, data: { a: "c" } },
       { annotations: { [HELM_RESOURCE_POLICY]: "keep" } },
@@ -51,9 +51,9 @@ describeReal("Protections of other tools", () => {
       await stack.commit(manifestFiles(UNCHANGED, object));
       await stack.sync();
     }
-    await remove(stack, after);
+    await removeFromGit(stack, after);
     for (let restarts = 0; restarts < 2; restarts += 1) {
-      stack = await openTestStack({ like: stack });
+      stack = await openTestStack({ reuseFrom: stack });
       expect((await stack.sync()).orphans).toMatchObject([{ action: "keep" }]);
     }
     expect(await existenceOf(stack, [before])).toEqual([true]);
@@ -65,19 +65,19 @@ describeReal("Protections of other tools", () => {
       { annotations: { [`${FLUX_PREFIX}/prune`]: "Disabled" } },
       { annotations: { [`${FLUX_PREFIX}/reconcile`]: "disabled" } },
       { annotations: { [`${FLUX_PREFIX}/ssa`]: "Ignore" } },
-    ].map((metadata, index) => settings(`kept-${index}`, { a: "b" }, metadata));
-    const needsConfirmation = settings(
+    ].map((metadata, index) => configMapManifest(`kept-${index}`, { a: "b" }, metadata));
+    const needsConfirmation = configMapManifest(
       "asking",
       { a: "b" },
       { annotations: { [ARGO_SYNC_OPTIONS]: "Prune=confirm" } },
     );
-    const plain = settings("plain", { a: "b" });
+    const plain = configMapManifest("plain", { a: "b" });
     const all = [...kept, needsConfirmation, plain];
     const stack = await openTestStack();
     await stack.commit(manifestFiles(UNCHANGED, ...all));
     await stack.sync();
 
-    const commit = await remove(stack, ...all);
+    const commit = await removeFromGit(stack, ...all);
     await stack.sync();
     expect(await existenceOf(stack, all)).toEqual([true, true, true, true, true, false]);
 
@@ -87,32 +87,35 @@ describeReal("Protections of other tools", () => {
   });
 
   test("a keep annotation set by hand survives reverts and commits, and prevents the prune", async () => {
-    const key = secret("master-key");
-    const options = secret("options", { [ARGO_SYNC_OPTIONS]: "ServerSideApply=true" });
+    const keySecret = secret("master-key");
+    const optionsSecret = secret("options", { [ARGO_SYNC_OPTIONS]: "ServerSideApply=true" });
     const stack = await openTestStack();
-    await stack.commit(manifestFiles(UNCHANGED, key, options));
+    await stack.commit(manifestFiles(UNCHANGED, keySecret, optionsSecret));
     await stack.sync();
-    const [first, second] = [targetIn(stack.namespace, key), targetIn(stack.namespace, options)];
-    await annotate(first, `${HELM_RESOURCE_POLICY}=keep`, "note=drift");
-    await annotate(second, `${ARGO_SYNC_OPTIONS}=ServerSideApply=true,Prune=false`);
-    await untilSeen(stack, first);
-    await untilSeen(stack, second);
+    const [keyTarget, optionsTarget] = [
+      targetIn(stack.namespace, keySecret),
+      targetIn(stack.namespace, optionsSecret),
+    ];
+    await annotate(keyTarget, `${HELM_RESOURCE_POLICY}=keep`, "note=drift");
+    await annotate(optionsTarget, `${ARGO_SYNC_OPTIONS}=ServerSideApply=true,Prune=false`);
+    await untilSeen(stack, keyTarget);
+    await untilSeen(stack, optionsTarget);
     await stack.sync();
     const labels = { tier: "b" };
     await stack.commit(
-      manifestFiles(withMetadata(key, { labels }), withMetadata(options, { labels })),
+      manifestFiles(withMetadata(keySecret, { labels }), withMetadata(optionsSecret, { labels })),
     );
     expect((await stack.sync()).inSync).toBe(true);
-    const live = await admin().get(first);
+    const live = await admin().get(keyTarget);
     expect([
       annotationOf(live, HELM_RESOURCE_POLICY),
       annotationOf(live, "note"),
       labelOf(live, "tier"),
     ]).toEqual(["keep", undefined, "b"]);
 
-    await remove(stack, key, options);
+    await removeFromGit(stack, keySecret, optionsSecret);
     await stack.sync();
-    expect(await existenceOf(stack, [key, options])).toEqual([true, true]);
+    expect(await existenceOf(stack, [keySecret, optionsSecret])).toEqual([true, true]);
   });
 
   test("a take-over removes the other tool's tracking metadata, but not its prune protections", async () => {
@@ -123,7 +126,9 @@ describeReal("Protections of other tools", () => {
     };
     const labels = { [`${FLUX_PREFIX}/prune`]: "disabled" };
     const metadata = { namespace: stack.namespace, annotations, labels };
-    await admin().apply(settings("stays", { a: "old" }, metadata), { as: "kustomize-controller" });
+    await admin().apply(configMapManifest("stays", { a: "old" }, metadata), {
+      as: "kustomize-controller",
+    });
     await stack.commit(manifestFiles(UNCHANGED));
     expect((await stack.sync()).inSync).toBe(true);
     const live = await admin().get(targetIn(stack.namespace, UNCHANGED));
@@ -181,18 +186,22 @@ describeReal("Progressive delivery", () => {
     );
     expect.soft(tiers).toEqual([0, 0, 1]);
 
-    const written = {
+    const controllerFields = {
       metadata: { annotations: { "rollout.argoproj.io/workload-generation": "1" } },
       spec: { restartAt: "2030-01-31T18:00:00Z" },
     };
-    await admin().patch(target, { merge: { spec: written.spec } }, { as: "kubectl-argo-rollouts" });
-    const { metadata } = written;
+    await admin().patch(
+      target,
+      { merge: { spec: controllerFields.spec } },
+      { as: "kubectl-argo-rollouts" },
+    );
+    const { metadata } = controllerFields;
     await admin().patch(target, { merge: { metadata } }, { as: "rollouts-controller" });
     await untilSeen(stack, target);
-    await remove(stack, ...dependencies);
+    await removeFromGit(stack, ...dependencies);
     await runPasses(stack, 2);
     const { orphans } = await stack.pass();
-    expect.soft(await admin().get(target)).toMatchObject(written);
+    expect.soft(await admin().get(target)).toMatchObject(controllerFields);
     expect.soft(await existenceOf(stack, dependencies)).toEqual([true, true]);
     const reason = expect.stringContaining("till, which depends on it in Git");
     expect(orphans).toMatchObject([{ reason }, { reason }]);

@@ -9,7 +9,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -17,7 +17,7 @@ import { patchAsForeignManager } from "../../../support/ownership/protected-fiel
 import { passUntil } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const KEPT = settings("kept", { a: "1" });
+const KEPT = configMapManifest("kept", { a: "1" });
 const DATABASE = deployment("database");
 const WEB = deployment("web", {
   metadata: { annotations: { "lockstep.dev/after": "Deployment.apps/database" } },
@@ -53,7 +53,7 @@ function deploymentUsing(name: string): ReturnType<typeof deployment> {
   return deployment("web", { pod: { containers: [{ name: "web", image: "web:1.0.0", envFrom }] } });
 }
 
-async function remove(stack: TestStack, ...files: readonly string[]): Promise<void> {
+async function removeFromGit(stack: TestStack, ...files: readonly string[]): Promise<void> {
   await stack.commit(Object.fromEntries(files.map((file) => [file, null])), "Drop it");
 }
 
@@ -61,7 +61,7 @@ describeReal("Prune", () => {
   test("dropped objects are deleted with preconditions and with their pods, dependents first", async () => {
     const stack = await openSyncedStack();
     const mark = await auditMark();
-    await remove(stack, "deployment-database.yaml", "deployment-web.yaml");
+    await removeFromGit(stack, "deployment-database.yaml", "deployment-web.yaml");
     const status = await stack.sync();
     expect(await deletesSince(stack, mark)).toEqual([
       'web "Foreground" resourceVersion+uid',
@@ -78,7 +78,7 @@ describeReal("Prune", () => {
     const stack = await openSyncedStack();
     const web = targetIn(stack.namespace, WEB);
     await patchAsForeignManager(web, { metadata: { finalizers: ["example.com/hold"] } });
-    await remove(stack, "deployment-database.yaml", "deployment-web.yaml");
+    await removeFromGit(stack, "deployment-database.yaml", "deployment-web.yaml");
     const { orphans } = await passUntil(stack, "web is being deleted", (status) =>
       status.orphans.some(({ reason }) => reason.includes("example.com/hold")),
     );
@@ -98,11 +98,11 @@ describeReal("Prune", () => {
 
   test("a ConfigMap is pruned after the change that stops using it has rolled out", async () => {
     const stack = await openTestStack();
-    await stack.commit(manifestFiles(settings("one", { a: "1" }), deploymentUsing("one")));
+    await stack.commit(manifestFiles(configMapManifest("one", { a: "1" }), deploymentUsing("one")));
     await stack.sync();
     const mark = await auditMark();
     await stack.commit({
-      ...manifestFiles(settings("two", { a: "2" }), deploymentUsing("two")),
+      ...manifestFiles(configMapManifest("two", { a: "2" }), deploymentUsing("two")),
       "configmap-one.yaml": null,
     });
     await stack.sync();
@@ -120,18 +120,18 @@ describeReal("Prune", () => {
   test("a prune above the limit waits until a commit trailer confirms it", async () => {
     const stack = await openTestStack();
     const configMaps = Array.from({ length: 12 }, (_, index) =>
-      settings(`s${index + 10}`, { a: "1" }),
+      configMapManifest(`s${index + 10}`, { a: "1" }),
     );
     await stack.commit(manifestFiles(KEPT, ...configMaps));
     await stack.sync();
     const mark = await auditMark();
-    const dropped = Object.fromEntries(
+    const deletedFiles = Object.fromEntries(
       Object.keys(manifestFiles(...configMaps)).map((file) => [file, null]),
     );
-    await stack.commit(dropped, "Drop them");
-    const held = await stack.sync();
-    expect(held.orphans.map(({ action }) => action)).toEqual(configMaps.map(() => "hold"));
-    expect(held.orphans[0]?.reason).toContain("prune limit exceeded (12 objects of 13)");
+    await stack.commit(deletedFiles, "Drop them");
+    const heldStatus = await stack.sync();
+    expect(heldStatus.orphans.map(({ action }) => action)).toEqual(configMaps.map(() => "hold"));
+    expect(heldStatus.orphans[0]?.reason).toContain("prune limit exceeded (12 objects of 13)");
     expect(await deletesSince(stack, mark)).toEqual([]);
     await stack.commit(
       { "note.md": "yes" },
@@ -144,30 +144,35 @@ describeReal("Prune", () => {
     const suffix = randomBytes(4).toString("hex");
     const names = [`from-${suffix}`, `to-${suffix}`];
     // Stacks that share `agentStacks` belong to one agent.
-    const family = { names, registry: new StackRegistry() };
-    const from = await openTestStack({ name: names[0] ?? "", family });
-    const { namespace, agentNamespace } = from;
-    const to = await openTestStack({ name: names[1] ?? "", namespace, agentNamespace, family });
-    const other = settings("other", { a: "1" });
-    await from.commit(manifestFiles(KEPT, other));
-    await to.commit({ "note.md": "nothing yet" });
-    await from.pass();
-    await to.pass();
-    await from.sync();
+    const agentStacks = { names, registry: new StackRegistry() };
+    const sourceStack = await openTestStack({ name: names[0] ?? "", agentStacks });
+    const { namespace, agentNamespace } = sourceStack;
+    const destinationStack = await openTestStack({
+      name: names[1] ?? "",
+      namespace,
+      agentNamespace,
+      agentStacks,
+    });
+    const other = configMapManifest("other", { a: "1" });
+    await sourceStack.commit(manifestFiles(KEPT, other));
+    await destinationStack.commit({ "note.md": "nothing yet" });
+    await sourceStack.pass();
+    await destinationStack.pass();
+    await sourceStack.sync();
     const uid = uidOf(await admin().get(targetIn(namespace, KEPT)));
     const mark = await auditMark();
-    await remove(from, "configmap-kept.yaml");
-    await to.commit(manifestFiles(KEPT));
-    await from.pass();
-    await passUntil(to, "it is taken over", ({ inSync }) => inSync);
-    const status = await from.sync();
+    await removeFromGit(sourceStack, "configmap-kept.yaml");
+    await destinationStack.commit(manifestFiles(KEPT));
+    await sourceStack.pass();
+    await passUntil(destinationStack, "it is taken over", ({ inSync }) => inSync);
+    const status = await sourceStack.sync();
     expect([status.inSync, status.orphans]).toEqual([true, []]);
     const moved = await admin().get(targetIn(namespace, KEPT));
     expect([uidOf(moved), textAt(moved, "metadata", "labels", "lockstep.dev/stack")]).toEqual([
       uid,
       names[1],
     ]);
-    expect(await deletesSince(from, mark)).toEqual([]);
+    expect(await deletesSince(sourceStack, mark)).toEqual([]);
   });
 
   test("an invalid commit deletes nothing", async () => {
@@ -193,14 +198,14 @@ describeReal("Prune", () => {
         storageClassName: "none",
       },
     };
-    const disabled = withMetadata(settings("disabled", {}), {
+    const disabled = withMetadata(configMapManifest("disabled", {}), {
       annotations: { "lockstep.dev/prune": "disabled" },
     });
     await stack.commit(manifestFiles(KEPT, claim, disabled));
     await passUntil(stack, "all is applied", ({ objects }) =>
       objects.every(({ appliedRevision }) => appliedRevision !== ""),
     );
-    await remove(stack, "persistentvolumeclaim-data.yaml", "configmap-disabled.yaml");
+    await removeFromGit(stack, "persistentvolumeclaim-data.yaml", "configmap-disabled.yaml");
     const { orphans, inSync } = await stack.sync();
     expect(orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([
       `keep ${idIn(stack.namespace, disabled)}`,

@@ -9,7 +9,7 @@ import type { ObjectId } from "../../../../src/core/model/object/object-id.ts";
 import { type Random, seededRandom } from "../../../property/simulation/random.ts";
 import { nameOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { service, settings } from "../../../support/manifests/kube-manifests.ts";
+import { service, configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
@@ -18,7 +18,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 import { commitOnly } from "../../../support/stack/whole-commits.ts";
 
 const SEEDS = Array.from({ length: suiteSize({ sample: 1, soak: 80 }) }, (_, seed) => seed);
-const COMMITS = 5;
+const COMMIT_COUNT = 5;
 
 /** One commit: a Deployment behind a Service, and a CronJob, each with a hashed ConfigMap. */
 interface Commit {
@@ -40,10 +40,10 @@ function nextCommit(before: Commit, random: Random): Commit {
   };
 }
 
-function podSpec(config: string, health: Commit["health"]): JsonObject {
+function podSpec(configMapName: string, health: Commit["health"]): JsonObject {
   return {
     containers: [{ name: "main", image: health === "crashing" ? "web:crash-1" : "web:stable" }],
-    volumes: [{ name: "config", configMap: { name: config } }],
+    volumes: [{ name: "config", configMap: { name: configMapName } }],
     ...(health === "pending" && { nodeSelector: { pool: "none" } }),
   };
 }
@@ -56,8 +56,8 @@ function manifestsOf({ name, health, webHash, jobHash }: Commit): readonly JsonO
   };
   return [
     service("web"),
-    settings(`web-${webHash}`, {}),
-    settings(`job-${jobHash}`, {}),
+    configMapManifest(`web-${webHash}`, {}),
+    configMapManifest(`job-${jobHash}`, {}),
     {
       apiVersion: "apps/v1",
       kind: "Deployment",
@@ -107,11 +107,12 @@ async function findUnsafeDeletes({ kind, namespace, name }: ObjectId): Promise<r
       .filter((pod) => textAt(pod, "spec", "volumes", 0, "configMap", "name") === name)
       .map((pod) => `${name} is deleted while ${nameOf(pod)} uses it`);
   }
-  const serving = pods
+  const servingDeployments = pods
     .filter((pod) => isReady(pod) && textAt(pod, "metadata", "deletionTimestamp") === undefined)
     .flatMap((pod) => textAt(pod, "metadata", "labels", "name") ?? []);
-  const isLast = serving.length > 0 && serving.every((each) => each === name);
-  return isLast ? [`${name} is deleted while only its pods serve`] : [];
+  const isOnlyServingDeployment =
+    servingDeployments.length > 0 && servingDeployments.every((each) => each === name);
+  return isOnlyServingDeployment ? [`${name} is deleted while only its pods serve`] : [];
 }
 
 describeReal("Random histories with crashing and pending pods, renames and hashed names", () => {
@@ -138,7 +139,7 @@ describeReal("Random histories with crashing and pending pods, renames and hashe
       };
       await commitOnly(stack, ...manifestsOf(commit));
       await stack.sync();
-      for (let remainingCommits = COMMITS; remainingCommits > 0; remainingCommits -= 1) {
+      for (let remainingCommits = COMMIT_COUNT; remainingCommits > 0; remainingCommits -= 1) {
         if (random.chance(0.6)) await startCronJobRun(stack);
         commit = {
           ...nextCommit(commit, random),

@@ -6,12 +6,12 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const KEPT = settings("kept", { a: "1" });
+const KEPT = configMapManifest("kept", { a: "1" });
 const DATABASE = deployment("database");
 const WEB = deployment("web", {
   metadata: { annotations: { "lockstep.dev/after": "Deployment.apps/database" } },
@@ -26,7 +26,7 @@ async function openSyncedStack(): Promise<TestStack> {
 
 async function openRenamedStack(stack: TestStack): Promise<TestStack> {
   const name = `${stack.name}-new`;
-  return openTestStack({ like: { ...stack, name }, config: [`renamedFrom: [${stack.name}]`] });
+  return openTestStack({ reuseFrom: { ...stack, name }, config: [`renamedFrom: [${stack.name}]`] });
 }
 
 /** The names of the objects that the agent deleted since the audit mark, in order. */
@@ -39,18 +39,22 @@ async function deletesSince(stack: TestStack, mark: number): Promise<readonly st
 
 describeReal("Pruning in a renamed stack", () => {
   test("dropped objects are pruned under the new name, and the others are relabelled in place", async () => {
-    const before = await openSyncedStack();
-    const keptUid = uidOf(await admin().get(targetIn(before.namespace, KEPT)));
-    await before.commit({ "deployment-database.yaml": null, "deployment-web.yaml": null });
+    const oldStack = await openSyncedStack();
+    const keptUid = uidOf(await admin().get(targetIn(oldStack.namespace, KEPT)));
+    await oldStack.commit({ "deployment-database.yaml": null, "deployment-web.yaml": null });
     const mark = await auditMark();
-    const after = await openRenamedStack(before);
-    expect(await after.sync()).toMatchObject({ inSync: true, orphans: [] });
-    expect(await deletesSince(after, mark)).toEqual(["web", "database", `lockstep-${before.name}`]);
-    expect(after.stack.state.current?.content.scope.kinds).toEqual(["ConfigMap"]);
-    const kept = await admin().get(targetIn(before.namespace, KEPT));
+    const renamedStack = await openRenamedStack(oldStack);
+    expect(await renamedStack.sync()).toMatchObject({ inSync: true, orphans: [] });
+    expect(await deletesSince(renamedStack, mark)).toEqual([
+      "web",
+      "database",
+      `lockstep-${oldStack.name}`,
+    ]);
+    expect(renamedStack.stack.state.current?.content.scope.kinds).toEqual(["ConfigMap"]);
+    const kept = await admin().get(targetIn(oldStack.namespace, KEPT));
     expect([uidOf(kept), textAt(kept, "metadata", "labels", "lockstep.dev/stack")]).toEqual([
       keptUid,
-      after.name,
+      renamedStack.name,
     ]);
   });
 });

@@ -15,7 +15,7 @@ import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import {
   idIn,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -29,7 +29,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
 const REPORT_INTERVAL_MS = 5 * 60_000;
-const COLOURS = settings("colours", { sky: "blue" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
 
 interface ReportingStack {
   readonly stack: TestStack;
@@ -54,9 +54,9 @@ async function openReportingStack(
 async function editConfigMap(
   { stack, target }: ReportingStack,
   data: JsonObject,
-  as = "painter",
+  manager = "painter",
 ): Promise<void> {
-  await admin().patch(target, { merge: { data } }, { as });
+  await admin().patch(target, { merge: { data } }, { as: manager });
   await untilSeen(stack, target);
   await stack.pass();
 }
@@ -122,10 +122,14 @@ describeReal("The drift report in the repository", () => {
   test.each(["observe", "enforce"])(
     "repeated drift creates no second commit (mode %s)",
     async (mode) => {
-      const enforced = await openReportingStack("a folder");
+      const enforcingFixture = await openReportingStack("a folder");
       const clock = movableClock();
-      const stack = await openTestStack({ like: enforced.stack, clock, config: [`mode: ${mode}`] });
-      const fixture = { ...enforced, clock, stack };
+      const stack = await openTestStack({
+        reuseFrom: enforcingFixture.stack,
+        clock,
+        config: [`mode: ${mode}`],
+      });
+      const fixture = { ...enforcingFixture, clock, stack };
       await stack.pass();
       await editConfigMap(fixture, { sky: "green" });
       const { commits } = await readReportBranch(stack);
@@ -228,7 +232,7 @@ describeReal("The drift report in the repository", () => {
     const { stack } = await openReportingStack("a folder", {
       config: ["reports: { path: notes }"],
     });
-    const stray = manifestFiles(settings("stray", { a: "1" }));
+    const stray = manifestFiles(configMapManifest("stray", { a: "1" }));
     const files = Object.entries(stray).map(
       ([path, text]) => [`notes/deep/${path}`, text] as const,
     );
@@ -237,7 +241,7 @@ describeReal("The drift report in the repository", () => {
     const status = await stack.preview();
     expect(status).toMatchObject({ inSync: true, problems: [], revision: stack.stack.source.tip });
     expect(planOf(status)).toEqual([`${idIn(stack.namespace, COLOURS)} keep`]);
-    const target = targetIn(stack.namespace, settings("stray", {}));
+    const target = targetIn(stack.namespace, configMapManifest("stray", {}));
     expect(await admin().find(target)).toBeUndefined();
   });
 });

@@ -10,7 +10,11 @@ import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-cl
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { summarizeEntries } from "../../../support/git/report-branch-content.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
@@ -18,7 +22,7 @@ import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
-const COLOURS = settings("colours", { sky: "blue" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
 const QUARTER_HOUR_MS = 900_000;
 const RETRY_MS = 30_000;
 
@@ -29,8 +33,8 @@ const RETRY_MS = 30_000;
 interface Fault {
   readonly fault: string;
   /** Starts the fault. `pid` is the agent's process id, or 0 if the agent runs inside the test. */
-  readonly begin: (outage: Outage, pid: number) => Promise<void>;
-  readonly end: (outage: Outage) => Promise<void>;
+  readonly inject: (outage: Outage, pid: number) => Promise<void>;
+  readonly repair: (outage: Outage) => Promise<void>;
   readonly errors: readonly string[];
 }
 
@@ -39,20 +43,20 @@ interface Outage extends GiteaStack {
   readonly reportBranch: string;
   /** Usable only while Gitea is running. */
   readonly clone: GiteaClone;
-  readonly agent: Awaited<ReturnType<GiteaFixture["gitea"]["admin"]["makeUser"]>>;
+  readonly agentAccount: Awaited<ReturnType<GiteaFixture["gitea"]["admin"]["makeUser"]>>;
 }
 
 const GITEA_STOPPED: Fault = {
   fault: "Gitea is stopped",
-  begin: async ({ forge }) => forge.gitea.stopServer(),
-  end: async ({ forge }) => forge.gitea.startServer(),
+  inject: async ({ forge }) => forge.gitea.stopServer(),
+  repair: async ({ forge }) => forge.gitea.startServer(),
   errors: ["report unreachable", "request unreachable", "source unreachable"],
 };
 
 const FULL_DISK: Fault = {
   fault: "the disk of the agent is full",
-  begin: async (_, pid) => limitFileSize(pid, "0"),
-  end: async () => undefined,
+  inject: async (_, pid) => limitFileSize(pid, "0"),
+  repair: async () => undefined,
   errors: [],
 };
 
@@ -60,20 +64,20 @@ const FAULTS: readonly Fault[] = [
   GITEA_STOPPED,
   {
     fault: "the token is revoked",
-    begin: async ({ forge, agent }) => forge.gitea.admin.revokeTokens(agent),
-    end: async (outage) =>
-      outage.setToken((await outage.forge.gitea.admin.renewToken(outage.agent)).token),
+    inject: async ({ forge, agentAccount }) => forge.gitea.admin.revokeTokens(agentAccount),
+    repair: async (outage) =>
+      outage.setToken((await outage.forge.gitea.admin.renewToken(outage.agentAccount)).token),
     errors: ["report unauthorized", "request unauthorized", "source unauthorized"],
   },
   {
     fault: "the report branch is protected",
-    begin: async ({ person, repository, reportBranch }) => {
+    inject: async ({ ownerClient, repository, reportBranch }) => {
       const rule = { rule_name: reportBranch, enable_push: false };
-      await person.request("POST", `/repos/${repository}/branch_protections`, rule);
+      await ownerClient.request("POST", `/repos/${repository}/branch_protections`, rule);
     },
-    end: async ({ person, repository, reportBranch }) => {
+    repair: async ({ ownerClient, repository, reportBranch }) => {
       const name = encodeURIComponent(reportBranch);
-      await person.request("DELETE", `/repos/${repository}/branch_protections/${name}`);
+      await ownerClient.request("DELETE", `/repos/${repository}/branch_protections/${name}`);
     },
     errors: ["report push-refused"],
   },
@@ -86,35 +90,35 @@ describeReal("Report outages on Gitea", () => {
     const giteaStack = await openGiteaStack(gitea(), options);
     const clone = await openGiteaClone(gitea(), giteaStack.repository);
     await clone.push("main", manifestFiles(COLOURS));
-    const agent = await gitea().gitea.admin.makeUser(`agent-${giteaStack.stack.name}`);
-    const collaboratorPath = `/repos/${giteaStack.repository}/collaborators/${agent.user}`;
-    await giteaStack.person.request("PUT", collaboratorPath, { permission: "write" });
-    await giteaStack.setToken(agent.token);
+    const agentAccount = await gitea().gitea.admin.makeUser(`agent-${giteaStack.stack.name}`);
+    const collaboratorPath = `/repos/${giteaStack.repository}/collaborators/${agentAccount.user}`;
+    await giteaStack.ownerClient.request("PUT", collaboratorPath, { permission: "write" });
+    await giteaStack.setToken(agentAccount.token);
     const reportBranch = `lockstep/test/${giteaStack.stack.name}`;
-    return { ...giteaStack, forge: gitea(), clone, agent, reportBranch };
+    return { ...giteaStack, forge: gitea(), clone, agentAccount, reportBranch };
   }
 
   test.each(FAULTS.filter((fault) => IS_SOAK || fault !== GITEA_STOPPED))(
     "$fault for an hour: drift is reverted, the status has the error, and the report and pull request arrive once",
-    async ({ begin, end, errors }) => {
+    async ({ inject, repair, errors }) => {
       const clock = movableClock();
       const outage = await open({ clock });
       const { stack } = outage;
       await runPasses(stack, 2);
-      await begin(outage, 0);
+      await inject(outage, 0);
 
-      await edit(outage, { sky: "grey" });
+      await editAndRunPass(outage, { sky: "grey" });
       for (let quarter = 0; quarter < 4; quarter += 1) {
         clock.move(QUARTER_HOUR_MS);
         await passAndPublish(outage);
       }
-      await edit(outage, { sea: "green" });
+      await editAndRunPass(outage, { sea: "green" });
       clock.move(RETRY_MS);
       const status = await passAndPublish(outage);
       expect(await dataOf(outage)).toEqual({ sky: "blue" });
       // `refusals` is the status field that lists failed requests.
-      expect(refusalsOf(status)).toEqual(errors);
-      await end(outage);
+      expect(describeErrors(status)).toEqual(errors);
+      await repair(outage);
       clock.move(QUARTER_HOUR_MS);
       await passAndPublish(outage);
       const after = await passAndPublish(outage);
@@ -141,30 +145,30 @@ describeReal("Report outages on Gitea", () => {
       const outage = await open();
       const { stack, config } = outage;
       const agent = await startAgent(stack, { lines: config });
-      await untilStatus(outage, '"inSync":true');
+      await untilStatusContains(outage, '"inSync":true');
       await limitFileSize(agent.pid, "0");
       await patch(outage, { sky: "grey" });
       await eventually(
         "the drift is reverted",
         async () => textAt(await dataOf(outage), "sky") === "blue",
       );
-      await untilStatus(outage, "no-work-folder");
+      await untilStatusContains(outage, "no-work-folder");
       await limitFileSize(agent.pid, "unlimited");
       await eventually("the report is pushed", async () => (await commitsOf(outage)).length > 0, {
         timeoutMs: 50_000,
       });
-      await untilStatus(outage, '"pullRequest"');
+      await untilStatusContains(outage, '"pullRequest"');
       expect(await summarizePublished(outage)).toEqual(ONE_CHANGE_REPORTED);
     },
   );
 });
 
 /** Reverts drift during the fault, kills the agent, ends the fault, and starts a new agent. */
-async function runWithKill(outage: Outage, { begin, end }: Fault): Promise<readonly string[]> {
+async function runWithKill(outage: Outage, { inject, repair }: Fault): Promise<readonly string[]> {
   const { stack, config } = outage;
   const first = await startAgent(stack, { lines: config });
-  await untilStatus(outage, '"inSync":true');
-  await begin(outage, first.pid);
+  await untilStatusContains(outage, '"inSync":true');
+  await inject(outage, first.pid);
   await patch(outage, { sky: "grey" });
   await eventually(
     "the drift is reverted",
@@ -177,7 +181,7 @@ async function runWithKill(outage: Outage, { begin, end }: Fault): Promise<reado
   );
   await first.kill();
   await releaseLease(stack);
-  await end(outage);
+  await repair(outage);
 
   const second = await startAgent(stack, { lines: config });
 
@@ -198,7 +202,7 @@ async function releaseLease({ agentNamespace: namespace, name }: Outage["stack"]
 }
 
 /** Makes a kubectl edit, and runs a pass that finds it. */
-async function edit(outage: Outage, data: JsonObject): Promise<void> {
+async function editAndRunPass(outage: Outage, data: JsonObject): Promise<void> {
   await patch(outage, data);
   await untilSeen(outage.stack, targetIn(outage.stack.namespace, COLOURS));
   await passAndPublish(outage);
@@ -220,7 +224,7 @@ async function limitFileSize(pid: number, softLimit: string): Promise<void> {
   await promisify(execFile)("prlimit", [`--pid=${pid}`, `--fsize=${softLimit}:unlimited`]);
 }
 
-function refusalsOf({ refusals }: StackStatus): readonly string[] {
+function describeErrors({ refusals }: StackStatus): readonly string[] {
   return refusals
     .map(({ code, message }) => {
       if (message.startsWith("the drift report is queued: ")) return `report ${code}`;
@@ -236,8 +240,8 @@ async function dataOf({ stack }: Outage): Promise<JsonObject | undefined> {
   return isJsonObject(data) ? data : undefined;
 }
 
-async function untilStatus(outage: Outage, part: string): Promise<void> {
-  await untilState(outage, (data) => (textAt(data, "status.json") ?? "").includes(part));
+async function untilStatusContains(outage: Outage, substring: string): Promise<void> {
+  await untilState(outage, (data) => (textAt(data, "status.json") ?? "").includes(substring));
 }
 
 async function untilState({ stack }: Outage, check: (data: JsonObject) => boolean): Promise<void> {
@@ -275,7 +279,7 @@ async function summarizePublished(outage: Outage): Promise<readonly string[]> {
   const text = await clone.git(["show", `${reportBranch}:drift-reports/test/${stack.name}.json`]);
   const report: unknown = JSON.parse(text);
   const entries = isJsonObject(report) ? summarizeEntries(report) : [];
-  const pulls = await outage.pulls();
+  const pulls = await outage.listPullRequests();
   return [
     `${commits.length} commit`,
     ...entries.map((entry) => entry.split(" ")[1] ?? ""),

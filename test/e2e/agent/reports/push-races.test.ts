@@ -5,7 +5,11 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { summarizeEntries } from "../../../support/git/report-branch-content.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { startInterposingProxy } from "../../../support/network/interposing-proxy.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
@@ -14,11 +18,11 @@ import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
-const COLOURS = settings("colours", { sky: "blue" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
 const FILES = manifestFiles(COLOURS);
 const REPORT_INTERVAL_MS = 1_000;
 const RETRY_MS = 30_000;
-const RACES = 5;
+const RACE_COUNT = 5;
 const ROUNDS = suiteSize({ sample: 2, soak: 20 });
 
 interface ReportingStack extends GiteaStack {
@@ -41,10 +45,13 @@ describeReal("Drift reports on Gitea", () => {
     return { ...giteaStack, clock, clone, reportBranch };
   }
 
-  async function openWithManifests(through?: string): Promise<ReportingStack> {
-    const at = await gitea().makeRepository();
-    await (await openGiteaClone(gitea(), at)).push("main", FILES);
-    return open({ at, ...(through === undefined ? {} : { through }) });
+  async function openWithManifests(proxyUrl?: string): Promise<ReportingStack> {
+    const repository = await gitea().makeRepository();
+    await (await openGiteaClone(gitea(), repository)).push("main", FILES);
+    return open({
+      existingRepository: repository,
+      ...(proxyUrl === undefined ? {} : { gitProxyUrl: proxyUrl }),
+    });
   }
 
   test.each(
@@ -59,7 +66,10 @@ describeReal("Drift reports on Gitea", () => {
       const before = await linesOf(clone, ["rev-list", "--all", "--not", "main"]);
       const foreignCommits: string[] = [];
       proxy.before = async (request) => {
-        if (foreignCommits.length === RACES || !isRaceRequest(request, foreignCommits.length)) {
+        if (
+          foreignCommits.length === RACE_COUNT ||
+          !isRaceRequest(request, foreignCommits.length)
+        ) {
           return;
         }
         foreignCommits.push(
@@ -69,7 +79,7 @@ describeReal("Drift reports on Gitea", () => {
 
       await causeReportedDrift(fixture, "raced");
 
-      expect(foreignCommits).toHaveLength(RACES);
+      expect(foreignCommits).toHaveLength(RACE_COUNT);
       const [newest, ...older] = await linesOf(clone, ["rev-list", reportBranch]);
       expect(older).toEqual([...foreignCommits.toReversed(), ...before]);
       expect(await linesOf(clone, ["rev-list", "--merges", reportBranch])).toEqual([]);
@@ -78,7 +88,7 @@ describeReal("Drift reports on Gitea", () => {
         ...reportPathsOf(fixture),
         ...foreignCommits.map((_, index) => `notes/${index}.md`),
       ]);
-      expect(summarizeEntries(await reportOf(fixture))).toContain(entryOf("raced"));
+      expect(summarizeEntries(await reportOf(fixture))).toContain(expectedEntry("raced"));
       await clone.git(["fsck", "--strict"]);
       // `refusals` is the status field that lists failed requests.
       expect((await fixture.pass()).refusals).toEqual([]);
@@ -100,13 +110,13 @@ describeReal("Drift reports on Gitea", () => {
       expect(older).toEqual([foreignCommit]);
       expect(await pathsChangedBy(clone, newest ?? "")).toEqual(reportPathsOf(fixture));
       expect(await clone.git(["show", `${reportBranch}:README.md`])).toBe("begun anew");
-      expect(summarizeEntries(await reportOf(fixture))).toContain(entryOf("second"));
+      expect(summarizeEntries(await reportOf(fixture))).toContain(expectedEntry("second"));
 
       await clone.deleteBranch(reportBranch);
       await causeReportedDrift(fixture, "third");
 
       expect(await linesOf(clone, ["rev-list", reportBranch])).toHaveLength(1);
-      expect(summarizeEntries(await reportOf(fixture))).toContain(entryOf("third"));
+      expect(summarizeEntries(await reportOf(fixture))).toContain(expectedEntry("third"));
       expect((await fixture.pass()).refusals).toEqual([]);
     },
   );
@@ -118,7 +128,7 @@ describeReal("Drift reports on Gitea", () => {
     const before = await linesOf(clone, ["rev-list", reportBranch]);
     const rewritten = await clone.push(
       "main",
-      manifestFiles(settings("colours", { sky: "red" })),
+      manifestFiles(configMapManifest("colours", { sky: "red" })),
       "none",
     );
 
@@ -139,15 +149,21 @@ describeReal("Drift reports on Gitea", () => {
 
   test.each(suiteSize({ sample: ["one branch"], soak: ["one branch", "separate branches"] }))(
     "two clusters that report concurrently on %s lose no commit and make no merge",
-    async (kind) => {
-      const at = await gitea().makeRepository();
-      await (await openGiteaClone(gitea(), at)).push("main", FILES);
+    async (branchLayout) => {
+      const repository = await gitea().makeRepository();
+      await (await openGiteaClone(gitea(), repository)).push("main", FILES);
       const branch = "reports-of-all";
-      const shared = kind === "one branch" ? { reports: { branch } } : {};
+      const sharedBranchOptions = branchLayout === "one branch" ? { reports: { branch } } : {};
       const stacks = await Promise.all(
         ["east", "west"].map(async (clusterName) => {
-          const giteaStack = await open({ at, clusterName, ...shared });
-          return kind === "one branch" ? { ...giteaStack, reportBranch: branch } : giteaStack;
+          const giteaStack = await open({
+            existingRepository: repository,
+            clusterName,
+            ...sharedBranchOptions,
+          });
+          return branchLayout === "one branch"
+            ? { ...giteaStack, reportBranch: branch }
+            : giteaStack;
         }),
       );
 
@@ -175,7 +191,7 @@ describeReal("Drift reports on Gitea", () => {
         );
         const report = await reportOf(each, cluster);
         expect(report).toMatchObject({ cluster, stack: each.stack.name });
-        expect(summarizeEntries(report)).toContain(entryOf(`drift-${ROUNDS - 1}`));
+        expect(summarizeEntries(report)).toContain(expectedEntry(`drift-${ROUNDS - 1}`));
         expect(each.stack.stack.status.refusals).toEqual([]);
       }
     },
@@ -218,7 +234,7 @@ async function causeRepeatedDrift(fixture: ReportingStack): Promise<void> {
   }
 }
 
-function entryOf(key: string): string {
+function expectedEntry(key: string): string {
   return `ConfigMap/colours /data/${key} = "here" by painter: reverted`;
 }
 

@@ -9,21 +9,25 @@ import {
   hostRepository,
 } from "../../../support/git/hosted-repository.ts";
 import { readReportBranch, summarizeEntries } from "../../../support/git/report-branch-content.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
-const COLOURS = settings("colours", { sky: "blue" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
 const RETRY_MS = 30_000;
 
 /** A fault that makes a repository reject reports, and its repair. */
 interface Fault {
   readonly fault: string;
   readonly host: (typeof HOSTS)[number];
-  readonly begin: (repository: HostedRepository) => Promise<void>;
-  readonly end: (repository: HostedRepository) => Promise<void>;
+  readonly inject: (repository: HostedRepository) => Promise<void>;
+  readonly repair: (repository: HostedRepository) => Promise<void>;
   /** The codes of the expected errors in the status. */
   readonly errors: readonly string[];
 }
@@ -32,7 +36,7 @@ const FAULTS: readonly Fault[] = [
   {
     fault: "the token may only read",
     host: "an https server",
-    begin: async ({ server }) => {
+    inject: async ({ server }) => {
       if (server === undefined) return;
       server.intercept = (request, response) => {
         if (request.url?.includes("receive-pack") !== true) return false;
@@ -40,34 +44,34 @@ const FAULTS: readonly Fault[] = [
         return true;
       };
     },
-    end: repairServer,
+    repair: repairServer,
     errors: ["forbidden"],
   },
   {
     fault: "the server is down",
     host: "an https server",
-    begin: async ({ server }) => {
+    inject: async ({ server }) => {
       if (server === undefined) return;
       server.intercept = (_, response) => {
         response.destroy();
         return true;
       };
     },
-    end: repairServer,
+    repair: repairServer,
     errors: ["unreachable", "unreachable"],
   },
   {
     fault: "a Git server hook rejects the push",
     host: "an https server",
-    begin: async (repository) => repository.refusePushes("no reports on Fridays"),
-    end: async (repository) => repository.refusePushes(undefined),
+    inject: async (repository) => repository.refusePushes("no reports on Fridays"),
+    repair: async (repository) => repository.refusePushes(undefined),
     errors: ["push-refused"],
   },
   {
     fault: "the folder is gone",
     host: "a folder",
-    begin: async ({ folder }) => rename(folder, `${folder}.away`),
-    end: async ({ folder }) => rename(`${folder}.away`, folder),
+    inject: async ({ folder }) => rename(folder, `${folder}.away`),
+    repair: async ({ folder }) => rename(`${folder}.away`, folder),
     errors: ["not-found", "not-found"],
   },
 ];
@@ -79,14 +83,14 @@ async function repairServer({ server }: HostedRepository): Promise<void> {
 describeReal("A repository that rejects drift reports", () => {
   test.each(FAULTS)(
     "drift is reverted, the status has the error, and the report arrives in one commit after the repair ($fault)",
-    async ({ host, begin, end, errors }) => {
+    async ({ host, inject, repair, errors }) => {
       const repository = await hostRepository(host);
       const clock = movableClock();
       const { folder, source } = repository;
       const stack = await openTestStack({ repository: folder, source, clock });
       await stack.commit(manifestFiles(COLOURS));
       await runPasses(stack, 2);
-      await begin(repository);
+      await inject(repository);
 
       await editConfigMap(stack, { sky: "green" });
       await editConfigMap(stack, { sea: "grey" });
@@ -100,7 +104,7 @@ describeReal("A repository that rejects drift reports", () => {
       expect(status.refusals.map(({ message }) => message)).toContainEqual(
         expect.stringMatching(/^the drift report is queued: /),
       );
-      await end(repository);
+      await repair(repository);
       clock.move(RETRY_MS);
       await passAndPublish(stack);
 

@@ -6,7 +6,7 @@ import { explainUnadopted } from "../../../../src/core/report/messages/adoption.
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
-import { settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { IS_SOAK } from "../../../support/runner/soak.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
@@ -25,11 +25,14 @@ const FILES = {
 describeReal("Drift of overlays and charts on Gitea", () => {
   const gitea = useGitea();
 
-  async function open(lines = ["helm: { releaseName: shop }"], files = {}): Promise<GiteaStack> {
-    const giteaStack = await openGiteaStack(gitea(), { lines });
+  async function open(
+    configLines = ["helm: { releaseName: shop }"],
+    files = {},
+  ): Promise<GiteaStack> {
+    const giteaStack = await openGiteaStack(gitea(), { configLines });
     await giteaStack.commit({ ...FILES, ...files });
     await giteaStack.pass();
-    const observer = await giteaStack.reopen([...lines, "mode: observe"]);
+    const observer = await giteaStack.reopen([...configLines, "mode: observe"]);
     await observer.pass();
     return observer;
   }
@@ -39,7 +42,7 @@ describeReal("Drift of overlays and charts on Gitea", () => {
     for (const name of ["built-colours", "shop-app", "plain"]) {
       await edit(giteaStack, name, { value: "grey" });
     }
-    expect((await untilProposed(giteaStack)).title).toMatch(/^Adopt 3 changes/);
+    expect((await untilPullRequest(giteaStack)).title).toMatch(/^Adopt 3 changes/);
     expect(await editedFiles(giteaStack)).toEqual([
       // Each file with its numbers of added and removed lines.
       "chart/values.yaml +1 -1",
@@ -47,12 +50,12 @@ describeReal("Drift of overlays and charts on Gitea", () => {
       "prod/kustomization.yaml +11 -0",
     ]);
 
-    await giteaStack.person.merge(giteaStack.repository, 1);
+    await giteaStack.ownerClient.merge(giteaStack.repository, 1);
 
     expect((await findDifferences(giteaStack.stack.stack)).differences).toEqual([]);
-    const enforcing = await giteaStack.reopen(["helm: { releaseName: shop }"]);
-    await enforcing.pass();
-    expect((await findDifferences(enforcing.stack.stack)).differences).toEqual([]);
+    const enforcingStack = await giteaStack.reopen(["helm: { releaseName: shop }"]);
+    await enforcingStack.pass();
+    expect((await findDifferences(enforcingStack.stack.stack)).differences).toEqual([]);
   });
 
   test.runIf(IS_SOAK)(
@@ -60,7 +63,7 @@ describeReal("Drift of overlays and charts on Gitea", () => {
     async () => {
       const giteaStack = await open();
       await edit(giteaStack, "fixed", { value: "grey" });
-      const { title, body } = await untilProposed(giteaStack);
+      const { title, body } = await untilPullRequest(giteaStack);
       expect(title).toMatch(/^Report 1 change/);
       expect(body).toContain(`${explainUnadopted("no-value")} (\`chart/templates/fixed.yaml\`)`);
       expect(await editedFiles(giteaStack)).toEqual([]);
@@ -72,12 +75,12 @@ describeReal("Drift of overlays and charts on Gitea", () => {
     const folder = await folderWith({ "plain.yaml": `password: ${password}\n` });
     await runTool("age-keygen", "-o key", folder);
     const recipient = (await runTool("age-keygen", "-y key", folder)).trim();
-    const lines = [
+    const configLines = [
       "helm: { releaseName: shop, valuesFiles: [prod.yaml, secret.yaml] }",
       `decryption: { ageKeyFile: ${join(folder, "key")} }`,
       `substitute: { vars: { DOMAIN: ${domain} } }`,
     ];
-    const giteaStack = await open(lines, {
+    const giteaStack = await open(configLines, {
       "chart/prod.yaml": "",
       "chart/secret.yaml": await runTool("sops", `--encrypt --age ${recipient} plain.yaml`, folder),
       "chart/templates/login.yaml": configMap("login", "{{ .Values.password }}"),
@@ -92,7 +95,7 @@ describeReal("Drift of overlays and charts on Gitea", () => {
     await edit(giteaStack, "plain", { value: password, pasted: domain });
     await edit(giteaStack, "shop-app", { value: "welcome" });
 
-    const { body } = await untilProposed(giteaStack);
+    const { body } = await untilPullRequest(giteaStack);
 
     expect(body).toContain("Not included: 5 more differences");
     expect(await editedFiles(giteaStack)).toEqual([
@@ -122,16 +125,16 @@ async function edit({ stack }: GiteaStack, name: string, data: JsonObject): Prom
     "-n",
     stack.namespace,
   ]);
-  await untilSeen(stack, targetIn(stack.namespace, settings(name, {})));
+  await untilSeen(stack, targetIn(stack.namespace, configMapManifest(name, {})));
 }
 
 /** Waits until the pull request includes the drift report, and returns it. */
-async function untilProposed(
+async function untilPullRequest(
   giteaStack: GiteaStack,
 ): Promise<{ readonly title: string; readonly body: string }> {
   return eventually("a pull request with the report", async () => {
     await giteaStack.pass();
-    const [pull] = await giteaStack.pulls();
+    const [pull] = await giteaStack.listPullRequests();
     return pull !== undefined && (await giteaStack.diffOf(1)).some(isReport) ? pull : undefined;
   });
 }

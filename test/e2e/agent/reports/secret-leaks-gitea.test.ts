@@ -11,7 +11,11 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
-import { deployment, manifestFiles, settings } from "../../../support/manifests/kube-manifests.ts";
+import {
+  deployment,
+  manifestFiles,
+  configMapManifest,
+} from "../../../support/manifests/kube-manifests.ts";
 import { freePorts } from "../../../support/real/free-ports.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
@@ -26,7 +30,7 @@ class PlantedSecrets {
   readonly live: Needle[] = [];
   readonly inGit: Needle[] = [];
 
-  text(name: string, needles = this.live): string {
+  generate(name: string, needles = this.live): string {
     const value = randomBytes(18).toString("hex");
     needles.push(...needlesOf(name, value));
     return value;
@@ -58,18 +62,21 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
       await untilStatus(pagePort, /"inSync":\s*(true|false)/);
       await eventually(
         "the first sync",
-        async () => (await giteaStack.person.statusesOf(repository, tip)).length > 0,
+        async () => (await giteaStack.ownerClient.statusesOf(repository, tip)).length > 0,
       );
       await causeDrift(stack.namespace, planted);
       const reportBranch = `lockstep/test/${stack.name}`;
       await eventually("all is reported", async () => {
-        const text = await objectsOf(clone, [reportBranch, "--not", "main"]);
+        const text = await dumpGitObjects(clone, [reportBranch, "--not", "main"]);
         return (
           DRIFT_CLASSES.every((kind) => text.includes(`"class": "${kind}"`)) &&
           text.includes("/data/note")
         );
       });
-      await eventually("a pull request", async () => (await giteaStack.pulls()).length > 0);
+      await eventually(
+        "a pull request",
+        async () => (await giteaStack.listPullRequests()).length > 0,
+      );
 
       const outputs = {
         page: await fetchText(pagePort, "/"),
@@ -78,11 +85,11 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
         log: agent.output(),
         ...(await readClusterOutputs(stack)),
         ...(await readForgeOutputs(giteaStack, clone)),
-        gitObjects: await objectsOf(clone, ["--all"]),
+        gitObjects: await dumpGitObjects(clone, ["--all"]),
       };
       const withoutMain = {
         ...outputs,
-        gitObjects: await objectsOf(clone, ["--all", "--not", "main"]),
+        gitObjects: await dumpGitObjects(clone, ["--all", "--not", "main"]),
       };
 
       expect(outputs.pulls).toContain("harmless");
@@ -116,12 +123,12 @@ function base64(text: string): string {
 
 function manifestsOf(planted: PlantedSecrets): readonly JsonObject[] {
   function inGit(name: string): string {
-    return planted.text(name, planted.inGit);
+    return planted.generate(name, planted.inGit);
   }
   return [
     ...DRIFT_CLASSES.map((name) => secret(name, { password: inGit(`${name} in Git`) })),
-    settings("links", { wiki: `https://bot:${inGit("URL in Git")}@wiki.example/` }),
-    settings("notes", { note: "old" }),
+    configMapManifest("links", { wiki: `https://bot:${inGit("URL in Git")}@wiki.example/` }),
+    configMapManifest("notes", { note: "old" }),
     deployment("web", {
       pod: {
         containers: [
@@ -177,12 +184,14 @@ async function causeDrift(namespace: string, planted: PlantedSecrets): Promise<v
       input: JSON.stringify(coownedSecret),
     },
   );
-  await patch("secret", "changed", { data: { password: base64(planted.text("changed by hand")) } });
-  await patch("secret", "added", { stringData: { more: planted.text("added by hand") } });
+  await patch("secret", "changed", {
+    data: { password: base64(planted.generate("changed by hand")) },
+  });
+  await patch("secret", "added", { stringData: { more: planted.generate("added by hand") } });
   await patch("secret", "removed", { data: { password: null } });
   await runKubectl(["delete", "secret", "missing", namespaceFlag]);
   const env = [
-    { name: "DB", value: `postgres://web:${planted.text("environment by hand")}@db/web` },
+    { name: "DB", value: `postgres://web:${planted.generate("environment by hand")}@db/web` },
   ];
   const spec = { template: { spec: { containers: [{ name: "web", env }] } } };
   await runKubectl([
@@ -193,10 +202,10 @@ async function causeDrift(namespace: string, planted: PlantedSecrets): Promise<v
     `--patch=${JSON.stringify({ spec })}`,
   ]);
   await patch("configmap", "links", {
-    metadata: { annotations: { seen: `Authorization: Bearer ${planted.text("bearer")}` } },
+    metadata: { annotations: { seen: `Authorization: Bearer ${planted.generate("bearer")}` } },
     data: {
-      wiki: `https://bot:${planted.text("URL by hand")}@wiki.example/?token=${planted.text("query")}`,
-      more: `see ftp://anna:${planted.text("added URL")}@files.example/`,
+      wiki: `https://bot:${planted.generate("URL by hand")}@wiki.example/?token=${planted.generate("query")}`,
+      more: `see ftp://anna:${planted.generate("added URL")}@files.example/`,
     },
   });
   await patch("configmap", "notes", { data: { note: "harmless" } });
@@ -238,9 +247,9 @@ async function readForgeOutputs(
   giteaStack: GiteaStack,
   clone: GiteaClone,
 ): Promise<Record<"pulls" | "comments" | "labels" | "statuses" | "diff", string>> {
-  const { person, repository } = giteaStack;
+  const { ownerClient, repository } = giteaStack;
   async function getJson(path: string): Promise<string> {
-    return JSON.stringify(await person.request("GET", `/repos/${repository}${path}`));
+    return JSON.stringify(await ownerClient.request("GET", `/repos/${repository}${path}`));
   }
   return {
     pulls: `${await getJson("/pulls?state=all")} ${await getJson("/pulls/1/files")}`,
@@ -251,16 +260,19 @@ async function readForgeOutputs(
   };
 }
 
-async function statusesOf({ person, repository }: GiteaStack, clone: GiteaClone): Promise<string> {
+async function statusesOf(
+  { ownerClient, repository }: GiteaStack,
+  clone: GiteaClone,
+): Promise<string> {
   const commits = (await clone.git(["rev-list", "--all"])).trim().split("\n");
   const outputs = await Promise.all(
-    commits.map(async (each) => person.statusesOf(repository, each)),
+    commits.map(async (each) => ownerClient.statusesOf(repository, each)),
   );
   return outputs.flat().join("\n");
 }
 
 /** Every Git object reachable from `refs` as text: commits, trees and files. */
-async function objectsOf(clone: GiteaClone, refs: readonly string[]): Promise<string> {
+async function dumpGitObjects(clone: GiteaClone, refs: readonly string[]): Promise<string> {
   const ids = (await clone.git(["rev-list", "--objects", ...refs]))
     .split("\n")
     .flatMap((line) => line.split(" ")[0] ?? [])

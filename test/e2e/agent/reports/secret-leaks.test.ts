@@ -5,7 +5,11 @@ import { git } from "../../../support/git/git-repository.ts";
 import { GIT_TOKEN, HOSTS, hostRepository } from "../../../support/git/hosted-repository.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -25,7 +29,7 @@ const PLANTED = {
 };
 
 const LOGIN = secret("login", { password: base64(PLANTED.inGit) });
-const LINKS = settings("links", { wiki: "https://wiki.example/" });
+const LINKS = configMapManifest("links", { wiki: "https://wiki.example/" });
 /** Two Secrets that the server rejects with errors that quote their values. */
 const INVALID_SECRETS = [
   secret("wrong-type", { token: [PLANTED.wrongType] }),

@@ -8,13 +8,17 @@ import { git } from "../../../support/git/git-repository.ts";
 import { HOSTS, hostRepository } from "../../../support/git/hosted-repository.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { makeSshKey, verifyCommit } from "../../../support/git/ssh-key.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
-const COLOURS = settings("colours", { sky: "blue" });
+const COLOURS = configMapManifest("colours", { sky: "blue" });
 const EMAIL = "bot@team.example";
 const RETRY_MS = 30_000;
 

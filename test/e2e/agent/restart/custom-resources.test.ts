@@ -10,7 +10,7 @@ import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 
-function portal(note: string): JsonObject {
+function portalSecret(note: string): JsonObject {
   return {
     apiVersion: "v1",
     kind: "Secret",
@@ -26,16 +26,18 @@ describeReal("Secrets named by custom resources", () => {
     const gateway = apicast("edge", { adminPortalCredentialsRef: { name: "portal" } });
     const stack = await openTestStack({ config: ["secrets: { window: 0s }"] });
     const { namespace } = stack;
-    const start = await auditMark();
-    await commitOnly(stack, gateway, portal("one"));
+    const initialMark = await auditMark();
+    await commitOnly(stack, gateway, portalSecret("one"));
     await stack.pass();
     expect(
       // `commitOnly` always adds the ConfigMap `kept`.
-      (await writesSince(stack, start)).map(({ name }) => name).filter((name) => name !== "kept"),
+      (await writesSince(stack, initialMark))
+        .map(({ name }) => name)
+        .filter((name) => name !== "kept"),
     ).toEqual(["portal", "edge"]);
     await reportReady(targetIn(namespace, gateway));
     await stack.sync();
-    const label = `source.lockstep.dev/${uidOf(await admin().get(targetIn(namespace, portal(""))))}`;
+    const label = `source.lockstep.dev/${uidOf(await admin().get(targetIn(namespace, portalSecret(""))))}`;
     expect(await findLive(stack, gateway)).toMatchObject({
       metadata: { generation: 1, labels: { [label]: "true" } },
     });
@@ -54,7 +56,7 @@ describeReal("Secrets named by custom resources", () => {
     });
 
     const mark = await auditMark();
-    await syncOnly(stack, gateway, portal("two"));
+    await syncOnly(stack, gateway, portalSecret("two"));
     expect((await writesSince(stack, mark)).map(({ name }) => name)).toEqual(["portal"]);
 
     await commitOnly(stack, gateway);
@@ -62,7 +64,7 @@ describeReal("Secrets named by custom resources", () => {
       { action: "hold", reason: expect.stringContaining("APIcast") },
     ]);
     await syncOnly(stack, apicast("edge", { replicas: 1 }));
-    expect(await findLive(stack, portal(""))).toBeUndefined();
+    expect(await findLive(stack, portalSecret(""))).toBeUndefined();
     expect(await findLive(stack, gateway)).not.toHaveProperty(["metadata", "labels", label]);
   });
 });

@@ -59,25 +59,25 @@ describeReal("Changes of ownership only", () => {
   test("an agent with a new manager name keeps the digests and restarts nothing", async () => {
     const stack = await openRestarted();
     const templates = await watchTemplates(stack.namespace, onTestFinished);
-    await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
     await rewriteManagedFields(stack, (entries) =>
       entries.map((entry) =>
         textAt(entry, "manager") === "lockstep" ? { ...entry, manager: "oldstep" } : entry,
       ),
     );
     const renamed = await openTestStack({
-      like: stack,
+      reuseFrom: stack,
       renamedFrom: ["oldstep"],
       config: ["secrets: { window: 300ms }"],
     });
     await passUntil(renamed, "it is in sync", ({ inSync }) => inSync);
     await untilNoWrites(renamed);
-    await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
     // Only the pod template that existed when the watch began, so no restart.
     expect(templates.count("web")).toBe(1);
     await setData(renamed, "db", { a: "three" });
     await passUntilRolled(renamed, [WEB], 3);
-    await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
     expect(templates.count("web")).toBe(2);
   });
 
@@ -96,14 +96,14 @@ describeReal("Changes of ownership only", () => {
   )("the pods do not restart when managedFields is $what", async ({ rewrite }) => {
     const stack = await openRestarted();
     const templates = await watchTemplates(stack.namespace, onTestFinished);
-    await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
     await rewriteManagedFields(stack, rewrite);
     await untilNoWrites(stack);
-    await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
     expect(templates.count("web")).toBe(1);
     await setData(stack, "db", { a: "three" });
     await passUntilRolled(stack, [WEB], 3);
-    await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
     expect(templates.count("web")).toBe(2);
   });
 });
@@ -116,13 +116,13 @@ describeReal("A foreign change to a Secret in Git", () => {
     await setData(stack, "db", { a: "two" });
     await admin().delete(targetIn(stack.namespace, WEB));
     const restartedStack = await openTestStack({
-      like: stack,
+      reuseFrom: stack,
       config: ["secrets: { window: 300ms }"],
     });
     await passUntil(restartedStack, "it is in sync", ({ inSync }) => inSync);
     await untilNoWrites(restartedStack);
     await runPasses(restartedStack, 2);
-    await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
     expect(templates.count("web")).toBe(2);
   });
 });

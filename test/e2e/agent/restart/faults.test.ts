@@ -255,10 +255,10 @@ async function untilSettled(state: TestState): Promise<void> {
 function isSettled({ stack: { stack } }: TestState): boolean {
   // `refusals` is the status field that lists failed requests.
   const { inSync, objects, refusals } = stack.status;
-  const isDue = objects.some(({ conditions }) =>
+  const isRestartDue = objects.some(({ conditions }) =>
     conditions.some(({ type }) => type === "RestartDue"),
   );
-  return inSync && !isDue && refusals.length === 0;
+  return inSync && !isRestartDue && refusals.length === 0;
 }
 
 async function replaceAgent(state: TestState): Promise<void> {
@@ -267,7 +267,7 @@ async function replaceAgent(state: TestState): Promise<void> {
   state.requests = numberRequests();
   const wrapCluster = state.requests.wrap;
   state.stack = await openTestStack({
-    like: killedStack,
+    reuseFrom: killedStack,
     clock,
     config: CONFIG,
     wrapCluster,
@@ -280,7 +280,7 @@ async function countTemplates({
   templates,
 }: TestState): Promise<ReadonlyMap<string, number>> {
   const counts = ["web", "api"].map(async (name): Promise<readonly [string, number]> => {
-    await templates.until(await admin().get(targetIn(stack.namespace, web(name, 0))));
+    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, web(name, 0))));
     return [name, templates.count(name)];
   });
   return new Map(await Promise.all(counts));

@@ -45,7 +45,7 @@ const ELASTICSEARCH = elasticObject(
   },
 );
 
-async function openWith(
+async function openWithManifests(
   manifests: readonly JsonObject[],
   ...config: readonly string[]
 ): Promise<TestStack> {
@@ -74,7 +74,7 @@ async function consumersOf(stack: TestStack): Promise<readonly string[]> {
 describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
   test("a custom kind restarts through the pod template at its configured path", async () => {
     await installThirdPartyCrd("Engine");
-    const stack = await openWith(
+    const stack = await openWithManifests(
       [ENGINE],
       "secrets: { window: 300ms, templates: [{ kind: Engine.machines.example, path: spec.machine.template }] }",
     );
@@ -97,7 +97,7 @@ describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
   test("Jobs, CronJobs, Elastic kinds and unconfigured custom kinds are not restarted, and those with a known pod template are listed as consumers", async () => {
     await installThirdPartyCrd("Engine");
     const others = [ENGINE, job("Job"), job("CronJob"), ELASTICSEARCH];
-    const stack = await openWith([WEB, ...others], "secrets: { window: 300ms }");
+    const stack = await openWithManifests([WEB, ...others], "secrets: { window: 300ms }");
     const mark = await auditMark();
     await setData(stack, "db", { a: "two" });
     await eventually("web rolls", async () => {

@@ -32,9 +32,9 @@ const WEB = secretConsumer("web", "db");
 const DB = secret("db", { password: "one" }, {});
 
 /** A wait that is longer than `secrets.window` of these stacks. */
-const WINDOW_MS = 400;
+const PAST_WINDOW_MS = 400;
 
-async function watchSecret({ namespace }: TestStack): Promise<void> {
+async function addWatchLabel({ namespace }: TestStack): Promise<void> {
   await admin().patch(
     { apiVersion: "v1", kind: "Secret", namespace, name: "db" },
     { merge: { metadata: { labels: WATCH_LABEL } } },
@@ -44,8 +44,8 @@ async function watchSecret({ namespace }: TestStack): Promise<void> {
 
 function restartDueMessage(stack: TestStack, { objects }: StackStatus): string {
   const web = objects.find(({ id }) => id === idIn(stack.namespace, WEB));
-  const due = web?.conditions.find(({ type }) => type === "RestartDue")?.message ?? "";
-  return due.replaceAll(stack.namespace, "shop");
+  const message = web?.conditions.find(({ type }) => type === "RestartDue")?.message ?? "";
+  return message.replaceAll(stack.namespace, "shop");
 }
 
 /**
@@ -58,7 +58,7 @@ async function watchAndChangeSecret(stack: TestStack): Promise<{
   readonly writes: readonly string[];
 }> {
   const mark = await auditMark();
-  await watchSecret(stack);
+  await addWatchLabel(stack);
   const id = idIn(stack.namespace, DB);
   await passUntil(stack, "the label is seen", () => isWatched(stack, id));
   await runPasses(stack, 1);
@@ -68,7 +68,7 @@ async function watchAndChangeSecret(stack: TestStack): Promise<{
     "it is reported",
     (each) => restartDueMessage(stack, each) !== "",
   );
-  const windowEndsAt = Date.now() + WINDOW_MS;
+  const windowEndsAt = Date.now() + PAST_WINDOW_MS;
   await passUntil(stack, "the window is over", () => Date.now() > windowEndsAt);
   await runPasses(stack, 2);
   const writes = (await writesSince(stack, mark)).map(summarizeEntry);
@@ -93,12 +93,12 @@ interface Row {
 }
 
 async function reopen(stack: TestStack, ...config: readonly string[]): Promise<TestStack> {
-  const next = await openTestStack({ like: stack, config: [SHORT_WINDOW, ...config] });
+  const next = await openTestStack({ reuseFrom: stack, config: [SHORT_WINDOW, ...config] });
   await runPasses(next, 2);
   return next;
 }
 
-async function annotate(stack: TestStack, mode: string): Promise<TestStack> {
+async function setModeAnnotation(stack: TestStack, mode: string): Promise<TestStack> {
   await stack.commit(
     manifestFiles(withMetadata(WEB, { annotations: { "lockstep.dev/mode": mode } })),
   );
@@ -120,12 +120,12 @@ const ROWS: readonly Row[] = [
   },
   {
     what: "the object is in mode observe",
-    stopEnforcing: async (stack) => annotate(stack, "observe"),
+    stopEnforcing: async (stack) => setModeAnnotation(stack, "observe"),
     reason: "in mode observe",
   },
   {
     what: "the object is create-only",
-    stopEnforcing: async (stack) => annotate(stack, "create-only"),
+    stopEnforcing: async (stack) => setModeAnnotation(stack, "create-only"),
     reason: "in mode create-only",
   },
   {

@@ -164,8 +164,10 @@ describeReal("restarts among other changes", () => {
       await stack.pass();
       return (await countRollouts(stack, slowDb)) === 2 ? true : undefined;
     });
-    const next = withMetadata(deployment("app", { spec: { replicas: 2 } }), { annotations: after });
-    await stack.commit(manifestFiles(slowDb, next));
+    const scaledApp = withMetadata(deployment("app", { spec: { replicas: 2 } }), {
+      annotations: after,
+    });
+    await stack.commit(manifestFiles(slowDb, scaledApp));
     const id = idIn(stack.namespace, app);
     await passUntil(stack, "app is held", () => stack.object(id)?.phase === "DelayingChanges");
     expect(blockersOf(stack, id)[0]).toMatch(/^Deployment\/db RollingOut /);

@@ -37,7 +37,7 @@ function statefulSetConsumer(name: string, updateStrategy: JsonObject): JsonObje
   return { ...base, kind: "StatefulSet", spec };
 }
 
-async function openWith(
+async function openWithManifests(
   manifests: readonly JsonObject[],
   config: readonly string[],
 ): Promise<TestStack> {
@@ -96,7 +96,10 @@ describeReal("Workloads that do not count toward rollAtOnce", () => {
     ),
   )("a workload that $what does not delay the restart of another", async ({ halted }) => {
     const web = secretConsumer("web", "y");
-    const stack = await openWith([halted, web], ["secrets: { window: 300ms, rollAtOnce: 1 }"]);
+    const stack = await openWithManifests(
+      [halted, web],
+      ["secrets: { window: 300ms, rollAtOnce: 1 }"],
+    );
     await untilPhase(stack, [web], "Ready");
     const before = await templateAnnotations(stack, halted);
     await setData(stack, "x", { a: "two" });
@@ -114,7 +117,7 @@ describeReal("Workloads that do not count toward rollAtOnce", () => {
 describeReal("A dependent of a restarting workload", () => {
   test("a target whose Secret changes in the same commit restarts before its dependent changes", async () => {
     const db = secretConsumer("db", "db");
-    const [app, next] = [1, 2].map((replicas) =>
+    const [app, scaledApp] = [1, 2].map((replicas) =>
       withMetadata(deployment("app", { spec: { replicas } }), {
         annotations: { "lockstep.dev/after": "Deployment.apps/db" },
       }),
@@ -129,7 +132,7 @@ describeReal("A dependent of a restarting workload", () => {
         }),
     });
     written.length = 0;
-    await stack.commit(manifestFiles(secret("db", { a: "two" }), db, next ?? {}));
+    await stack.commit(manifestFiles(secret("db", { a: "two" }), db, scaledApp ?? {}));
     await passUntilRolled(stack, [db], 2);
     await runPasses(stack, 3);
     expect(written).toEqual(["Secret/db", "Deployment/db", "Deployment/app"]);

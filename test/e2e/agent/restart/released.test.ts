@@ -54,9 +54,9 @@ async function openReleased(): Promise<TestStack> {
   await passUntil(stack, "it is off", ({ objects }) =>
     objects.every(({ phase }) => phase === "Skipped"),
   );
-  const leaving = stackToRelease(stack);
+  const releasedStack = stackToRelease(stack);
   const ref = { id: { ...idOf(WEB), namespace: stack.namespace }, apiVersion: "apps/v1" };
-  const options = { ...leaving.ports, ...ownershipOptions(leaving), isDryRun: false };
+  const options = { ...releasedStack.ports, ...ownershipOptions(releasedStack), isDryRun: false };
   expect(await releaseObject(ref, options)).toMatchObject({ outcome: "released" });
   expect(await baselineKeyPrefixes(stack)).toEqual([]);
   await runPasses(stack, 2);
@@ -76,8 +76,8 @@ describeReal("lockstep release of a workload that was restarted", () => {
     "releasing it and managing it again with $what restarts nothing, but the next change does",
     async ({ content }) => {
       const stack = await openReleased();
-      const initialDigests = await contentAnnotationKeys(stack, WEB);
-      expect([initialDigests.length, await countRollouts(stack, WEB)]).toEqual([1, 2]);
+      const initialAnnotationKeys = await contentAnnotationKeys(stack, WEB);
+      expect([initialAnnotationKeys.length, await countRollouts(stack, WEB)]).toEqual([1, 2]);
       await setData(stack, "db", { a: content });
       await untilSeen(stack, targetIn(stack.namespace, DB));
       await runPasses(stack, 2);
@@ -85,7 +85,7 @@ describeReal("lockstep release of a workload that was restarted", () => {
       await passUntil(stack, "it is managed again", ({ inSync }) => inSync);
       await runPasses(stack, 4);
       expect(await countRollouts(stack, WEB)).toBe(2);
-      expect(await contentAnnotationKeys(stack, WEB)).toEqual(initialDigests);
+      expect(await contentAnnotationKeys(stack, WEB)).toEqual(initialAnnotationKeys);
       expect(await baselineKeyPrefixes(stack)).toEqual([
         "lockstep.dev/seen-",
         "source.lockstep.dev/",
@@ -94,7 +94,7 @@ describeReal("lockstep release of a workload that was restarted", () => {
       await passUntilRolled(stack, [WEB], 3);
       await runPasses(stack, 3);
       expect(await countRollouts(stack, WEB)).toBe(3);
-      expect(await contentAnnotationKeys(stack, WEB)).toEqual(initialDigests);
+      expect(await contentAnnotationKeys(stack, WEB)).toEqual(initialAnnotationKeys);
       // Lockstep owns the annotation again, so the next rollout removes it once it is unused.
       await stack.commit(manifestFiles(deployment("web")));
       await passUntilRolled(stack, [WEB], 4);

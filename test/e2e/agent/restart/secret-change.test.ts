@@ -28,22 +28,24 @@ function workloadOfKind(
 }
 
 const WEB = secretConsumer("web", "db");
-const QUEUE = workloadOfKind("StatefulSet", "queue", podWithEnv(fromSecret("db")));
-const PROBE = workloadOfKind("DaemonSet", "probe", podWithEnv(fromSecret("db")));
-const OTHER = deployment("other");
+const STATEFUL_SET = workloadOfKind("StatefulSet", "queue", podWithEnv(fromSecret("db")));
+const DAEMON_SET = workloadOfKind("DaemonSet", "probe", podWithEnv(fromSecret("db")));
+const NON_CONSUMER = deployment("other");
 
 async function rolloutsOf(stack: TestStack): Promise<readonly number[]> {
-  return Promise.all([WEB, QUEUE, PROBE, OTHER].map(async (each) => countRollouts(stack, each)));
+  return Promise.all(
+    [WEB, STATEFUL_SET, DAEMON_SET, NON_CONSUMER].map(async (each) => countRollouts(stack, each)),
+  );
 }
 
 describeReal("the content of a Secret changes", () => {
   test("each consumer in its namespace rolls once, and no other workload does", async () => {
-    const workloads = [WEB, QUEUE, PROBE, OTHER];
+    const workloads = [WEB, STATEFUL_SET, DAEMON_SET, NON_CONSUMER];
     const stack = await openInSync(workloads, [secret("db", { password: "one" })]);
     const otherStack = await openInSync([WEB], [secret("db", { password: "one" })]);
     expect(await rolloutsOf(stack)).toEqual([1, 1, 1, 1]);
     await setData(stack, "db", { password: "two" });
-    await passUntilRolled(stack, [WEB, QUEUE, PROBE], 2);
+    await passUntilRolled(stack, [WEB, STATEFUL_SET, DAEMON_SET], 2);
     const mark = await auditMark();
     await runPasses(stack, 3);
     await runPasses(otherStack, 3);

@@ -5,7 +5,11 @@ import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { deployment, manifestFiles, settings } from "../../../support/manifests/kube-manifests.ts";
+import {
+  deployment,
+  manifestFiles,
+  configMapManifest,
+} from "../../../support/manifests/kube-manifests.ts";
 import {
   create,
   fromSecret,
@@ -35,8 +39,8 @@ async function readSources({ namespace }: TestStack): Promise<readonly JsonObjec
 }
 
 /** Creates a Secret with an owner reference, and a ConfigMap with a controller's finalizer. */
-async function createOwned(stack: TestStack): Promise<void> {
-  await create(stack, settings("owner", {}));
+async function createUnmanagedSources(stack: TestStack): Promise<void> {
+  await create(stack, configMapManifest("owner", {}));
   const owner: Target = {
     apiVersion: "v1",
     kind: "ConfigMap",
@@ -48,10 +52,10 @@ async function createOwned(stack: TestStack): Promise<void> {
   const ownerReferences = [{ apiVersion: "v1", kind: "ConfigMap", name: "owner", uid }];
   await create(stack, { ...db, metadata: { name: "db", labels: WATCH_LABEL, ownerReferences } });
   const metadata = { labels: WATCH_LABEL, finalizers: ["sea.example/held"] };
-  await create(stack, settings("colours", { sky: "blue" }, metadata));
+  await create(stack, configMapManifest("colours", { sky: "blue" }, metadata));
 }
 
-async function addKey({ agentNamespace: namespace }: TestStack, name: string): Promise<void> {
+async function addDigestKey({ agentNamespace: namespace }: TestStack, name: string): Promise<void> {
   const keysSecret = { apiVersion: "v1", kind: "Secret", namespace, name: "lockstep-digest-keys" };
   const data = { [name]: randomBytes(32).toString("base64") };
   await admin().patch(keysSecret, { merge: { data } }, { as: "person" });
@@ -64,7 +68,7 @@ describeReal("Secrets and ConfigMaps that are not in Git", () => {
       const mark = await auditMark();
       const config = [`secrets: { window: 300ms, watch: ${watch} }`];
       const stack = await openTestStack({ config });
-      await createOwned(stack);
+      await createUnmanagedSources(stack);
       const created = await readSources(stack);
       await stack.commit(manifestFiles(WEB, secret("own", { b: "one" })));
       await passUntilRolled(stack, [WEB], 1);
@@ -74,10 +78,10 @@ describeReal("Secrets and ConfigMaps that are not in Git", () => {
       await passUntilRolled(stack, [WEB], 2);
       await stack.commit(manifestFiles(secret("own", { b: "two" })));
       await passUntilRolled(stack, [WEB], 3);
-      await addKey(stack, "k2");
+      await addDigestKey(stack, "k2");
       await runPasses(stack, 3);
-      const next = await openTestStack({ like: stack, config });
-      await runPasses(next, 3);
+      const restartedStack = await openTestStack({ reuseFrom: stack, config });
+      await runPasses(restartedStack, 3);
 
       expect(await readSources(stack)).toEqual(changed);
       expect(await strayWrites(stack, mark, ["secrets/own"])).toEqual([]);

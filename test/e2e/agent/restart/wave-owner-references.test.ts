@@ -12,7 +12,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   manifestFiles,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf } from "../../../support/ownership/managed-fields.ts";
@@ -74,8 +74,8 @@ async function writesSince(stack: TestStack, mark: number): Promise<readonly str
  * reference.
  */
 async function createUnrelatedOwner(stack: TestStack): Promise<JsonObject> {
-  await create(stack, settings("keeper", {}));
-  const uid = uidOf(await admin().get(targetIn(stack.namespace, settings("keeper", {}))));
+  await create(stack, configMapManifest("keeper", {}));
+  const uid = uidOf(await admin().get(targetIn(stack.namespace, configMapManifest("keeper", {}))));
   return { apiVersion: "v1", kind: "ConfigMap", name: "keeper", uid };
 }
 

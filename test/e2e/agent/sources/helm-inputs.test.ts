@@ -47,8 +47,8 @@ const LOGIN = { apiVersion: "v1", kind: "Secret", name: "login" };
 
 async function stateOf({ namespace }: TestStack) {
   const data = objectAt(await admin().get({ ...LOGIN, namespace }), "data");
-  const sets = await admin().list({ apiVersion: "apps/v1", kind: "ReplicaSet", namespace });
-  return { data, rollouts: sets.length };
+  const replicaSets = await admin().list({ apiVersion: "apps/v1", kind: "ReplicaSet", namespace });
+  return { data, rollouts: replicaSets.length };
 }
 
 async function install() {
@@ -75,7 +75,7 @@ describeReal("a chart that depends on an API", () => {
     });
     await stack.sync();
     apis = { apiVersions: [], unavailableGroups: ["metrics.example"] };
-    const restarted = await openTestStack({ like: stack, wrapCluster });
+    const restarted = await openTestStack({ reuseFrom: stack, wrapCluster });
     expect((await restarted.sync()).objects).toHaveLength(2);
     apis = { apiVersions: [], unavailableGroups: [] };
     expect((await restarted.sync()).objects).toHaveLength(1);
@@ -84,11 +84,11 @@ describeReal("a chart that depends on an API", () => {
 
 describeReal("a chart that generates values", () => {
   test("a restart and a new commit write nothing, and a deleted Secret returns with its values", async () => {
-    const { stack, installed } = await install();
+    const { stack, installed: installedState } = await install();
     const { namespace, user } = stack;
     const mark = await auditMark();
     await stack.commit({ "values.yaml": "level: info\nunused: 1\n" });
-    const restarted = await openTestStack({ like: stack });
+    const restarted = await openTestStack({ reuseFrom: stack });
     expect(JSON.stringify((await restarted.preview()).lints)).toMatch(
       /live values are kept.*data\.password/,
     );
@@ -98,33 +98,36 @@ describeReal("a chart that generates values", () => {
     ).toEqual([]);
     await admin().delete({ ...LOGIN, namespace });
     restarted.start();
-    expect(await eventually("recreated", async () => stateOf(stack))).toEqual(installed);
+    expect(await eventually("recreated", async () => stateOf(stack))).toEqual(installedState);
   });
 
   test("a renamed stack must set helm.releaseName, and then keeps its objects", async () => {
-    const { stack, installed } = await install();
-    const like = { ...stack, name: `${stack.name}-new` };
-    const renamed = `renamedFrom: [${stack.name}]`;
-    const unnamed = await openTestStack({ like, config: [renamed] });
-    expect((await unnamed.sync()).problems[0]?.expected).toContain("helm.releaseName");
-    const named = await openTestStack({
-      like,
-      config: [renamed, `helm: { releaseName: ${stack.name} }`],
+    const { stack, installed: installedState } = await install();
+    const renamedStack = { ...stack, name: `${stack.name}-new` };
+    const renamedFromLine = `renamedFrom: [${stack.name}]`;
+    const withoutReleaseName = await openTestStack({
+      reuseFrom: renamedStack,
+      config: [renamedFromLine],
     });
-    expect(await named.sync()).toMatchObject({ inSync: true });
-    expect(await stateOf(stack)).toEqual(installed);
+    expect((await withoutReleaseName.sync()).problems[0]?.expected).toContain("helm.releaseName");
+    const withReleaseName = await openTestStack({
+      reuseFrom: renamedStack,
+      config: [renamedFromLine, `helm: { releaseName: ${stack.name} }`],
+    });
+    expect(await withReleaseName.sync()).toMatchObject({ inSync: true });
+    expect(await stateOf(stack)).toEqual(installedState);
   });
 
   test("changed values update the Secret and restart its pods, cause no drift, and keep the password", async () => {
-    const { stack, installed } = await install();
+    const { stack, installed: installedState } = await install();
     const config = ["helm: { values: { level: debug, hasUrl: true } }", "secrets: { window: 0s }"];
-    const changed = await openTestStack({ like: stack, config });
-    expect(await changed.sync()).toMatchObject({ inSync: true, drift: [] });
-    const password = atob(textAt(installed.data, "password") ?? "");
+    const changedStack = await openTestStack({ reuseFrom: stack, config });
+    expect(await changedStack.sync()).toMatchObject({ inSync: true, drift: [] });
+    const password = atob(textAt(installedState.data, "password") ?? "");
     expect(await stateOf(stack)).toEqual({
       rollouts: 2,
       data: {
-        ...installed.data,
+        ...installedState.data,
         config: btoa(`level=debug\npassword=${password}\n`),
         url: btoa(`pg://app:${password}@database/shop`),
       },
@@ -140,10 +143,10 @@ describeReal("a chart that generates values", () => {
         `install ${stack.name} . -n ${stack.namespace} --wait --kubeconfig ${realCluster().kubeconfig}`,
         await folderWith(CHART),
       );
-      const installed = await stateOf(stack);
+      const installedState = await stateOf(stack);
       await stack.commit(CHART);
       expect(await stack.sync()).toMatchObject({ inSync: true, refusals: [] });
-      expect(await stateOf(stack)).toEqual(installed);
+      expect(await stateOf(stack)).toEqual(installedState);
     },
   );
 });

@@ -3,7 +3,11 @@ import { WebhookRouter } from "../../../../src/agent/manager/webhooks.ts";
 import { startWebhookServer } from "../../../../src/web/webhooks/server.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { hostRepository } from "../../../support/git/hosted-repository.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { realClock } from "../../../support/time/real-clock.ts";
@@ -25,7 +29,7 @@ async function openWithWebhookServer(): Promise<{
   const stack = await openTestStack({ repository: folder, source, config: [YEARLY_SCHEDULE] });
   const router = new WebhookRouter();
   onTestFinished(router.add(stack.stack));
-  const hooks = await startWebhookServer(
+  const webhookServer = await startWebhookServer(
     { host: "127.0.0.1", port: 0 },
     {
       readSecret: async () => Promise.resolve(SECRET),
@@ -35,14 +39,14 @@ async function openWithWebhookServer(): Promise<{
       now: () => realClock.now(),
     },
   );
-  onTestFinished(async () => hooks.close());
-  await stack.commit(manifestFiles(settings("colours", { sky: "blue" })));
+  onTestFinished(async () => webhookServer.close());
+  await stack.commit(manifestFiles(configMapManifest("colours", { sky: "blue" })));
   stack.start();
   await stack.until("all is applied", ({ inSync }) => inSync);
   await stack.stack.reports.settle();
   return {
     stack,
-    port: hooks.port,
+    port: webhookServer.port,
     fetchCount: () => server?.requests.filter((each) => each.startsWith("GET")).length ?? 0,
   };
 }
@@ -50,7 +54,7 @@ async function openWithWebhookServer(): Promise<{
 describeReal("A push webhook", () => {
   test("triggers a fetch without waiting for the schedule", async () => {
     const { stack, port } = await openWithWebhookServer();
-    const commit = await stack.commit(manifestFiles(settings("colours", { sky: "grey" })));
+    const commit = await stack.commit(manifestFiles(configMapManifest("colours", { sky: "grey" })));
     const body = JSON.stringify({
       repository: { clone_url: stack.source.url.replace("https://", "https://bot@") },
     });
@@ -58,16 +62,21 @@ describeReal("A push webhook", () => {
     await stack.until("the commit is seen", () => stack.stack.source.tip === commit);
     expect(response.status).toBe(202);
     await stack.until("it is applied", ({ revision, inSync }) => inSync && revision === commit);
-    const live = await admin().get(targetIn(stack.namespace, settings("colours", {})));
+    const live = await admin().get(targetIn(stack.namespace, configMapManifest("colours", {})));
     expect(live["data"]).toEqual({ sky: "grey" });
   });
 
   test("for another repository or with a wrong secret triggers no fetch", async () => {
     const { port, fetchCount } = await openWithWebhookServer();
     const before = fetchCount();
-    const other = JSON.stringify({ repository: { clone_url: "https://localhost/other.git" } });
+    const otherRepositoryBody = JSON.stringify({
+      repository: { clone_url: "https://localhost/other.git" },
+    });
     const responses = [
-      await sendWebhook(port, { body: other, headers: githubHeaders(SECRET, other) }),
+      await sendWebhook(port, {
+        body: otherRepositoryBody,
+        headers: githubHeaders(SECRET, otherRepositoryBody),
+      }),
       await sendWebhook(port, { body: "{}", headers: gitlabHeaders("guessed") }),
     ];
     expect(responses.map(({ status }) => status)).toEqual([202, 401]);

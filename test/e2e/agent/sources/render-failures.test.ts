@@ -9,7 +9,7 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const CHART = "apiVersion: v2\nname: shop\nversion: 1.0.0\n";
 
-async function encryptedForOthers(folder: string) {
+async function valuesEncryptedWithOtherKey(folder: string) {
   await runTool("age-keygen", "-o other.key", folder);
   const recipient = (await runTool("age-keygen", "-y other.key", folder)).trim();
   return {
@@ -33,7 +33,7 @@ describeReal("a commit that cannot be rendered", () => {
           async () => ({ "templates/bad.yaml": "\n{{ nope }}" }),
           /templates\/bad\.yaml:2/,
         ],
-        ["a wrong key", encryptedForOthers, /values\.yaml.*cannot be decrypted/],
+        ["a wrong key", valuesEncryptedWithOtherKey, /values\.yaml.*cannot be decrypted/],
         ["an unreachable registry", unreachableDependency, /Chart\.yaml:5: cannot download/],
         [
           "a path out of the repository",
@@ -45,7 +45,7 @@ describeReal("a commit that cannot be rendered", () => {
     ),
   )(
     "%s gives one error, prunes nothing, and leaves the last good revision enforced after a restart",
-    async (_, breakIt, message) => {
+    async (_, brokenFiles, message) => {
       const folder = await folderWith({ "plain.yaml": "key: value\n" });
       await runTool("age-keygen", "-o own.key", folder);
       const config = [`decryption: { ageKeyFile: ${join(folder, "own.key")} }`];
@@ -60,7 +60,7 @@ describeReal("a commit that cannot be rendered", () => {
         "templates/map.yaml": configMap("kept"),
       });
       await stack.sync();
-      await stack.commit({ ...(await breakIt(folder)), "templates/map.yaml": null });
+      await stack.commit({ ...(await brokenFiles(folder)), "templates/map.yaml": null });
       const target = {
         apiVersion: "v1",
         kind: "ConfigMap",
@@ -69,7 +69,7 @@ describeReal("a commit that cannot be rendered", () => {
       };
       await admin().update({ ...(await admin().get(target)), data: { value: "edited" } });
 
-      const status = await (await openTestStack({ like: stack, config })).sync();
+      const status = await (await openTestStack({ reuseFrom: stack, config })).sync();
       // `refusals` is the status field that lists failed requests.
       const errors = [...status.problems, ...status.refusals].map((each) => JSON.stringify(each));
       expect(errors).toEqual([expect.stringMatching(message)]);

@@ -8,7 +8,11 @@ import { type Files, makeRepository } from "../../../support/git/git-repository.
 import { signTip } from "../../../support/git/signed-tip.ts";
 import { generateSshKey } from "../../../support/git/ssh-server.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
-import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  configMapManifest,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import {
   elasticId,
   elasticObject,
@@ -18,7 +22,7 @@ import { rollOutAll } from "../../../support/rollout/elastic-operator.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-async function openVerifying(): Promise<{
+async function openVerifyingStack(): Promise<{
   stack: TestStack;
   sign: (files: Files) => Promise<string>;
 }> {
@@ -36,7 +40,7 @@ async function openVerifying(): Promise<{
   return { stack, sign };
 }
 
-function elastic(version: string, count: number): Files {
+function elasticManifestFiles(version: string, count: number): Files {
   return manifestFiles(
     elasticObject("Elasticsearch", { name: "logs" }, { version }),
     elasticObject("Kibana", { name: "ui" }, { version, count, elasticsearchRef: { name: "logs" } }),
@@ -45,23 +49,23 @@ function elastic(version: string, count: number): Files {
 
 describeReal("a stack that requires signed commits", () => {
   test("keeps enforcing the last signed commit, also after a restart, until the next one", async () => {
-    const { stack, sign } = await openVerifying();
-    const colours = settings("colours", { sky: "blue" });
-    const kept = settings("kept", {});
+    const { stack, sign } = await openVerifyingStack();
+    const colours = configMapManifest("colours", { sky: "blue" });
+    const kept = configMapManifest("kept", {});
     const target = targetIn(stack.namespace, colours);
     const revision = await sign(manifestFiles(colours, kept));
     await stack.sync();
     await stack.commit({
-      ...manifestFiles(settings("colours", { sky: "red" })),
+      ...manifestFiles(configMapManifest("colours", { sky: "red" })),
       "configmap-kept.yaml": null,
     });
     // `refusals` is the status field that lists failed requests.
-    const rejected = { revision, inSync: false, refusals: [{ code: "unverified-commit" }] };
-    expect(await stack.pass()).toMatchObject(rejected);
+    const rejectedStatus = { revision, inSync: false, refusals: [{ code: "unverified-commit" }] };
+    expect(await stack.pass()).toMatchObject(rejectedStatus);
 
     await admin().delete(target);
-    const restarted = await openTestStack({ like: stack });
-    expect(await restarted.pass()).toMatchObject(rejected);
+    const restarted = await openTestStack({ reuseFrom: stack });
+    expect(await restarted.pass()).toMatchObject(rejectedStatus);
     expect(await admin().get(target)).toMatchObject({ data: { sky: "blue" } });
     expect(await admin().get(targetIn(stack.namespace, kept))).toMatchObject({ kind: "ConfigMap" });
 
@@ -71,12 +75,17 @@ describeReal("a stack that requires signed commits", () => {
   });
 
   test("does not revert a held object to an unsigned commit named in its revision annotation", async () => {
-    const { stack, sign } = await openVerifying();
+    const { stack, sign } = await openVerifyingStack();
     const { namespace, repository } = stack;
     const ui = elasticTarget("Kibana", namespace, "ui");
-    const unverifying = await openTestStack({ like: { ...stack, source: { url: repository } } });
-    const unsigned = await stack.commit(elastic("8.19.2", 7));
-    await rollOutAll(unverifying, [elasticTarget("Elasticsearch", namespace, "logs"), ui]);
+    const stackWithoutVerification = await openTestStack({
+      reuseFrom: { ...stack, source: { url: repository } },
+    });
+    const unsignedCommit = await stack.commit(elasticManifestFiles("8.19.2", 7));
+    await rollOutAll(stackWithoutVerification, [
+      elasticTarget("Elasticsearch", namespace, "logs"),
+      ui,
+    ]);
     await runKubectl([
       "patch",
       "kibana",
@@ -86,11 +95,11 @@ describeReal("a stack that requires signed commits", () => {
       '--patch={"spec":{"count":2}}',
     ]);
 
-    await sign(elastic("9.1.0", 1));
+    await sign(elasticManifestFiles("9.1.0", 1));
     const id = elasticId("Kibana", namespace, "ui");
     await passUntil(stack, "Kibana is held", () => stack.object(id)?.phase === "DelayingChanges");
     await runPasses(stack, 3);
     expect(valueAt(await admin().get(ui), "spec", "count")).toBe(2);
-    expect(stack.logLines.join("\n")).toContain(`commit ${unsigned} is not signed`);
+    expect(stack.logLines.join("\n")).toContain(`commit ${unsignedCommit} is not signed`);
   });
 });

@@ -7,19 +7,19 @@ import {
   idIn,
   manifestFiles,
   service,
-  settings,
+  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const ADDRESS = settings("address", { url: "https://shop.${DOMAIN}/" });
+const ADDRESS = configMapManifest("address", { url: "https://shop.${DOMAIN}/" });
 const SUBSTITUTE_CONFIG = [
   "substitute: { from: [{ kind: ConfigMap, name: vars }, { kind: Secret, name: vars, optional: true }] }",
 ];
 
 async function applyConfigMap({ namespace }: TestStack, name: string, data: JsonObject) {
-  await admin().apply(settings(name, data, { namespace }), { as: "person", force: true });
+  await admin().apply(configMapManifest(name, data, { namespace }), { as: "person", force: true });
 }
 
 async function urlOf({ namespace }: TestStack) {
@@ -27,26 +27,26 @@ async function urlOf({ namespace }: TestStack) {
 }
 
 /** Syncs, then changes the variable while `address` waits for a Deployment that cannot roll out. */
-async function holdChange() {
+async function openWithHeldChange() {
   const first = await openTestStack({ config: ["substitute: { vars: { DOMAIN: old.example } }"] });
   const after = { annotations: { "lockstep.dev/after": "Deployment.apps/db@rolled-out" } };
   await first.commit(
     manifestFiles(
       deployment("db", { spec: { minReadySeconds: "${WAIT:=0}", replicas: "${COUNT:=1}" } }),
-      settings("address", { url: "https://shop.${DOMAIN}/" }, after),
+      configMapManifest("address", { url: "https://shop.${DOMAIN}/" }, after),
     ),
   );
   // `refusals` is the status field that lists failed requests.
   expect(await first.sync()).toMatchObject({ inSync: true, problems: [], refusals: [] });
   return openTestStack({
-    like: first,
+    reuseFrom: first,
     config: ["substitute: { vars: { DOMAIN: new.example, WAIT: 500, COUNT: 2 } }"],
   });
 }
 
 describeReal("variables", () => {
   test("a changed variable waits for its gate across a restart, and drift is reverted to the old value meanwhile", async () => {
-    const stack = await holdChange();
+    const stack = await openWithHeldChange();
     expect(await stack.pass()).toMatchObject({ inSync: false, drift: [] });
     expect(stack.object(idIn(stack.namespace, ADDRESS))?.action).toBe("hold");
     await applyConfigMap(stack, "address", { url: "edited" });
@@ -61,7 +61,7 @@ describeReal("variables", () => {
   });
 
   test("a changed variable still waits for its gate when the stored inputs are lost", async () => {
-    const stack = await holdChange();
+    const stack = await openWithHeldChange();
     await admin().delete({
       apiVersion: "v1",
       kind: "Secret",
@@ -84,19 +84,19 @@ describeReal("variables", () => {
       await eventually(DOMAIN, async () => (await urlOf(stack)) === `https://shop.${DOMAIN}/`);
     }
     await applyConfigMap(stack, "vars", { OTHER: "x" });
-    const rejected = {
+    const rejectedStatus = {
       inSync: false,
       problems: [{ what: "variable DOMAIN is not set" }],
       orphans: [],
     };
     expect(await stack.until("rejected", ({ problems }) => problems.length > 0)).toMatchObject({
-      ...rejected,
+      ...rejectedStatus,
       drift: [],
     });
     await stack.stop();
     await applyConfigMap(stack, "address", { url: "edited" });
-    const restarted = await openTestStack({ like: stack, config: SUBSTITUTE_CONFIG });
-    expect(await restarted.sync()).toMatchObject(rejected);
+    const restarted = await openTestStack({ reuseFrom: stack, config: SUBSTITUTE_CONFIG });
+    expect(await restarted.sync()).toMatchObject(rejectedStatus);
     expect(await urlOf(stack)).toBe("https://shop.two.example/");
   });
 
@@ -120,21 +120,21 @@ describeReal("variables", () => {
   });
 
   test("a process that rendered the manifests before another process stored the digest key switches to the stored key", async () => {
-    const late = await openTestStack({ config: SUBSTITUTE_CONFIG });
-    await applyConfigMap(late, "vars", {});
+    const staleStack = await openTestStack({ config: SUBSTITUTE_CONFIG });
+    await applyConfigMap(staleStack, "vars", {});
     await admin().create({
       apiVersion: "v1",
       kind: "Secret",
-      metadata: { name: "vars", namespace: late.namespace },
+      metadata: { name: "vars", namespace: staleStack.namespace },
       stringData: { DOMAIN: "classified" },
     });
-    await late.commit(manifestFiles(ADDRESS));
-    await late.preview();
-    await (await openTestStack({ like: late, config: SUBSTITUTE_CONFIG })).sync();
-    const applied = await admin().get(targetIn(late.namespace, ADDRESS));
-    await late.pass();
-    expect(await late.sync()).toMatchObject({ inSync: true });
-    expect(await admin().get(targetIn(late.namespace, ADDRESS))).toEqual(applied);
+    await staleStack.commit(manifestFiles(ADDRESS));
+    await staleStack.preview();
+    await (await openTestStack({ reuseFrom: staleStack, config: SUBSTITUTE_CONFIG })).sync();
+    const applied = await admin().get(targetIn(staleStack.namespace, ADDRESS));
+    await staleStack.pass();
+    expect(await staleStack.sync()).toMatchObject({ inSync: true });
+    expect(await admin().get(targetIn(staleStack.namespace, ADDRESS))).toEqual(applied);
   });
 
   test("an object with Flux-substituted variables is taken over only once they are set, and a shell script is applied unchanged", async () => {
@@ -142,21 +142,21 @@ describeReal("variables", () => {
     const { namespace } = stack;
     const labels = { "kustomize.toolkit.fluxcd.io/name": "app" };
     await admin().apply(
-      settings("address", { url: "https://shop.example.org/" }, { namespace, labels }),
+      configMapManifest("address", { url: "https://shop.example.org/" }, { namespace, labels }),
       { as: "kustomize-controller" },
     );
-    const script = settings("script", { run: "echo ${HOME}" });
+    const script = configMapManifest("script", { run: "echo ${HOME}" });
     await stack.commit(manifestFiles(ADDRESS, script));
     expect((await stack.sync()).refusals[0]?.message).toContain("Flux filled in DOMAIN");
     expect(await urlOf(stack)).toBe("https://shop.example.org/");
     expect(await admin().get(targetIn(namespace, script))).toMatchObject({
       data: { run: "echo ${HOME}" },
     });
-    const filled = await openTestStack({
-      like: stack,
+    const stackWithVariables = await openTestStack({
+      reuseFrom: stack,
       config: ["substitute: { vars: { DOMAIN: example.org, HOME: /root } }"],
     });
-    const { inSync, drift } = await filled.sync();
+    const { inSync, drift } = await stackWithVariables.sync();
     expect([inSync, drift.filter(({ id }) => id.endsWith("/script"))]).toEqual([true, []]);
     expect(await urlOf(stack)).toBe("https://shop.example.org/");
   });

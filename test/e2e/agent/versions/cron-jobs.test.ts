@@ -20,7 +20,7 @@ function filesAt(version: string): Files {
   return manifestFiles(db(version), cronJob(version));
 }
 
-const RUNS_LONG = { annotations: { "test.lockstep.dev/completes-after": "10m" } };
+const LONG_RUNNING_METADATA = { annotations: { "test.lockstep.dev/completes-after": "10m" } };
 
 function db(version: string): JsonObject {
   return deployment("db", { pod: { containers: [{ name: "db", image: `db:${version}` }] } });
@@ -37,7 +37,7 @@ function cronJob(version: string): JsonObject {
     spec: {
       schedule: "0 0 1 1 *",
       suspend: true,
-      jobTemplate: { spec: { template: { metadata: RUNS_LONG, spec } } },
+      jobTemplate: { spec: { template: { metadata: LONG_RUNNING_METADATA, spec } } },
     },
   };
   return withMetadata(manifest, { annotations });
@@ -71,9 +71,11 @@ describeReal("CronJobs and versions", () => {
       return pods.some((pod) => labelOf(pod, "job-name") === JOB_NAME);
     });
 
-    const next = await stack.commit(filesAt("1.0.0"));
+    const downgradeCommit = await stack.commit(filesAt("1.0.0"));
     await passUntil(stack, "the CronJob is downgraded", ({ objects }) =>
-      objects.some(({ id, appliedRevision }) => id.includes("CronJob") && appliedRevision === next),
+      objects.some(
+        ({ id, appliedRevision }) => id.includes("CronJob") && appliedRevision === downgradeCommit,
+      ),
     );
     await runPasses(stack, 5);
     expect(blockersOf(stack, idIn(namespace, target))).toEqual([
@@ -84,7 +86,7 @@ describeReal("CronJobs and versions", () => {
 
     await runKubectl(["delete", "job", JOB_NAME, `--namespace=${namespace}`]);
     await passUntil(stack, "both are downgraded", ({ inSync }) => inSync);
-    const image = ["spec", "template", "spec", "containers", 0, "image"];
-    expect(valueAt(await admin().get(targetIn(namespace, target)), ...image)).toBe("db:1.0.0");
+    const imagePath = ["spec", "template", "spec", "containers", 0, "image"];
+    expect(valueAt(await admin().get(targetIn(namespace, target)), ...imagePath)).toBe("db:1.0.0");
   });
 });

@@ -40,7 +40,7 @@ describeReal("Downgrades", () => {
     const mark = await auditMark();
     await stack.commit(elasticFiles(OLD));
     await runPasses(stack, 5);
-    expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`]);
+    expect(await versionWrites(stack, mark)).toEqual([`traces ${OLD}`]);
     const esId = elasticId("Elasticsearch", stack.namespace, "logs");
     // A blocker reads `<target> <reason> wants <required> has <observed>`.
     expect(blockersOf(stack, elasticId("Kibana", stack.namespace, "ui"))).toEqual([
@@ -53,15 +53,15 @@ describeReal("Downgrades", () => {
     // The status reports the lower version, but the rollout is incomplete.
     await rollOut(apm, { count: 2, availableNodes: 1 });
     await runPasses(stack, 5);
-    expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`]);
+    expect(await versionWrites(stack, mark)).toEqual([`traces ${OLD}`]);
 
     await rollOut(apm);
     await passUntil(stack, "Kibana is written", () => fixture.isApplied("Kibana"));
     await runPasses(stack, 5);
-    expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`, `ui ${OLD}`]);
+    expect(await versionWrites(stack, mark)).toEqual([`traces ${OLD}`, `ui ${OLD}`]);
     await rollOut(kibana);
     await passUntil(stack, "Elasticsearch is written", () => fixture.isApplied("Elasticsearch"));
-    expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`, `ui ${OLD}`, `logs ${OLD}`]);
+    expect(await versionWrites(stack, mark)).toEqual([`traces ${OLD}`, `ui ${OLD}`, `logs ${OLD}`]);
     await rollOutAll(stack, [es, kibana, apm]);
   });
 
@@ -71,10 +71,10 @@ describeReal("Downgrades", () => {
     stack.start();
     await stack.until("both run", ({ inSync }) => inSync);
     const mark = await auditMark();
-    const next = await stack.commit(workloads("1.0.0"));
+    const downgradeCommit = await stack.commit(workloads("1.0.0"));
     await stack.until(
       "both run the lower version",
-      (status) => status.inSync && status.revision === next,
+      (status) => status.inSync && status.revision === downgradeCommit,
     );
     expect((await rolloutEvents(stack, mark)).slice(0, 4)).toEqual([
       "api written",
@@ -128,8 +128,10 @@ describeReal("Downgrades", () => {
       expect(attempts).toEqual([1, 1, 1, 2, 2, 3, 4, 5]);
       const attempted = await rejectedRequests(stack, mark);
       expect(attempted.every(({ isDryRun }) => isDryRun === preflight)).toBe(true);
-      const others = (await briefWrites(stack, mark)).filter((line) => !line.startsWith("logs"));
-      expect(others).toEqual(downgradeWrites);
+      const dependentWrites = (await versionWrites(stack, mark)).filter(
+        (line) => !line.startsWith("logs"),
+      );
+      expect(dependentWrites).toEqual(downgradeWrites);
 
       const { refusals } = stack.stack.status;
       const id = elasticId("Elasticsearch", stack.namespace, "logs");
@@ -163,7 +165,7 @@ function workloads(version: string): Files {
 }
 
 /** The agent's writes since the mark, each as name and version: `ui 9.1.0`. */
-async function briefWrites(stack: TestStack, mark: number): Promise<readonly string[]> {
+async function versionWrites(stack: TestStack, mark: number): Promise<readonly string[]> {
   const written = await writesSince(stack, mark);
   return written.map(({ name, body }) => `${name} ${textAt(body, "spec", "version") ?? ""}`);
 }

@@ -106,11 +106,11 @@ describeReal("targets outside the cluster", () => {
         kibanaBlockers(stack).includes(expectedBlocker),
       );
       // Only drift causes a report, which then also lists the held objects.
-      const person = { as: "kubectl-edit" };
+      const patchOptions = { as: "kubectl-edit" };
       await admin().patch(
         settingsTarget(stack),
         { merge: { data: { x: "edited-by-hand" } } },
-        person,
+        patchOptions,
       );
       await passUntil(stack, "the edit is reverted", ({ drift }) => drift.length > 0);
       await runPasses(stack, 2);
@@ -135,16 +135,16 @@ describeReal("targets outside the cluster", () => {
       });
       const reportBranch = [markdown, report, messages];
       const status = [stack.stack.status, preview];
-      const reported = JSON.stringify([
+      const allOutput = JSON.stringify([
         status,
         reportBranch,
         events,
         stateConfigMaps,
         stack.logLines,
       ]);
-      expect(reported).toContain("ExternalUnreachable");
+      expect(allOutput).toContain("ExternalUnreachable");
       for (const secret of [USERNAME, PASSWORD, basicCredentials(), String(server.port)]) {
-        expect(reported).not.toContain(secret);
+        expect(allOutput).not.toContain(secret);
       }
     },
   );
@@ -173,20 +173,20 @@ describeReal("targets outside the cluster", () => {
 
   test("a Secret in Git is applied first, both initially and when its URL changes", async () => {
     const { stack, server, secret, kibana } = await openFixture({ hasSecret: false });
-    const other = await startVersionServer();
+    const otherServer = await startVersionServer();
     server.handle = respondWithVersion(OLD);
     await stack.commit({ ...kibanaFiles(OLD), ...manifestFiles(secret) });
     await passUntil(stack, "Kibana is applied", () => isKibanaAppliedAt(stack, OLD));
-    other.handle = respondWithVersion(NEW);
-    const url = `https://127.0.0.1:${other.port}`;
-    const moved = {
+    otherServer.handle = respondWithVersion(NEW);
+    const url = `https://127.0.0.1:${otherServer.port}`;
+    const secretWithNewUrl = {
       ...secret,
-      data: { ...objectAt(secret, "data"), ...secretData({ url, "ca.crt": other.ca }) },
+      data: { ...objectAt(secret, "data"), ...secretData({ url, "ca.crt": otherServer.ca }) },
     };
-    await stack.commit({ ...kibanaFiles(NEW), ...manifestFiles(moved) });
+    await stack.commit({ ...kibanaFiles(NEW), ...manifestFiles(secretWithNewUrl) });
     await passUntil(stack, "Kibana is upgraded", () => isKibanaAppliedAt(stack, NEW));
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
-    expect(other.requests.length).toBeGreaterThan(0);
+    expect(otherServer.requests.length).toBeGreaterThan(0);
   });
 
   test("a preview also queries the server once", async () => {

@@ -53,8 +53,8 @@ describeReal("Targets that are scaled to zero", () => {
     const [db, api] = databaseAndApi("Deployment", { version: "1.0.0", replicas: 2 });
     await stack.commit(manifestFiles(db, api));
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
-    const next = databaseAndApi("Deployment", { version: "2.0.0", replicas: 0 });
-    const revision = await stack.commit(manifestFiles(...next));
+    const upgradedManifests = databaseAndApi("Deployment", { version: "2.0.0", replicas: 0 });
+    const revision = await stack.commit(manifestFiles(...upgradedManifests));
     await passUntil(
       stack,
       "db is written",

@@ -18,9 +18,9 @@ import {
   packageChart,
 } from "../../../support/stack/render-stack.ts";
 
-const WEB = "/spec/template/spec/containers/[name=web]";
-const PROXY = "/spec/template/spec/containers/[name=proxy]";
-const PROD = "prod/kustomization.yaml";
+const WEB_CONTAINER = "/spec/template/spec/containers/[name=web]";
+const PROXY_CONTAINER = "/spec/template/spec/containers/[name=proxy]";
+const PROD_KUSTOMIZATION = "prod/kustomization.yaml";
 const VALUES = "chart/values-prod.yaml";
 const REPLICAS_DRIFT = webDrift("/spec/replicas", 3);
 
@@ -98,7 +98,7 @@ async function adopt(
 }
 
 function withProd(lines: string): Files {
-  return { [PROD]: OVERLAYS[PROD] + lines };
+  return { [PROD_KUSTOMIZATION]: OVERLAYS[PROD_KUSTOMIZATION] + lines };
 }
 
 const SAME_IMAGE = {
@@ -107,40 +107,40 @@ const SAME_IMAGE = {
 const GENERATOR = "configMapGenerator:\n  - name: flags\n    literals: [a=1]\n";
 
 test.each<[string, Case, string]>([
-  ["a new replica count", {}, `${PROD} replicas: - name: web count: 3`],
+  ["a new replica count", {}, `${PROD_KUSTOMIZATION} replicas: - name: web count: 3`],
   [
     "an existing replica count",
     { files: withProd("replicas:\n  - name: web\n    count: 2\n") },
-    `${PROD} count: 3`,
+    `${PROD_KUSTOMIZATION} count: 3`,
   ],
   [
     "a new image",
-    { drifts: [webDrift(`${WEB}/image`, "registry.example:5000/web:1.10")] },
-    `${PROD} - name: registry.example:5000/web newTag: "1.10"`,
+    { drifts: [webDrift(`${WEB_CONTAINER}/image`, "registry.example:5000/web:1.10")] },
+    `${PROD_KUSTOMIZATION} - name: registry.example:5000/web newTag: "1.10"`,
   ],
   [
     "an existing image",
-    { drifts: [webDrift(`${PROXY}/image`, "proxy:2.0.0")] },
-    `${PROD} newTag: 2.0.0 # pinned`,
+    { drifts: [webDrift(`${PROXY_CONTAINER}/image`, "proxy:2.0.0")] },
+    `${PROD_KUSTOMIZATION} newTag: 2.0.0 # pinned`,
   ],
   [
     "an image that changed in one of its two containers",
-    { files: SAME_IMAGE, drifts: [webDrift(`${PROXY}/image`, "proxy:2.0.0")] },
+    { files: SAME_IMAGE, drifts: [webDrift(`${PROXY_CONTAINER}/image`, "proxy:2.0.0")] },
     "side-effects",
   ],
   [
     "an image that changed in both of its containers",
     {
       files: SAME_IMAGE,
-      drifts: [WEB, PROXY].map((containerPath) =>
+      drifts: [WEB_CONTAINER, PROXY_CONTAINER].map((containerPath) =>
         webDrift(`${containerPath}/image`, "proxy:2.0.0"),
       ),
     },
-    `${PROD} newTag: 2.0.0 # pinned`,
+    `${PROD_KUSTOMIZATION} newTag: 2.0.0 # pinned`,
   ],
   [
     "a field of an existing patch",
-    { drifts: [webDrift(`${WEB}/resources/limits/memory`, "1Gi")] },
+    { drifts: [webDrift(`${WEB_CONTAINER}/resources/limits/memory`, "1Gi")] },
     "prod/memory.yaml memory: 1Gi # measured",
   ],
   [
@@ -151,11 +151,11 @@ test.each<[string, Case, string]>([
         configMapDrift("shop-settings", "/data/size", undefined),
       ],
     },
-    `${PROD} - target: kind: ConfigMap name: settings patch: | apiVersion: v1 kind: ConfigMap metadata: name: settings data: colour: "no" size: null`,
+    `${PROD_KUSTOMIZATION} - target: kind: ConfigMap name: settings patch: | apiVersion: v1 kind: ConfigMap metadata: name: settings data: colour: "no" size: null`,
   ],
   [
     "a list keeps its order",
-    { drifts: [webDrift(`${WEB}/env/[name=REGION]/value`, "south")] },
+    { drifts: [webDrift(`${WEB_CONTAINER}/env/[name=REGION]/value`, "south")] },
     expect.stringMatching(
       /op: test \S+ \S+env\/1\/name value: REGION - op: replace .* value: south$/,
     ),
@@ -166,7 +166,7 @@ test.each<[string, Case, string]>([
       files: withProd(`${GENERATOR}    options: { disableNameSuffixHash: true }\n`),
       drifts: [configMapDrift("shop-flags", "/data/a", "2")],
     },
-    `${PROD} literals: [a=2]`,
+    `${PROD_KUSTOMIZATION} literals: [a=2]`,
   ],
   [
     "a literal that is hashed into the name",
@@ -193,7 +193,7 @@ test.each<[string, Case, string]>([
     "a patch shared with another overlay is overridden, not edited",
     {
       files: { "staging/memory.yaml": { symlink: "../prod/memory.yaml" } },
-      drifts: [webDrift(`${WEB}/resources/limits/memory`, "1Gi")],
+      drifts: [webDrift(`${WEB_CONTAINER}/resources/limits/memory`, "1Gi")],
     },
     expect.stringMatching(/^prod\/kustomization.yaml .* memory: 1Gi$/),
   ],
@@ -226,7 +226,7 @@ test.each<[string, Case, string]>([
   ],
   ["a cancelled search", { isCancelled: () => true }, "search-limit"],
 ])("kustomize: %s", async (_, input, expected) => {
-  expect(await adopt(PROD, input)).toEqual(expected);
+  expect(await adopt(PROD_KUSTOMIZATION, input)).toEqual(expected);
 });
 
 const RANDOM_VALUE_TEMPLATE = {
@@ -252,12 +252,12 @@ test.each<[string, Case, string]>([
   ],
   [
     "an empty tag",
-    { drifts: [webDrift(`${WEB}/image`, "registry.example:5000/web:1.10")] },
+    { drifts: [webDrift(`${WEB_CONTAINER}/image`, "registry.example:5000/web:1.10")] },
     `${VALUES} image: tag: "1.10"`,
   ],
   [
     "part of an argument",
-    { drifts: [webDrift(`${WEB}/args`, ["serve", "--workers=8"])] },
+    { drifts: [webDrift(`${WEB_CONTAINER}/args`, ["serve", "--workers=8"])] },
     `${VALUES} workers: 8`,
   ],
   [
@@ -267,7 +267,7 @@ test.each<[string, Case, string]>([
   ],
   [
     "an item of a default list",
-    { drifts: [webDrift(`${WEB}/env/[name=REGION]/value`, "south")] },
+    { drifts: [webDrift(`${WEB_CONTAINER}/env/[name=REGION]/value`, "south")] },
     `${VALUES} extraEnv: - name: REGION value: south`,
   ],
   [
@@ -314,7 +314,7 @@ test("polling an unchanged pull request renders nothing", async () => {
   await pass(fixture);
   await publishReverted(fixture, "2");
   renders = 0;
-  await fixture.clock.pass(REPORT_INTERVAL_MS);
+  await fixture.clock.advance(REPORT_INTERVAL_MS);
   await fixture.stack.pullRequests.settle();
   expect(fixture.forge.pulls[0]?.title).toMatch(/^Adopt 1 change/);
   expect(renders).toBe(0);

@@ -3,7 +3,7 @@ import { copyFile, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { findUnadoptableReason } from "../../../../src/core/drift/adopt/eligibility.ts";
-import { markRendering } from "../../../../src/core/manifests/inputs/rendering.ts";
+import { withRenderingInfo } from "../../../../src/core/manifests/inputs/rendering.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 import { programPath } from "../../../support/real/programs.ts";
 import {
@@ -36,12 +36,12 @@ async function makeKey(): Promise<typeof key> {
 async function encrypt(
   name: string,
   text: string | Buffer,
-  fields = ".",
+  encryptedRegex = ".",
   recipient = key.recipient,
 ): Promise<string> {
   return runTool(
     "sops",
-    `encrypt --age ${recipient} --encrypted-regex ${fields} ${name}`,
+    `encrypt --age ${recipient} --encrypted-regex ${encryptedRegex} ${name}`,
     await folderWith({ [name]: text }),
   );
 }
@@ -167,7 +167,7 @@ test.each([
   );
   const drift = { class: "changed", path: "/data/value", desired: "a", live: "b" } as const;
   const reasons = files
-    .map((file) => markRendering(file, parseFile(file), parseFile(file)))
+    .map((file) => withRenderingInfo(file, parseFile(file), parseFile(file)))
     .flatMap((parsed) => (parsed.ok ? parsed.value.manifests : []))
     .map((manifest) =>
       findUnadoptableReason({ ...drift, id: manifest.id }, { manifest, includesRights: false }),

@@ -5,7 +5,7 @@ import type { Observation } from "./observation.ts";
 export interface DesiredObject {
   readonly name: string;
   readonly version: number;
-  readonly size: number;
+  readonly replicas: number;
 }
 
 /** Describes each object that differs from the last commit or has not settled. */
@@ -28,14 +28,14 @@ function explainMismatch(
   if (object.version !== desired.version) {
     return `wants 9.${object.version}.0 instead of 9.${desired.version}.0`;
   }
-  if (object.replicas !== desired.size) {
-    return `wants ${object.replicas} pods instead of ${desired.size}`;
+  if (object.replicas !== desired.replicas) {
+    return `wants ${object.replicas} pods instead of ${desired.replicas}`;
   }
   if (object.hasForeignEdit) return "still has a foreign edit";
   if (hasHiddenPods(object)) return isSettled(object) ? undefined : "is not settled";
   const pods = history.podsAt(object.name, Number.POSITIVE_INFINITY);
   const versions = pods.map(({ version }) => `9.${version}.0`).toSorted();
   const isRolledOut =
-    pods.length === desired.size && pods.every(({ version }) => version === desired.version);
+    pods.length === desired.replicas && pods.every(({ version }) => version === desired.version);
   return isRolledOut ? undefined : `runs ${versions.join(" ")}`;
 }

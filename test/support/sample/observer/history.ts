@@ -42,12 +42,12 @@ export class History {
   /** Waits until the check passes or the timeout expires. */
   async until(check: () => boolean, timeoutMs: number): Promise<void> {
     if (check()) return;
-    const waiting = new AbortController();
+    const abortController = new AbortController();
     function listener(): void {
-      if (check()) waiting.abort();
+      if (check()) abortController.abort();
     }
     this.#listeners.add(listener);
-    await delay(timeoutMs, undefined, { signal: waiting.signal }).catch(() => undefined);
+    await delay(timeoutMs, undefined, { signal: abortController.signal }).catch(() => undefined);
     this.#listeners.delete(listener);
   }
 
@@ -103,9 +103,9 @@ export class History {
     const observations = this.observationsOf(object.name).filter(
       (each) => each.revision <= revision,
     );
-    const since = observations.slice(Math.max(0, observations.findLastIndex(isSettled)));
+    const sinceSettled = observations.slice(Math.max(0, observations.findLastIndex(isSettled)));
     const lowest = object.reportedVersion ?? Number.NEGATIVE_INFINITY;
-    const requestedVersions = since.flatMap(({ version, reportedVersion = version }) => [
+    const requestedVersions = sinceSettled.flatMap(({ version, reportedVersion = version }) => [
       version,
       reportedVersion,
     ]);

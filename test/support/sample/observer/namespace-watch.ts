@@ -42,14 +42,14 @@ export async function watchNamespace(
   const history = new History();
   const faults: string[] = [];
   let isStopped = false;
-  function fail(what: string, cause: unknown): void {
-    if (!isStopped) faults.push(`the watch of ${what} broke: ${String(cause)}`);
+  function fail(collection: string, cause: unknown): void {
+    if (!isStopped) faults.push(`the watch of ${collection} broke: ${String(cause)}`);
   }
-  function onLine(what: string, line: string): void {
+  function onLine(collection: string, line: string): void {
     try {
       history.add(parseObservation(line, Date.now()));
     } catch (error) {
-      fail(what, error);
+      fail(collection, error);
     }
   }
   await Promise.all(

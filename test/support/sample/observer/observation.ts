@@ -76,19 +76,20 @@ export interface Observation {
 export function parseObservation(line: string, arrivedAt: number): Observation {
   const { type, object } = EVENT.parse(JSON.parse(line));
   const { kind, metadata, spec, status } = object;
-  const isEnded = kind === "Pod" && (status.phase === "Succeeded" || status.phase === "Failed");
+  const isFinishedPod =
+    kind === "Pod" && (status.phase === "Succeeded" || status.phase === "Failed");
   return {
     revision: Number(metadata.resourceVersion),
     arrivedAt,
     kind,
     name: metadata.name,
     uid: metadata.uid,
-    isGone: type === "DELETED" || isEnded,
+    isGone: type === "DELETED" || isFinishedPod,
     app: metadata.labels["app"] ?? "",
     version: minorOf(spec.version ?? tagOf(object)),
     replicas: spec.count ?? spec.replicas,
     hasForeignEdit:
-      metadata.labels["edited"] !== undefined || spec.revisionHistoryLimit === EDITED_LIMIT,
+      metadata.labels["edited"] !== undefined || spec.revisionHistoryLimit === EDITED_HISTORY_LIMIT,
     targets: targetsOf(object),
     commit: metadata.annotations["lockstep.dev/revision"],
     generation: metadata.generation,
@@ -118,7 +119,7 @@ function targetsOf({ metadata, spec }: WatchedObject): readonly string[] {
 }
 
 /** A `revisionHistoryLimit` that only foreign edits write. */
-export const EDITED_LIMIT = 3;
+export const EDITED_HISTORY_LIMIT = 3;
 
 /** Scenarios use the versions `9.1.0`, `9.2.0` and so on. */
 function minorOf(version: string): number {

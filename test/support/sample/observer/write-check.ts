@@ -68,12 +68,12 @@ function findRequest(
   before: Observation | undefined,
   after: Observation,
 ): AgentRequest | undefined {
-  const guard = before === undefined ? "" : String(before.revision);
+  const replacedRevision = before === undefined ? "" : String(before.revision);
   return requests.findLast(
     (each) =>
       !each.isRead &&
       each.name === after.name &&
-      each.resourceVersion === guard &&
+      each.resourceVersion === replacedRevision &&
       each.receivedAt <= after.arrivedAt,
   );
 }
@@ -117,11 +117,18 @@ function mustSettle(
   { history, foreignRevisions }: CheckInput,
 ): boolean {
   const isPending = before?.commit !== after.commit;
-  const since = history
+  const commitObservations = history
     .observationsOf(target)
     .filter((each) => each.commit === after.commit && each.revision < after.revision);
-  const hasNoForeignEdit = since.every(({ revision }) => !foreignRevisions.has(revision));
-  return isPending && hasNoForeignEdit && since.length > 0 && since.every(hasHiddenPods);
+  const hasNoForeignEdit = commitObservations.every(
+    ({ revision }) => !foreignRevisions.has(revision),
+  );
+  return (
+    isPending &&
+    hasNoForeignEdit &&
+    commitObservations.length > 0 &&
+    commitObservations.every(hasHiddenPods)
+  );
 }
 
 /**

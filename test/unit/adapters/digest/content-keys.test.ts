@@ -24,7 +24,7 @@ function base64(text: string): string {
   return Buffer.from(text).toString("base64");
 }
 
-const BASE = secret({ a: "b" });
+const BASE_SECRET = secret({ a: "b" });
 
 describe("the content digest", () => {
   test.each([
@@ -34,8 +34,8 @@ describe("the content digest", () => {
       secret({ a: "b", c: "d" }),
       secret({ a: "bc", d: "" }),
     ],
-    ["a key that is renamed", BASE, secret({ x: "b" })],
-    ["an empty value", BASE, secret({ a: "b", c: "" })],
+    ["a key that is renamed", BASE_SECRET, secret({ x: "b" })],
+    ["an empty value", BASE_SECRET, secret({ a: "b", c: "" })],
     ["CRLF in place of LF", secret({ a: "x\ny" }), secret({ a: "x\r\ny" })],
     [
       "one bit of a binary value",
@@ -47,7 +47,7 @@ describe("the content digest", () => {
       secret({ a: "x".repeat(1 << 20) }),
       secret({ a: `${"x".repeat((1 << 20) - 1)}y` }),
     ],
-    ["another type", BASE, { ...BASE, type: "example/other" }],
+    ["another type", BASE_SECRET, { ...BASE_SECRET, type: "example/other" }],
     ["another kind", { kind: "Secret", data: {} }, { kind: "ConfigMap", data: {} }],
     [
       "a move from data to binaryData",
@@ -65,8 +65,8 @@ describe("the content digest", () => {
   });
 
   test.each<[string, JsonObject, JsonObject]>([
-    ["metadata", BASE, { ...BASE, metadata: { labels: { a: "b" }, uid: "2" } }],
-    ["immutable", BASE, { ...BASE, immutable: true }],
+    ["metadata", BASE_SECRET, { ...BASE_SECRET, metadata: { labels: { a: "b" }, uid: "2" } }],
+    ["immutable", BASE_SECRET, { ...BASE_SECRET, immutable: true }],
     [
       "line breaks in base64",
       secret({}, { data: { a: "YWJj" } }),
@@ -99,19 +99,19 @@ function sorted(data: Readonly<Record<string, string>>): readonly (readonly [str
 describe("the key ring", () => {
   test("verifies digests of an older key, and creates new ones with the newest key", () => {
     const bothKeys = open({ ...K1, ...K2 });
-    expect(bothKeys.isSame(BASE, KEYS.digest(BASE))).toBe(true);
-    expect(bothKeys.isSame(secret({ a: "c" }), KEYS.digest(BASE))).toBe(false);
-    expect(bothKeys.digest(BASE)).toMatch(/^k2-[0-9a-f]{8}\.[0-9a-f]{32}$/);
+    expect(bothKeys.isSame(BASE_SECRET, KEYS.digest(BASE_SECRET))).toBe(true);
+    expect(bothKeys.isSame(secret({ a: "c" }), KEYS.digest(BASE_SECRET))).toBe(false);
+    expect(bothKeys.digest(BASE_SECRET)).toMatch(/^k2-[0-9a-f]{8}\.[0-9a-f]{32}$/);
   });
 
   test("does not recognize a digest of a different key with the same name", () => {
     const regeneratedKeys = open({ k1: randomBytes(32).toString("base64") });
-    expect(regeneratedKeys.isSame(BASE, KEYS.digest(BASE))).toBeUndefined();
+    expect(regeneratedKeys.isSame(BASE_SECRET, KEYS.digest(BASE_SECRET))).toBeUndefined();
   });
 
   test("k10 is newer than k9", () => {
     const ring = open({ k9: K1.k1, k10: K2.k2 });
-    expect(ring.digest(BASE)).toMatch(/^k10-/);
+    expect(ring.digest(BASE_SECRET)).toMatch(/^k10-/);
   });
 
   test.each<[string, JsonObject]>([
@@ -125,6 +125,6 @@ describe("the key ring", () => {
 
   test("creates a different usable key each time", () => {
     const [one, other] = [contentKeys.generate(), contentKeys.generate()];
-    expect(open(one).digest(BASE)).not.toBe(open(other).digest(BASE));
+    expect(open(one).digest(BASE_SECRET)).not.toBe(open(other).digest(BASE_SECRET));
   });
 });

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { explainOrphan } from "../../../../src/core/report/messages/outcomes.ts";
 import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { argoHook, helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
-import { settings } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 
 const KILLED = new Error("killed");
 
@@ -13,7 +13,15 @@ const HOOKS = [
 ];
 
 const UPGRADE = ["migrate", "migrate done", "app", "notify", "notify done"];
-const EXPECTED = ["migrate", "migrate done", "setup", "setup done", "app", ...UPGRADE, ...UPGRADE];
+const EXPECTED_EVENTS = [
+  "migrate",
+  "migrate done",
+  "setup",
+  "setup done",
+  "app",
+  ...UPGRADE,
+  ...UPGRADE,
+];
 
 function finishJobs({ cluster }: FakeStack, events: string[]): void {
   for (const [key, job] of cluster.objects) {
@@ -31,7 +39,7 @@ async function passOrRestart(fake: FakeStack): Promise<FakeStack> {
     return fake;
   } catch (error) {
     if (error !== KILLED) throw error;
-    return openFakeStack({ like: fake });
+    return openFakeStack({ reuseFrom: fake });
   }
 }
 
@@ -52,7 +60,7 @@ async function runScenario(killAt: number): Promise<{ events: string[]; writes: 
   };
   for (const version of ["1", "2", "1"]) {
     fake.source.commit({
-      "all.yaml": [...HOOKS, settings("app", { version })]
+      "all.yaml": [...HOOKS, configMapManifest("app", { version })]
         .map((each) => JSON.stringify(each))
         .join("\n---\n"),
     });
@@ -68,9 +76,11 @@ async function runScenario(killAt: number): Promise<{ events: string[]; writes: 
 
 it("runs each hook once and in order, at whichever write the agent is killed", async () => {
   const { events, writes } = await runScenario(0);
-  expect(events).toEqual(EXPECTED);
+  expect(events).toEqual(EXPECTED_EVENTS);
   for (let killAt = 1; killAt <= writes; killAt += 1) {
-    expect((await runScenario(killAt)).events, `killed at write ${killAt}`).toEqual(EXPECTED);
+    expect((await runScenario(killAt)).events, `killed at write ${killAt}`).toEqual(
+      EXPECTED_EVENTS,
+    );
   }
 });
 

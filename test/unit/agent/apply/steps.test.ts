@@ -32,14 +32,14 @@ async function execute(
   { cluster = new FakeCluster(), concurrency = 4, mayWrite = () => true }: Options = {},
 ): Promise<readonly string[]> {
   const outcomes = await executeSteps(steps, { cluster, concurrency, mayWrite });
-  return steps.map((step) => brief(step, outcomes.get(objectKey(step.ref.id))));
+  return steps.map((step) => formatOutcome(step, outcomes.get(objectKey(step.ref.id))));
 }
 
 /**
  * Formats a step's outcome, such as `a written`, `b refused forbidden` (an API error) or `c
  * written in 2 requests`.
  */
-function brief(step: WriteStep, outcome: Outcome | undefined): string {
+function formatOutcome(step: WriteStep, outcome: Outcome | undefined): string {
   if (outcome === undefined) return "no outcome";
   const { name } = step.ref.id;
   const isHalfDone = "isHalfDone" in outcome && outcome.isHalfDone;

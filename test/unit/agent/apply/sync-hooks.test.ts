@@ -9,20 +9,20 @@ import {
   runnerAccount,
   syncWave,
 } from "../../../support/manifests/hook-manifests.ts";
-import { settings, withMetadata } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, withMetadata } from "../../../support/manifests/kube-manifests.ts";
 
-const PRE = argoHook("PreSync");
-const MIGRATE = hookJob("migrate", PRE);
+const PRE_SYNC = argoHook("PreSync");
+const MIGRATE = hookJob("migrate", PRE_SYNC);
 const ON_INSTALL = hookJob("setup", helmHook("pre-install"));
 const ON_UPGRADE = hookJob("migrate", helmHook("pre-upgrade"));
 const PAUSED = { spec: { suspend: true } };
 const RESUMED = { spec: { suspend: false } };
-const HELD = { inSync: false };
+const EXPECT_OUT_OF_SYNC = { inSync: false };
 /** Writes are listed as `+` for a create, `~` for an update and `-` for a delete. */
 const RERUN = ["-jobs/migrate", "+jobs/migrate", "~configmaps/app"];
 
 function app(version: number): JsonObject {
-  return settings("app", { version: String(version) });
+  return configMapManifest("app", { version: String(version) });
 }
 
 function secret(value: string, annotations: JsonObject = {}): JsonObject {
@@ -72,7 +72,7 @@ test("the dependencies of a PreSync hook are applied before it, whatever their w
   const stack = new FakeHookStack();
   const pod = { serviceAccountName: "runner", imagePullSecrets: [{ name: "login" }] };
   stack.commit(
-    hookJob("migrate", PRE, { pod }),
+    hookJob("migrate", PRE_SYNC, { pod }),
     ...runnerAccount(),
     secret("a", syncWave(3)),
     app(1),
@@ -92,10 +92,10 @@ test("helm.sh/resource-policy: keep prevents pruning, and deletion by a hook's d
 
 test("a hook with generateName leaves one Job, however often it runs", async () => {
   const stack = new FakeHookStack();
-  stack.commit(hookJob("migrate-", PRE));
+  stack.commit(hookJob("migrate-", PRE_SYNC));
   expect(await stack.sync()).toEqual(["+jobs/migrate-pre"]);
   expect(await stack.sync()).toEqual([]);
-  stack.commit(hookJob("migrate-", PRE, { tag: "2" }));
+  stack.commit(hookJob("migrate-", PRE_SYNC, { tag: "2" }));
   expect(await stack.sync()).toEqual(["-jobs/migrate-pre", "+jobs/migrate-pre"]);
 });
 
@@ -103,9 +103,9 @@ test.each(["migrate", "renamed"])(
   "a newer commit with the hook %s waits for the running one",
   async (name) => {
     const stack = new FakeHookStack();
-    stack.commit(hookJob("migrate", PRE, PAUSED), app(1));
+    stack.commit(hookJob("migrate", PRE_SYNC, PAUSED), app(1));
     await stack.passes(1);
-    stack.commit(hookJob(name, PRE), app(2));
+    stack.commit(hookJob(name, PRE_SYNC), app(2));
     await stack.passes(3);
     expect(stack.writes()).toEqual(["+jobs/migrate"]);
     stack.patch(MIGRATE, RESUMED);
@@ -119,28 +119,28 @@ test.each(["migrate", "renamed"])(
 
 test("a hook that is deleted while it runs counts as failed", async () => {
   const stack = new FakeHookStack();
-  stack.commit(hookJob("migrate", PRE, PAUSED), app(1));
+  stack.commit(hookJob("migrate", PRE_SYNC, PAUSED), app(1));
   await stack.passes(2);
   stack.delete(MIGRATE);
   stack.restart();
-  expect(await stack.sync(HELD)).toEqual(["+jobs/migrate"]);
+  expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual(["+jobs/migrate"]);
 });
 
 test("an unrelated Job with the name of a hook is not deleted", async () => {
   const stack = new FakeHookStack();
   stack.create(hookJob("migrate", {}));
   stack.commit(MIGRATE, app(1));
-  expect(await stack.sync(HELD)).toEqual([]);
+  expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
 });
 
 test("install hooks run on the install only, and upgrade hooks on upgrades only", async () => {
   const stack = new FakeHookStack();
-  const once = helmHook("pre-install", "before-hook-creation,hook-succeeded");
-  stack.commit(ON_INSTALL, ON_UPGRADE, secret("a", once), app(1));
+  const deleteAfterSuccess = helmHook("pre-install", "before-hook-creation,hook-succeeded");
+  stack.commit(ON_INSTALL, ON_UPGRADE, secret("a", deleteAfterSuccess), app(1));
   expect(await stack.sync()).toEqual(["+secrets/login", "+jobs/setup", "+configmaps/app"]);
   stack.restart();
   expect(await stack.sync()).toEqual([]);
-  stack.commit(ON_INSTALL, ON_UPGRADE, secret("b", once), app(2));
+  stack.commit(ON_INSTALL, ON_UPGRADE, secret("b", deleteAfterSuccess), app(2));
   expect(await stack.sync()).toEqual(RERUN.slice(1));
 });
 
@@ -168,8 +168,8 @@ test.each(["observe", "off"])(
   "a hook in mode %s does not run, and holds the rollout",
   async (mode) => {
     const stack = new FakeHookStack();
-    stack.commit(hookJob("migrate", { ...PRE, "lockstep.dev/mode": mode }), app(1));
-    expect(await stack.sync(HELD)).toEqual([]);
+    stack.commit(hookJob("migrate", { ...PRE_SYNC, "lockstep.dev/mode": mode }), app(1));
+    expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
   },
 );
 
@@ -179,7 +179,7 @@ test("a suspended stack runs its hooks when it resumes", async () => {
   await stack.sync();
   await suspendStack(stack.reconciler, { reason: "freeze", until: "" });
   stack.commit(MIGRATE, app(2));
-  expect(await stack.sync(HELD)).toEqual([]);
+  expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
   await suspendStack(stack.reconciler, undefined);
   expect(await stack.sync()).toEqual(RERUN);
 });

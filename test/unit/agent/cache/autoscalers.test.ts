@@ -54,14 +54,14 @@ function openFixture(): Fixture {
   };
 }
 
-const HPA_LINE = "autoscaling/v1 HorizontalPodAutoscaler shop";
+const HPA_WATCH = "autoscaling/v1 HorizontalPodAutoscaler shop";
 
 describe("Autoscalers", () => {
   test("watches autoscalers in the workloads' namespaces, and looks up an unserved kind once", async () => {
     const fixture = openFixture();
     const boat = manifest("Boat.sea.example/port/b", { spec: "{replicas: 2}" });
     expect(await fixture.selectWatches(WEB, boat, manifest("ConfigMap/other/a"))).toEqual([
-      HPA_LINE,
+      HPA_WATCH,
       "autoscaling/v1 HorizontalPodAutoscaler port",
     ]);
     await fixture.selectWatches(WEB, boat);
@@ -78,9 +78,9 @@ describe("Autoscalers", () => {
     const fixture = openFixture();
     await fixture.selectWatches(WEB);
     fixture.cluster.unservedKinds.delete(KEDA);
-    expect(await fixture.selectWatches(WEB)).toEqual([HPA_LINE]);
+    expect(await fixture.selectWatches(WEB)).toEqual([HPA_WATCH]);
     fixture.cluster.put(KEDA_OWNED_HPA);
-    expect(await fixture.selectWatches(WEB)).toEqual([HPA_LINE, "keda.sh/v1 ScaledObject shop"]);
+    expect(await fixture.selectWatches(WEB)).toEqual([HPA_WATCH, "keda.sh/v1 ScaledObject shop"]);
     expect(fixture.lookedUpKinds).toEqual([HPA, KEDA, KEDA]);
   });
 

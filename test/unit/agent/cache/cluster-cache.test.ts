@@ -79,11 +79,11 @@ test("an incrementally updated cache equals a new one, and reports each changed 
         }
         const observed = await stack.cache.observe(desired, OPTIONS);
         const freshCache = new ClusterCache(stack.setup, stack.state, new WorkQueue());
-        const [earlier, after] = [before, entries(observed)];
+        const [previousEntries, after] = [before, entries(observed)];
         expect(after).toEqual(entries(await freshCache.observe(desired, OPTIONS)));
         freshCache.watches.set([]);
-        const changed = [...earlier.keys(), ...after.keys()].filter(
-          (key) => !isDeepStrictEqual(earlier.get(key), after.get(key)),
+        const changed = [...previousEntries.keys(), ...after.keys()].filter(
+          (key) => !isDeepStrictEqual(previousEntries.get(key), after.get(key)),
         );
         expect(observed.changedKeys).toEqual(new Set(changed));
         before = after;

@@ -79,7 +79,7 @@ function observationOf(row: Row): Observation | undefined {
   return cache.observe(objectKey(REF.id), resourceWatches);
 }
 
-function brief(observation: Observation | undefined): string {
+function formatObservation(observation: Observation | undefined): string {
   if (observation === undefined) return "nothing known";
   if (observation.kind === "unreadable") return `unreadable: ${observation.reason}`;
   if (observation.kind !== "present") return observation.kind;
@@ -148,7 +148,7 @@ describe("an observed object that we have not written", () => {
       expected: "u@7",
     },
   ])("$title: $expected", (row) => {
-    expect(brief(observationOf(row))).toBe(row.expected);
+    expect(formatObservation(observationOf(row))).toBe(row.expected);
   });
 });
 
@@ -220,7 +220,7 @@ describe("an observed object after our own write", () => {
       expected: "u@10",
     },
   ])("$title: $expected", (row) => {
-    expect(brief(observationOf(row))).toBe(row.expected);
+    expect(formatObservation(observationOf(row))).toBe(row.expected);
   });
 
   test("our write is forgotten once the watch has caught up, even if the watch restarts", () => {
@@ -237,6 +237,6 @@ describe("an observed object after our own write", () => {
     cache.recordWrite(objectKey(REF.id), objectAt("u@10"));
     cache.observe(objectKey(REF.id), watches);
     state = stateOf({ kind: "syncing" });
-    expect(brief(cache.observe(objectKey(REF.id), watches))).toMatch(/^unreadable/);
+    expect(formatObservation(cache.observe(objectKey(REF.id), watches))).toMatch(/^unreadable/);
   });
 });

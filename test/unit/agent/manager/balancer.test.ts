@@ -6,9 +6,9 @@ import type { Heartbeat, LeasePort } from "../../../../src/ports/lease-port.ts";
 import { FakeClock } from "../../../support/time/fake-clock.ts";
 
 /** A group of replicas that share in-memory Leases, which never expire. */
-function openGroup(stacks: number) {
+function openGroup(stackCount: number) {
   const clock = new FakeClock();
-  const names = Array.from({ length: stacks }, (_, index) => `stack-${index}`);
+  const names = Array.from({ length: stackCount }, (_, index) => `stack-${index}`);
   const heartbeats = new Map<string, Heartbeat>();
   const holders = new Map<string, string>();
   const replicas: ReturnType<typeof add>[] = [];
@@ -40,10 +40,10 @@ function openGroup(stacks: number) {
       clock,
       log: { warn: () => events.push("warning") },
       group: options.group ?? "shop",
-      countReadableSources: () => options.readable ?? stacks,
+      countReadableSources: () => options.readable ?? stackCount,
       onPeerWebhook: () => events.push("webhook"),
     });
-    const balancer = new StackBalancer(members, stacks, clock);
+    const balancer = new StackBalancer(members, stackCount, clock);
     async function tick(): Promise<void> {
       await members.sendHeartbeat();
       if (options.isStuck) return;
@@ -62,7 +62,7 @@ function openGroup(stacks: number) {
   async function run(seconds: number): Promise<number[]> {
     for (let elapsedSeconds = 0; elapsedSeconds < seconds; elapsedSeconds += 2) {
       for (const replica of replicas) await replica.tick();
-      await clock.pass(2_000);
+      await clock.advance(2_000);
     }
     return replicas.map(({ id }) => [...holders.values()].filter((each) => each === id).length);
   }
@@ -75,13 +75,13 @@ test.each([
   [2, [1, 1, 0]],
 ])(
   "%i stacks are spread over three replicas as %j, and no stack moves twice",
-  async (stacks, shares) => {
-    const { add, run } = openGroup(stacks);
+  async (stackCount, shares) => {
+    const { add, run } = openGroup(stackCount);
     const first = add("a");
-    expect(await run(2)).toEqual([stacks]);
+    expect(await run(2)).toEqual([stackCount]);
     const replicas = [first, add("b"), add("c")];
     expect(await run(60)).toEqual(shares);
-    expect(replicas.flatMap(({ events }) => events)).toHaveLength(stacks - shares[0]);
+    expect(replicas.flatMap(({ events }) => events)).toHaveLength(stackCount - shares[0]);
   },
 );
 

@@ -33,7 +33,7 @@ function openElection() {
   }
   async function timeUntil(isDone: () => boolean): Promise<number> {
     const startMs = clock.now();
-    while (!isDone() && clock.now() - startMs < 30_000) await clock.pass(100);
+    while (!isDone() && clock.now() - startMs < 30_000) await clock.advance(100);
     return clock.now() - startMs;
   }
   return { clock, server, start, timeUntil };
@@ -45,14 +45,16 @@ test.each([100, 1_500, 2_900, 3_900])(
     for (const killAtMs of [4_000, 20_000, 21_500, 23_900]) {
       const { clock, server, start, timeUntil } = openElection();
       const leader = await start("leader");
-      await clock.pass(offsetMs);
+      await clock.advance(offsetMs);
       const standby = await start("standby");
-      await clock.pass(killAtMs - offsetMs);
+      await clock.advance(killAtMs - offsetMs);
       leader.kill();
-      const writingMs = await timeUntil(() => !leader.elector.isLeader);
+      const leaderStopsAfterMs = await timeUntil(() => !leader.elector.isLeader);
       const marginMs = await timeUntil(() => standby.elector.isLeader);
       expect(marginMs).toBeGreaterThanOrEqual(5_000);
-      expect(writingMs + marginMs).toBeLessThan(server.lease.spec.leaseDurationSeconds * 1_000);
+      expect(leaderStopsAfterMs + marginMs).toBeLessThan(
+        server.lease.spec.leaseDurationSeconds * 1_000,
+      );
     }
   },
 );

@@ -13,17 +13,17 @@ import {
 interface Pass {
   readonly steps?: readonly PassStep[];
   readonly revision?: string;
-  readonly held?: number;
+  readonly heldCount?: number;
   readonly inSync?: boolean;
 }
 
 function outcome({
   steps = [],
   revision = "c1",
-  held = 0,
-  inSync = held === 0,
+  heldCount = 0,
+  inSync = heldCount === 0,
 }: Pass): PassOutcome {
-  const objects = Array.from({ length: held }, (_, index) =>
+  const objects = Array.from({ length: heldCount }, (_, index) =>
     objectStatus(`ConfigMap/shop/c${index}`, { blockers: [blockerStatus("Secret/shop/s")] }),
   );
   return {
@@ -45,7 +45,7 @@ function step(name: string, why: PassStep["why"], kind: PassStep["kind"] = "writ
  * Formats a record as `revision state [steps] counts +idlePasses`. The counts are of objects
  * applied/reverted/rejected/held.
  */
-function brief({ revision, inSync, steps, counts, quietPasses }: PassRecord): string {
+function formatPassRecord({ revision, inSync, steps, counts, quietPasses }: PassRecord): string {
   const stepList = steps
     .map((each) => `${each.id.split("/").at(-1) ?? ""} ${each.done}`)
     .join(", ");
@@ -56,7 +56,7 @@ function brief({ revision, inSync, steps, counts, quietPasses }: PassRecord): st
 function history(...passes: readonly Pass[]): readonly string[] {
   return passes
     .reduce((records: readonly PassRecord[], pass) => recordHistory(records, outcome(pass)), [])
-    .map(brief);
+    .map(formatPassRecord);
 }
 
 test.each<[string, readonly Pass[], readonly string[]]>([
@@ -69,7 +69,7 @@ test.each<[string, readonly Pass[], readonly string[]]>([
   ],
   [
     "a change in the number of held objects starts a record",
-    [{ held: 1 }, { held: 1 }, { held: 2 }],
+    [{ heldCount: 1 }, { heldCount: 1 }, { heldCount: 2 }],
     ["c1 out of sync [] 0/0/0/2 +0", "c1 out of sync [] 0/0/0/1 +1"],
   ],
   [

@@ -27,21 +27,21 @@ describe("runStack", () => {
     const fake = openFakeStack();
     fake.source.commit(twoConfigMaps("1"));
     const running = run(fake);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect([valueOf(fake), valueOf(fake, "ConfigMap/shop/b")]).toEqual([{ x: "1" }, { x: "1" }]);
-    const before = [running.passes(), fake.cluster.requests.length];
-    await fake.clock.pass(3_600_000);
-    expect([running.passes(), fake.cluster.requests.length]).toEqual(before);
+    const before = [running.passCount(), fake.cluster.requests.length];
+    await fake.clock.advance(3_600_000);
+    expect([running.passCount(), fake.cluster.requests.length]).toEqual(before);
   });
 
   test("a scheduled tick sends no API requests for a converged stack", async () => {
     const fake = openFakeStack();
     fake.source.commit(twoConfigMaps("1"));
     const running = run(fake);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     const before = fake.cluster.requests.length;
-    running.tick();
-    await fake.clock.pass(10_000);
+    running.fireSchedule();
+    await fake.clock.advance(10_000);
     expect(fake.cluster.requests.length).toBe(before);
   });
 
@@ -49,10 +49,10 @@ describe("runStack", () => {
     const fake = openFakeStack();
     fake.source.commit(twoConfigMaps("1"));
     run(fake);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     const live = fake.cluster.objects.get(keyFrom(A)) ?? {};
     fake.cluster.put(editObject(live, "kubectl-edit", yaml("data: {x: '9', y: '2'}")));
-    await fake.clock.pass(1_000);
+    await fake.clock.advance(1_000);
     expect(valueOf(fake)).toEqual({ x: "1" });
   });
 
@@ -62,7 +62,7 @@ describe("runStack", () => {
     const fake = openFakeStack({ config: ["fights: { budget: 100 }"] });
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     run(fake);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     function writesOfA(): number {
       return fake.cluster.writes().filter((line) => line.endsWith(A)).length;
     }
@@ -74,7 +74,7 @@ describe("runStack", () => {
       for (let round = 0; round < 200; round += 1) {
         const live = fake.cluster.objects.get(keyFrom(A)) ?? {};
         fake.cluster.put(editObject(live, "rival", { data: { x: `r${round}` } }));
-        await fake.clock.pass(100);
+        await fake.clock.advance(100);
       }
       return writesOfA() - before;
     }
@@ -93,7 +93,7 @@ describe("runStack", () => {
       const fake = openFakeStack();
       fake.source.commit({ "a.yaml": configMapText("a", "1") });
       const { statuses } = run(fake);
-      await fake.clock.pass(4_000);
+      await fake.clock.advance(4_000);
       let round = 0;
       function editAsRival(): void {
         round += 1;
@@ -105,14 +105,14 @@ describe("runStack", () => {
       };
       statuses.length = 0;
       editAsRival();
-      await fake.clock.pass(4_000);
+      await fake.clock.advance(4_000);
       expect(statuses.filter(({ inSync }) => inSync)).toEqual([]);
       expect(statuses.at(-1)?.objects[0]?.conditions.map(({ type }) => type)).toContain(
         "Contested",
       );
 
       fake.cluster.onRequest = () => undefined;
-      await fake.clock.pass(3_000);
+      await fake.clock.advance(3_000);
       expect([statuses.at(-1)?.inSync, statuses.at(-1)?.objects[0]?.conditions]).toEqual([
         true,
         [],
@@ -130,8 +130,8 @@ describe("runStack", () => {
       await settle();
     };
     run(fake);
-    await fake.clock.pass(0);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(0);
+    await fake.clock.advance(10_000);
     expect([valueOf(fake), valueOf(fake, "ConfigMap/shop/b")]).toEqual([{ x: "2" }, { x: "2" }]);
     const writesOfB = fake.cluster.writes().filter((line) => line.endsWith("/b"));
     expect(writesOfB).toHaveLength(1);
@@ -141,16 +141,16 @@ describe("runStack", () => {
     const before = openFakeStack();
     before.source.commit(twoConfigMaps("1"));
     const first = run(before);
-    await before.clock.pass(10_000);
+    await before.clock.advance(10_000);
     await first.stop();
-    const fake = openFakeStack({ like: before });
+    const fake = openFakeStack({ reuseFrom: before });
     fake.cluster.isListing = true;
     run(fake);
-    await fake.clock.pass(1_000);
+    await fake.clock.advance(1_000);
     fake.source.commit(twoConfigMaps("2"));
     await settle();
     fake.cluster.catchUp();
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect(valueOf(fake)).toEqual({ x: "2" });
   });
 
@@ -161,10 +161,10 @@ describe("runStack", () => {
       if (line === `apply ${A}`) throw new ClusterError("conflict", "somebody else was first");
     };
     const running = run(fake);
-    await fake.clock.pass(1_000);
-    const passesInFirstSecond = running.passes();
-    await fake.clock.pass(600_000);
-    const perMinute = (running.passes() - passesInFirstSecond) / 10;
+    await fake.clock.advance(1_000);
+    const passesInFirstSecond = running.passCount();
+    await fake.clock.advance(600_000);
+    const perMinute = (running.passCount() - passesInFirstSecond) / 10;
     expect(passesInFirstSecond).toBeGreaterThan(5);
     expect(perMinute).toBeGreaterThan(5);
     expect(perMinute).toBeLessThan(8);
@@ -180,9 +180,9 @@ describe("runStack", () => {
       throw new ClusterError("throttled", "later");
     };
     run(fake);
-    await fake.clock.pass(2_900);
+    await fake.clock.advance(2_900);
     expect(valueOf(fake)).toBeUndefined();
-    await fake.clock.pass(1_000);
+    await fake.clock.advance(1_000);
     expect(valueOf(fake)).toEqual({ x: "1" });
   });
 
@@ -190,12 +190,12 @@ describe("runStack", () => {
     const fake = openFakeStack();
     fake.source.commit(twoConfigMaps("1"));
     const running = run(fake);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     await running.stop();
     const before = fake.cluster.requests.length;
     fake.source.commit(twoConfigMaps("2"));
-    running.tick();
-    await fake.clock.pass(60_000);
+    running.fireSchedule();
+    await fake.clock.advance(60_000);
     expect(fake.cluster.requests.length).toBe(before);
   });
 });
@@ -208,10 +208,10 @@ describe("runStack and the Lease", () => {
     fake.source.commit(twoConfigMaps("1"));
     const leaseState: { now: LeaseState | undefined } = { now: HELD_BY_OTHER };
     run(fake, fakeLease(leaseState));
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect(fake.cluster.writes()).toEqual([]);
     leaseState.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect(valueOf(fake)).toEqual({ x: "1" });
   });
 
@@ -222,15 +222,15 @@ describe("runStack and the Lease", () => {
       now: { kind: "held", renewBeforeMs: fake.clock.now() + 15_000 },
     };
     run(fake, fakeLease(leaseState));
-    await fake.clock.pass(1_000);
+    await fake.clock.advance(1_000);
     // The API server becomes unreachable.
     leaseState.now = undefined;
     fake.source.commit(twoConfigMaps("2"));
-    await fake.clock.pass(9_000);
+    await fake.clock.advance(9_000);
     expect(valueOf(fake)).toEqual({ x: "2" });
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     fake.source.commit(twoConfigMaps("3"));
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect(valueOf(fake)).toEqual({ x: "2" });
   });
 
@@ -239,9 +239,9 @@ describe("runStack and the Lease", () => {
     fake.source.commit(twoConfigMaps("1"));
     const leaseState: { now: LeaseState | undefined } = { now: HELD_BY_OTHER };
     run(fake, fakeLease(leaseState));
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     leaseState.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     const reads = fake.cluster.requests.filter(
       (line) => line === "read ConfigMap/agents/lockstep-shop",
     );
@@ -252,7 +252,7 @@ describe("runStack and the Lease", () => {
     const before = openFakeStack();
     before.source.commit(twoConfigMaps("1"));
     const first = run(before);
-    await before.clock.pass(10_000);
+    await before.clock.advance(10_000);
     await first.stop();
     before.cluster.put(
       editObject(
@@ -265,13 +265,13 @@ describe("runStack and the Lease", () => {
     const trigger = new Trigger();
     // "tip" is the request for the newest commit of the branch.
     before.source.onRequest = async (line) => (line === "tip" ? trigger.wait() : undefined);
-    const fake = openFakeStack({ like: before });
+    const fake = openFakeStack({ reuseFrom: before });
     run(fake, fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }));
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect(valueOf(fake)).toEqual({ x: "9" });
     before.source.onRequest = () => undefined;
     trigger.fire();
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect(valueOf(fake)).toEqual({ x: "2" });
   });
 });

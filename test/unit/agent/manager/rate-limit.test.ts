@@ -14,13 +14,13 @@ describe("the rate limit of reverts", () => {
       Object.fromEntries(names.map((name) => [`${name}.yaml`, configMapText(name, "1")])),
     );
     run(fake);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     const unrevertedIds: string[] = [];
     for (const name of names) {
       const id = `ConfigMap/shop/${name}`;
       const live = fake.cluster.objects.get(keyFrom(id)) ?? {};
       fake.cluster.put(editObject(live, "kubectl-edit", { data: { x: "9" } }));
-      await fake.clock.pass(100);
+      await fake.clock.advance(100);
       const { data } = fake.cluster.objects.get(keyFrom(id)) ?? {};
       if (JSON.stringify(data) !== '{"x":"1"}') unrevertedIds.push(id);
     }

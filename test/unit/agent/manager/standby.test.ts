@@ -12,15 +12,15 @@ describe("Lease ownership", () => {
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     const leaseState: { now: LeaseState | undefined } = { now: HELD_BY_OTHER };
     const running = run(fake, fakeLease(leaseState));
-    await fake.clock.pass(20_000);
+    await fake.clock.advance(20_000);
     expect(running.holders).toEqual(["other"]);
     // The API server becomes unreachable.
     leaseState.now = undefined;
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     leaseState.now = { kind: "not-held", holder: "third", expiresAtMs: 0 };
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     leaseState.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     // "none": no other agent holds the Lease.
     expect(running.holders).toEqual(["other", "third", "none"]);
     expect(fake.infos.filter((each) => each.includes("Lease"))).toEqual([
@@ -35,7 +35,7 @@ describe("Lease ownership", () => {
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     const held: LeaseState = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
     const running = run(fake, fakeLease({ now: held }));
-    await fake.clock.pass(20_000);
+    await fake.clock.advance(20_000);
     expect(running.holders).toEqual([]);
     expect(fake.infos.filter((each) => each.includes("Lease"))).toEqual([]);
   });
@@ -45,7 +45,7 @@ describe("Lease ownership", () => {
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     const lease = fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } });
     const running = run(fake, lease);
-    await fake.clock.pass(1_000);
+    await fake.clock.advance(1_000);
     await running.stop();
     expect(lease.released).toBe(true);
   });

@@ -21,7 +21,7 @@ async function openRouted(
   const router = new WebhookRouter();
   router.add(fake.stack);
   runFakeStack(fake);
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   fake.source.requests.length = 0;
   return { ...fake, router };
 }
@@ -53,9 +53,9 @@ describe("a webhook", () => {
     const { router, source, clock } = await openRouted();
     for (let count = 0; count < 200; count += 1) {
       router.trigger([URL]);
-      await clock.pass(5);
+      await clock.advance(5);
     }
-    await clock.pass(10_000);
+    await clock.advance(10_000);
     expect(source.requests).toEqual(["tip", "tip", "tip", "tip", "tip"]);
   });
 
@@ -67,9 +67,9 @@ describe("a webhook", () => {
         resolvers.push(resolve);
       });
     router.trigger([URL]);
-    await clock.pass(1_000);
+    await clock.advance(1_000);
     router.trigger([URL]);
-    await clock.pass(1_000);
+    await clock.advance(1_000);
     expect(source.requests).toEqual(["tip"]);
     resolvers[0]?.();
     await settle();
@@ -87,9 +87,9 @@ describe("a webhook", () => {
     };
     for (let count = 0; count < 50; count += 1) {
       router.trigger([URL]);
-      await clock.pass(200);
+      await clock.advance(200);
     }
-    await clock.pass(60_000);
+    await clock.advance(60_000);
     expect(readTimesMs.map((ms) => Math.floor(ms / 1000))).toEqual([0, 10]);
   });
 });

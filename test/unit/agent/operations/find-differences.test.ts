@@ -15,13 +15,13 @@ test.each([
     const { clock, cluster, source } = fake;
     source.commit({ "a.yaml": configMapText("a", "old") });
     runFakeStack(fake);
-    await clock.pass(5_000);
+    await clock.advance(5_000);
     const live = cluster.objects.get("ConfigMap/shop/a");
     cluster.put(editObject(live, "kubectl-edit", { data: { x: "edited" } }));
-    await clock.pass(5_000);
+    await clock.advance(5_000);
     source.commit({ "a.yaml": configMapText("a", value) });
-    await clock.pass(60_000);
-    const { differences } = await findDifferences(openFakeStack({ like: fake }).stack);
+    await clock.advance(60_000);
+    const { differences } = await findDifferences(openFakeStack({ reuseFrom: fake }).stack);
     expect(differences.map(({ state }) => state)).toEqual(states);
   },
 );

@@ -8,11 +8,11 @@ async function reopen(): Promise<FakeStack> {
   const before = openFakeStack();
   before.source.commit({ "a.yaml": configMapText("a", "1") });
   for (const _ of [1, 2]) {
-    await before.clock.pass(10_000);
+    await before.clock.advance(10_000);
     await before.stack.source.fetch();
     await before.stack.pass();
   }
-  return openFakeStack({ like: before });
+  return openFakeStack({ reuseFrom: before });
 }
 
 test("a preview plans the active revision", async () => {
@@ -41,6 +41,6 @@ test("a preview of a missing ref lists no objects, even if a revision is active"
   };
   const defaultPreview = await previewStack(fake.stack);
   expect([defaultPreview.objects.length, defaultPreview.revision === ""]).toEqual([1, false]);
-  const refPreview = await previewStack(fake.stack, { isOfRef: true });
+  const refPreview = await previewStack(fake.stack, { isRefRequested: true });
   expect([refPreview.objects, refPreview.revision]).toEqual([[], ""]);
 });

@@ -22,7 +22,7 @@ async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unkno
         : { kind: "held", renewBeforeMs: clock.now() + 10_000 };
     },
   });
-  const error = syncStack(stack, {
+  const errorMessagePromise = syncStack(stack, {
     signal: new AbortController().signal,
     schedule: { repeat: () => () => undefined },
     lease,
@@ -31,10 +31,10 @@ async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unkno
     hasConfirmedPrune: false,
     onStatus: () => undefined,
   }).then(() => "", String);
-  await clock.pass(60_000);
+  await clock.advance(60_000);
   const id = { group: "", kind: "ConfigMap", namespace: "shop", name: "late" };
   const { kind } = await cluster.read({ id, apiVersion: "v1" });
-  return [await error, kind, lease.released ? "released" : "not released"];
+  return [await errorMessagePromise, kind, lease.released ? "released" : "not released"];
 }
 
 // The result is the error, whether the ConfigMap exists, and whether the Lease was released.

@@ -21,7 +21,7 @@ async function sync({ stack, clock }: FakeStack, leaseState: () => LeaseState) {
     hasConfirmedPrune: false,
     onStatus: () => undefined,
   });
-  await clock.pass(60_000);
+  await clock.advance(60_000);
   return result;
 }
 
@@ -51,11 +51,11 @@ test("a one-shot sync waits for a running agent that is slow to read the new com
   const { source, clock } = agent;
   source.commit({ "a.yaml": configMapText("a", "1") });
   runFakeStack(agent);
-  await clock.pass(10_000);
+  await clock.advance(10_000);
   // "blob" is the request for the content of a file.
   source.onRequest = async (line) => (line === "blob" ? pause(clock, 10_000) : undefined);
   const revision = source.commit({ "a.yaml": configMapText("a", "2") });
-  const status = await sync(openFakeStack({ like: agent }), () => ({
+  const status = await sync(openFakeStack({ reuseFrom: agent }), () => ({
     kind: "not-held",
     holder: "agent",
     expiresAtMs: clock.now() + 15_000,
@@ -70,7 +70,7 @@ test("a one-shot sync that times out while an agent holds the Lease returns that
   const held = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a", annotations } };
   const revision = source.commit({ "a.yaml": JSON.stringify(held) });
   runFakeStack(agent);
-  const status = await sync(openFakeStack({ like: agent }), () => ({
+  const status = await sync(openFakeStack({ reuseFrom: agent }), () => ({
     kind: "not-held",
     holder: "agent",
     expiresAtMs: clock.now() + 15_000,

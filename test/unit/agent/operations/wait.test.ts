@@ -9,7 +9,7 @@ async function openSynced(...config: string[]) {
   const fake = openFakeStack({ config });
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   runFakeStack(fake);
-  await fake.clock.pass(5_000);
+  await fake.clock.advance(5_000);
   const abortController = new AbortController();
   onTestFinished(() => abortController.abort());
   const progress: boolean[] = [];
@@ -34,7 +34,7 @@ test.each([
     const { source, clock, progress, wait } = await openSynced();
     source.relation = relation;
     void wait("a".repeat(40));
-    await clock.pass(3_000);
+    await clock.advance(3_000);
     expect(progress.at(-1)).toBe(isRolledOut);
   },
 );
@@ -46,7 +46,7 @@ test.each([
 ])("in mode %s a commit counts as rolled out: %s", async (mode, isRolledOut) => {
   const { source, clock, progress, wait } = await openSynced(`mode: ${mode}`);
   void wait(source.tip);
-  await clock.pass(3_000);
+  await clock.advance(3_000);
   expect(progress.at(-1)).toBe(isRolledOut);
 });
 
@@ -56,9 +56,9 @@ test("an outage is retried, and rejected credentials are not", async () => {
   await expect(wait(source.tip)).rejects.toMatchObject({ code: "unauthorized" });
   cluster.onRequest = async () => Promise.reject(new ClusterError("unreachable", "down"));
   void wait(source.tip);
-  await clock.pass(3_000);
+  await clock.advance(3_000);
   cluster.onRequest = () => undefined;
-  await clock.pass(2_000);
+  await clock.advance(2_000);
   expect(progress).toEqual([true]);
 });
 

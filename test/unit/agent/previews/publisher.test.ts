@@ -14,7 +14,7 @@ import { editObject } from "../../../support/agent/server-side-apply.ts";
 
 const FILES = { "a.yaml": configMapText("a", "old") };
 
-async function open(stack: Parameters<typeof openFakeStack>[0] = {}) {
+async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {}) {
   const fake = openFakeStack(stack);
   onTestFinished(async () => fake.stack.close());
   setLeader(fake.stack, true);
@@ -70,7 +70,7 @@ async function open(stack: Parameters<typeof openFakeStack>[0] = {}) {
 }
 
 test("50 unchanged pull requests are not rendered again, even after a restart or an unrelated commit", async () => {
-  const shop = await open();
+  const shop = await openPreviewFixture();
   for (let index = 0; index < 25; index += 1) {
     shop.propose({ "a.yaml": configMapText("a", `new-${index}`) });
     shop.propose({ "README.md": String(index) });
@@ -87,7 +87,7 @@ test("50 unchanged pull requests are not rendered again, even after a restart or
 });
 
 test("an error in one pull request does not affect the others, and is retried after a minute", async () => {
-  const shop = await open();
+  const shop = await openPreviewFixture();
   for (const value of ["1", "2"]) shop.propose({ "a.yaml": configMapText("a", value) });
   const { comment } = shop.forge;
   shop.forge.comment = async () => {
@@ -97,14 +97,14 @@ test("an error in one pull request does not affect the others, and is retried af
   await shop.publish();
   await shop.publish();
   expect([...shop.comments.keys()]).toEqual([2]);
-  await shop.fake.clock.pass(60_000);
+  await shop.fake.clock.advance(60_000);
   setLeader(shop.fake.stack, true);
   await shop.publish();
   expect([...shop.comments.keys()]).toEqual([2, 1]);
 });
 
 test("a forge that hangs does not block reconciliation", async () => {
-  const shop = await open();
+  const shop = await openPreviewFixture();
   shop.propose({ "a.yaml": configMapText("a", "new") });
   await new Promise((resolve) => {
     shop.forge.comment = async () => new Promise(resolve);
@@ -115,7 +115,7 @@ test("a forge that hangs does not block reconciliation", async () => {
 });
 
 test("only the leader posts", async () => {
-  const shop = await open();
+  const shop = await openPreviewFixture();
   shop.propose({ "a.yaml": configMapText("a", "new") });
   setLeader(shop.fake.stack, false);
   await shop.publish();
@@ -123,7 +123,7 @@ test("only the leader posts", async () => {
 });
 
 test("a pull request is not blamed for the errors of its base, and its fix of them is previewed", async () => {
-  const shop = await open();
+  const shop = await openPreviewFixture();
   const broken = { "a.yaml": "apiVersion: v1\nkind: ConfigMap\n" };
   const base = await shop.sync(broken);
   shop.forge.previews.findMergeBase = async () => base;
@@ -134,7 +134,7 @@ test("a pull request is not blamed for the errors of its base, and its fix of th
 });
 
 test("an encrypted value appears as a mask", async () => {
-  const shop = await open();
+  const shop = await openPreviewFixture();
   const value = "ENC[AES256_GCM,data:abcd,iv:aaaaaaaaaaaaaaaaaaaa,tag:a,type:str]";
   shop.propose({ "a.yaml": `${configMapText("a", value)}sops:\n  mac: ${value}\n` });
   await shop.publish();
@@ -147,7 +147,7 @@ test("a secret that was pasted into a live object appears in no preview, plan, b
     bytes: Buffer.from(configMapText("b", "hidden")),
     secrets: ["hidden", "word"],
   };
-  const shop = await open({
+  const shop = await openPreviewFixture({
     renderers: [plainRenderer({ sops: { decrypt: async () => decrypted } })],
   });
   const { cluster, source, stack } = shop.fake;
@@ -178,7 +178,7 @@ test("a secret that was pasted into a live object appears in no preview, plan, b
 });
 
 test("a held object has its pending diff in the status, but not in the state ConfigMap", async () => {
-  const shop = await open();
+  const shop = await openPreviewFixture();
   await shop.sync({
     "a.yaml": configMapText("a", "pending-value", "{ lockstep.dev/after: ConfigMap/missing }"),
   });
@@ -192,7 +192,7 @@ test("a held object has its pending diff in the status, but not in the state Con
 });
 
 test("a cycle and the prune limit are each reported once", async () => {
-  const shop = await open();
+  const shop = await openPreviewFixture();
   const spareManifests = Array.from({ length: 12 }, (_, index) =>
     configMapText(`spare-${index}`, "x"),
   );

@@ -11,7 +11,7 @@ import { objectStatus, stackStatus } from "../../../support/documents/status-bui
 
 const BROKEN_TIP = { tip: "b", problems: [{ where: "a.yaml", what: "no kind", expected: "" }] };
 
-function open() {
+function openPublisher() {
   const { stack, forge, clock } = openFakeStack({ config: PROPOSAL_CONFIG });
   const { setup, elector, errors } = stack;
   let current = stack.status;
@@ -37,7 +37,7 @@ function open() {
       });
       publisher.publish();
       await publisher.settle();
-      await clock.pass(61_000);
+      await clock.advance(61_000);
       await publisher.settle();
     },
     /** Rejects the statuses of commit `a`. */
@@ -58,7 +58,7 @@ function open() {
 }
 
 test("success is final, also after a restart", async () => {
-  const { publish, states, restart } = open();
+  const { publish, states, restart } = openPublisher();
   for (const phase of ["ApplyingChanges", "Ready", "ApplyingChanges", "Ready"]) {
     await publish("a", phase);
   }
@@ -69,7 +69,7 @@ test("success is final, also after a restart", async () => {
 });
 
 test("a commit that keeps flapping stops at 100 statuses, and still gets its success", async () => {
-  const { publish, states } = open();
+  const { publish, states } = openPublisher();
   for (let round = 0; round < 120; round += 1) {
     await publish("a", round % 2 === 0 ? "ApplyingChanges" : "Stalled");
   }
@@ -82,7 +82,7 @@ test.each([
   { status: 409, isRetried: true },
   { status: 500, isRetried: true },
 ])("HTTP $status blocks no other commit; retried: $isRetried", async ({ status, isRetried }) => {
-  const { publish, states, reject } = open();
+  const { publish, states, reject } = openPublisher();
   const counter = reject(status);
   await publish("a", "Ready");
   await publish("a", "Ready", BROKEN_TIP);
@@ -90,7 +90,7 @@ test.each([
 });
 
 test("a rate limit delays all commits", async () => {
-  const { publish, states, reject } = open();
+  const { publish, states, reject } = openPublisher();
   reject(429, { "retry-after": "100" });
   await publish("a", "Ready", BROKEN_TIP);
   expect(states()).toEqual([]);
@@ -100,10 +100,10 @@ test("a rate limit delays all commits", async () => {
 
 test.each([false, true])(
   "a superseded commit does not stay pending (agent restart: %s)",
-  async (restarts) => {
-    const { publish, states, restart, forge } = open();
+  async (shouldRestart) => {
+    const { publish, states, restart, forge } = openPublisher();
     await publish("a", "ApplyingChanges");
-    if (restarts) restart("a");
+    if (shouldRestart) restart("a");
     await publish("b", "Stalled");
     await publish("a", "Ready");
     expect(states()).toEqual(["a pending", "a superseded", "b failure", "a success"]);
@@ -114,7 +114,7 @@ test.each([false, true])(
 test.each(["ApplyingChanges", "Stalled"])(
   "a restart repeats no status of a stack that is %s",
   async (phase) => {
-    const { publish, states, restart } = open();
+    const { publish, states, restart } = openPublisher();
     await publish("a", phase, BROKEN_TIP);
     restart("a");
     await publish("a", phase, BROKEN_TIP);

@@ -7,7 +7,7 @@ import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 const A = "ConfigMap/shop/a";
 
 async function pass(fake: FakeStack): Promise<void> {
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   await fake.stack.source.fetch();
   await fake.stack.pass();
 }

@@ -6,7 +6,10 @@ import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 
-function open({ config = [], ...options }: NonNullable<Parameters<typeof openFakeStack>[0]> = {}) {
+function openPromotingStack({
+  config = [],
+  ...options
+}: NonNullable<Parameters<typeof openFakeStack>[0]> = {}) {
   const pushed: string[] = [];
   const promotion = {
     contains: async () => false,
@@ -28,35 +31,35 @@ function open({ config = [], ...options }: NonNullable<Parameters<typeof openFak
 }
 
 test("a commit is promoted once it has been healthy for promote.after, and not again after a restart", async () => {
-  const fake = open();
+  const fake = openPromotingStack();
   const running = runFakeStack(fake);
-  await fake.clock.pass(59_000);
+  await fake.clock.advance(59_000);
   expect([fake.pushed, fake.stack.status.promotion?.state]).toEqual([[], "waiting"]);
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   expect(fake.pushed).toEqual([fake.commit]);
   await running.stop();
-  const next = open({ like: fake });
+  const next = openPromotingStack({ reuseFrom: fake });
   runFakeStack(next);
-  await fake.clock.pass(120_000);
+  await fake.clock.advance(120_000);
   expect([next.pushed, next.stack.status.promotion?.state]).toEqual([[], "promoted"]);
 });
 
 test.each(["a new commit", "a missing object", "a restart"])(
   "%s restarts the wait for promotion",
   async (event) => {
-    let fake = open();
+    let fake = openPromotingStack();
     const running = runFakeStack(fake);
-    await fake.clock.pass(50_100);
+    await fake.clock.advance(50_100);
     if (event === "a new commit") fake.source.commit({ "b.yaml": configMapText("a", "1") });
     if (event === "a missing object") fake.cluster.remove("ConfigMap/shop/a");
     if (event === "a restart") {
       await running.stop();
-      fake = open({ like: fake });
+      fake = openPromotingStack({ reuseFrom: fake });
       runFakeStack(fake);
     }
-    await fake.clock.pass(59_000);
+    await fake.clock.advance(59_000);
     expect(fake.pushed).toEqual([]);
-    await fake.clock.pass(5_000);
+    await fake.clock.advance(5_000);
     expect(fake.pushed).toEqual([fake.source.tip]);
   },
 );
@@ -64,43 +67,43 @@ test.each(["a new commit", "a missing object", "a restart"])(
 test.each(["mode: observe", "mode: off", "prune: { limit: { objects: 0, percent: 0 } }"])(
   "with `%s`, a commit that cannot roll out is not promoted",
   async (line) => {
-    const fake = open({ config: [line] });
+    const fake = openPromotingStack({ config: [line] });
     runFakeStack(fake);
-    await fake.clock.pass(5_000);
+    await fake.clock.advance(5_000);
     fake.source.commit({ "b.yaml": configMapText("b", "1") });
-    await fake.clock.pass(120_000);
+    await fake.clock.advance(120_000);
     expect([fake.pushed, fake.stack.status.promotion?.state]).toEqual([[], "held"]);
   },
 );
 
 test("a standby does not promote", async () => {
-  const leader = open();
-  const standby = open({ like: leader });
+  const leader = openPromotingStack();
+  const standby = openPromotingStack({ reuseFrom: leader });
   runFakeStack(leader);
   runFakeStack(
     standby,
     fakeLease({ now: { kind: "not-held", holder: "other", expiresAtMs: Infinity } }),
   );
-  await leader.clock.pass(120_000);
+  await leader.clock.advance(120_000);
   expect([leader.pushed, standby.pushed]).toEqual([[leader.commit], []]);
 });
 
 test("a dependency that fails holds the promotion of a stack that is in sync", async () => {
   const [registry, source] = [new StackRegistry(), new FakeSource()];
-  const fake = open({
+  const fake = openPromotingStack({
     registry,
     config: ["dependsOn: [infra]"],
     sibling: { name: "infra", source },
   });
   source.commit({ "db.yaml": configMapText("db", "1") });
-  runFakeStack(openFakeStack({ name: "infra", registry, like: { ...fake, source } }));
+  runFakeStack(openFakeStack({ name: "infra", registry, reuseFrom: { ...fake, source } }));
   runFakeStack(fake);
-  await fake.clock.pass(20_000);
+  await fake.clock.advance(20_000);
   fake.cluster.onRequest = (line) => {
     if (line === "dry-run ConfigMap/shop/db") throw new ClusterError("invalid", "no");
   };
   source.commit({ "db.yaml": configMapText("db", "2") });
-  await fake.clock.pass(120_000);
+  await fake.clock.advance(120_000);
   expect(fake.pushed).toEqual([]);
   expect(fake.stack.status).toMatchObject({
     inSync: true,
@@ -109,19 +112,19 @@ test("a dependency that fails holds the promotion of a stack that is in sync", a
 });
 
 test("a rejected push is reported, and tried again after a minute", async () => {
-  const fake = open();
+  const fake = openPromotingStack();
   const { fastForward } = fake.promotion;
   fake.promotion.fastForward = async () => {
     fake.promotion.fastForward = fastForward;
     throw new SourceError("push-refused", "protected");
   };
   runFakeStack(fake);
-  await fake.clock.pass(110_000);
+  await fake.clock.advance(110_000);
   expect(fake.stack.status).toMatchObject({
     inSync: true,
     promotion: { state: "failed", reason: "protected" },
   });
   expect(fake.warnings).toHaveLength(1);
-  await fake.clock.pass(20_000);
+  await fake.clock.advance(20_000);
   expect(fake.pushed).toEqual([fake.commit]);
 });

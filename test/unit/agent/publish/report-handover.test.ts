@@ -5,7 +5,7 @@ import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack
 import { expireLease, setLeader } from "../../../support/agent/leadership.ts";
 import { revertedDrifts, summarizeStoredReport } from "../../../support/agent/report-fixture.ts";
 
-const EVERY_MS = 300_000;
+const REPORT_INTERVAL_MS = 300_000;
 const HALF_MINUTE_MS = 30_000;
 
 /** Moves the Lease from one process to the other, after the first has stored its state. */
@@ -34,7 +34,7 @@ async function openKilled(): Promise<FakeStack> {
 /** Two replicas of one agent, of which the first is the leader. */
 async function openReplicas(): Promise<{ readonly first: FakeStack; readonly second: FakeStack }> {
   const first = openFakeStack();
-  const second = openFakeStack({ like: first });
+  const second = openFakeStack({ reuseFrom: first });
   setLeader(second.stack, false);
   await first.stack.restore();
   return { first, second };
@@ -60,7 +60,7 @@ test("after a hand-over, only the new leader pushes the queued entries", async (
   const { reportBranch, clock } = first;
   // The summary starts with whether the last pass found drift (`found` or `none`).
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted, b reverted");
-  await clock.pass(2 * EVERY_MS);
+  await clock.advance(2 * REPORT_INTERVAL_MS);
   await first.stack.reports.flush();
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted, b reverted");
   expect(reportBranch.commits).toHaveLength(2);
@@ -80,7 +80,7 @@ test("a replica that lost the Lease during a Git outage does not push its old qu
   await second.stack.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted");
   Object.assign(second.stack.status, { revision: "another" });
-  await clock.pass(4 * HALF_MINUTE_MS);
+  await clock.advance(4 * HALF_MINUTE_MS);
   expect(reportBranch.commits).toHaveLength(1);
 });
 
@@ -94,7 +94,7 @@ test("a replica that leads again continues from the current report branch", asyn
   await second.stack.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted");
   await handOver(second.stack, first.stack);
-  await clock.pass(2 * EVERY_MS);
+  await clock.advance(2 * REPORT_INTERVAL_MS);
   first.stack.reports.publish(revertedDrifts("a"));
   await first.stack.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
@@ -105,9 +105,9 @@ test("a replica that leads again does not repeat what the other one reported", a
   const { reportBranch, clock } = first;
   await handOver(second.stack, first.stack);
   first.stack.reports.publish([]);
-  await clock.pass(2 * EVERY_MS);
+  await clock.advance(2 * REPORT_INTERVAL_MS);
   first.stack.reports.publish(revertedDrifts("c"));
-  await clock.pass(2 * EVERY_MS);
+  await clock.advance(2 * REPORT_INTERVAL_MS);
   expect(reportBranch.commits).toHaveLength(3);
   expect(summarizeStoredReport(reportBranch)).toBe("found: c reverted");
 });
@@ -130,16 +130,16 @@ test("a late Lease renewal delays the report, but does not lose it", async () =>
   await stack.reports.settle();
   stack.reports.publish(revertedDrifts("a", "b"));
   expireLease(stack);
-  await clock.pass(EVERY_MS);
+  await clock.advance(REPORT_INTERVAL_MS);
   expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   setLeader(stack, true);
-  await clock.pass(HALF_MINUTE_MS);
+  await clock.advance(HALF_MINUTE_MS);
   expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");
 });
 
 test("a restored queue stays in the state ConfigMap until it is pushed, even across another crash", async () => {
   const killed = await openKilled();
-  const next = openFakeStack({ like: killed });
+  const next = openFakeStack({ reuseFrom: killed });
   await next.stack.restore();
   next.stack.reports.publish([]);
   // The process crashes before the repository responds.

@@ -10,7 +10,7 @@ import {
 } from "../../../support/agent/report-fixture.ts";
 import { settle } from "../../../support/time/fake-clock.ts";
 
-const EVERY_MS = 300_000;
+const REPORT_INTERVAL_MS = 300_000;
 const RETRY_MS = 30_000;
 const REMOTE_DOWN = new SourceError("unreachable", "the remote is down");
 
@@ -38,7 +38,7 @@ describe("ReportPublisher", () => {
     stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
     stack.reports.publish(revertedDrifts("a"));
-    await clock.pass(2 * EVERY_MS);
+    await clock.advance(2 * REPORT_INTERVAL_MS);
     expect(reportBranch.commits).toHaveLength(1);
   });
 
@@ -72,9 +72,9 @@ describe("ReportPublisher", () => {
     stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
     stack.reports.publish(revertedDrifts("a", "b"));
-    await clock.pass(EVERY_MS - 1);
+    await clock.advance(REPORT_INTERVAL_MS - 1);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
-    await clock.pass(1);
+    await clock.advance(1);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");
   });
 
@@ -88,7 +88,7 @@ describe("ReportPublisher", () => {
     unblock();
     await stack.reports.settle();
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
-    await clock.pass(EVERY_MS);
+    await clock.advance(REPORT_INTERVAL_MS);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted, c reverted");
     expect(reportBranch.commits).toHaveLength(2);
   });
@@ -116,7 +116,7 @@ describe("ReportPublisher", () => {
     const before = openFakeStack();
     before.stack.reports.publish(revertedDrifts("a"));
     await before.stack.reports.settle();
-    const { stack, reportBranch } = openFakeStack({ like: before });
+    const { stack, reportBranch } = openFakeStack({ reuseFrom: before });
     stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
     expect(reportBranch.commits).toHaveLength(1);
@@ -138,9 +138,9 @@ describe("ReportPublisher, Git errors", () => {
     stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
     expect(stack.errors.get("reports")?.code).toBe("unreachable");
-    await clock.pass(RETRY_MS - 1);
+    await clock.advance(RETRY_MS - 1);
     expect(reportBranch.requests).toHaveLength(1);
-    await clock.pass(1);
+    await clock.advance(1);
     expect(reportBranch.requests).toHaveLength(2);
     expect(warnings).toEqual(["the drift report is queued: the remote is down"]);
   });
@@ -163,7 +163,7 @@ describe("ReportPublisher, Git errors", () => {
     stack.reports.publish(revertedDrifts("b"));
     stack.reports.publish(revertedDrifts("c"));
     reportBranch.error = undefined;
-    await clock.pass(RETRY_MS);
+    await clock.advance(RETRY_MS);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted, c reverted");
     expect(reportBranch.commits).toHaveLength(1);
   });
@@ -175,7 +175,7 @@ describe("ReportPublisher, Git errors", () => {
     await stack.reports.settle();
     await stack.queue.wait();
     reportBranch.error = undefined;
-    await clock.pass(RETRY_MS);
+    await clock.advance(RETRY_MS);
     await stack.queue.wait();
     expect(stack.errors.has("reports")).toBe(false);
   });
@@ -190,7 +190,7 @@ describe("ReportPublisher, Git errors", () => {
     unblock();
     await stack.reports.settle();
     reportBranch.error = undefined;
-    await clock.pass(RETRY_MS);
+    await clock.advance(RETRY_MS);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");
   });
 });

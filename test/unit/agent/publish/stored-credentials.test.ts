@@ -43,7 +43,7 @@ async function openUpgraded(isQueued: boolean): Promise<FakeStack> {
     status,
     queue: isQueued ? JSON.stringify(LEGACY_ENTRIES) : "",
   }));
-  return openFakeStack({ like: first });
+  return openFakeStack({ reuseFrom: first });
 }
 
 function valuesIn(text: string): readonly string[] {

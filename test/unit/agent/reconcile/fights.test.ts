@@ -16,7 +16,7 @@ const FIVE_CHANGES = "rival changed data.x 5 times";
 /** Runs passes a second apart, because the state ConfigMap is written at most that often. */
 async function reconcile({ stack, clock }: FakeStack): Promise<StackStatus> {
   for (let pass = 0; pass < 2; pass += 1) {
-    await clock.pass(1_000);
+    await clock.advance(1_000);
     await stack.source.fetch();
     await stack.pass();
   }
@@ -60,11 +60,11 @@ function writeCount({ cluster }: FakeStack): number {
 test("a restart after a fight writes nothing, and keeps the history", async () => {
   const fake = await openSynced();
   await fight(fake, 5);
-  await fake.clock.pass(20 * MINUTE_MS);
+  await fake.clock.advance(20 * MINUTE_MS);
   await reconcile(fake);
   const countBefore = writeCount(fake);
 
-  const restarted = openFakeStack({ like: fake });
+  const restarted = openFakeStack({ reuseFrom: fake });
   const status = await reconcile(restarted);
 
   expect([status.inSync, writeCount(fake), conditionsOf(status)]).toEqual([true, countBefore, []]);
@@ -72,14 +72,14 @@ test("a restart after a fight writes nothing, and keeps the history", async () =
     { path: "/data/x", managers: ["rival"], count: 5, contested: false },
   ]);
   fake.cluster.requests.length = 0;
-  await fake.clock.pass(MINUTE_MS);
+  await fake.clock.advance(MINUTE_MS);
   await reconcile(restarted);
   expect(fake.cluster.requests).toEqual([]);
 });
 
 test("a standby agent continues with the leader's fight counts", async () => {
   const leader = await openSynced();
-  const standby = openFakeStack({ like: leader });
+  const standby = openFakeStack({ reuseFrom: leader });
   setLeader(standby.stack, false);
   await reconcile(standby);
   await fight(leader, 6);
@@ -106,7 +106,9 @@ test.each([
 ])(
   "after a restart with %s, a fight is no longer contested, and its history stays",
   async (line, reason) => {
-    const status = await reconcile(openFakeStack({ like: await openContested(), config: [line] }));
+    const status = await reconcile(
+      openFakeStack({ reuseFrom: await openContested(), config: [line] }),
+    );
 
     expect(status.fights.map(explainFight)).toEqual([
       `${FIVE_CHANGES}: no longer reverted: ${reason}`,
@@ -130,7 +132,7 @@ test("a skip pauses a fight, which resumes afterwards", async () => {
   expect(conditionsOf(skipped)).not.toContain("Contested");
 
   edit(fake, "anna", { metadata: { labels: { [SKIP]: null } } });
-  await fake.clock.pass(MINUTE_MS);
+  await fake.clock.advance(MINUTE_MS);
   const { fights } = await reconcile(fake);
 
   expect(writeCount(fake)).toBe(countBefore + 1);
@@ -146,7 +148,7 @@ test("an orphan that is kept retains its fight history across a restart", async 
   const expected = [`${FIVE_CHANGES}: no longer reverted: removed from Git`];
   expect((await reconcile(fake)).fights.map(explainFight)).toEqual(expected);
 
-  const restarted = openFakeStack({ like: fake });
+  const restarted = openFakeStack({ reuseFrom: fake });
   expect((await reconcile(restarted)).fights.map(explainFight)).toEqual(expected);
 
   fake.cluster.remove(keyFrom(A));
@@ -166,7 +168,7 @@ test("an object that is deleted repeatedly is recreated at a slower rate", async
     fights: [{ path: "", managers: [], count: 2, contested: true }],
   });
 
-  await clock.pass(MINUTE_MS);
+  await clock.advance(MINUTE_MS);
   await reconcile(fake);
   expect(cluster.objects.has(keyFrom(A))).toBe(true);
 });

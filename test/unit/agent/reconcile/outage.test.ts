@@ -7,7 +7,7 @@ async function openSynced(): Promise<FakeStack> {
   const fake = openFakeStack();
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   const running = runFakeStack(fake);
-  await fake.clock.pass(5_000);
+  await fake.clock.advance(5_000);
   await running.stop();
   return fake;
 }
@@ -23,17 +23,17 @@ test("a running agent keeps enforcing its revision while Git is down", async () 
 });
 
 test("while the first fetch hangs, the stored status is out of sync and not enforcing", async () => {
-  const fake = openFakeStack({ like: await openSynced() });
-  const fetchRelease = new AbortController();
+  const fake = openFakeStack({ reuseFrom: await openSynced() });
+  const unblockFetch = new AbortController();
   fake.source.onRequest = async () => {
-    if (fetchRelease.signal.aborted) return;
-    await new Promise((resolve) => fetchRelease.signal.addEventListener("abort", resolve));
+    if (unblockFetch.signal.aborted) return;
+    await new Promise((resolve) => unblockFetch.signal.addEventListener("abort", resolve));
   };
   runFakeStack(fake);
-  await fake.clock.pass(11_000);
+  await fake.clock.advance(11_000);
   const statusDuringFetch = await fake.stack.state.readStatus();
-  fetchRelease.abort();
-  await fake.clock.pass(5_000);
+  unblockFetch.abort();
+  await fake.clock.advance(5_000);
   expect(statusDuringFetch).toMatchObject({ inSync: false, notEnforcing: {} });
   const statusAfterFetch = await fake.stack.state.readStatus();
   expect([statusAfterFetch?.inSync, statusAfterFetch?.notEnforcing]).toEqual([true, undefined]);
@@ -45,7 +45,7 @@ test("while the cluster is unreachable, the status keeps the time of the last co
   const lastSeenAt = new Date(clock.now()).toISOString();
   cluster.onRequest = async () => Promise.reject(new ClusterError("unreachable", "down"));
   for (const delayMs of [1_000, 60_000]) {
-    await clock.pass(delayMs);
+    await clock.advance(delayMs);
     stack.state.invalidate();
     expect((await stack.pass()).status).toMatchObject({
       notEnforcing: { lastSeenAt },

@@ -7,13 +7,13 @@ import { yaml } from "../../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const A = "ConfigMap/shop/a";
-const STATE = "apply ConfigMap/agents/lockstep-shop";
-const SECRET = { "b.yaml": "apiVersion: v1\nkind: Secret\nmetadata: { name: b }\n" };
+const STATE_WRITE = "apply ConfigMap/agents/lockstep-shop";
+const SECRET_FILES = { "b.yaml": "apiVersion: v1\nkind: Secret\nmetadata: { name: b }\n" };
 
 /** A stack whose ConfigMap `a` and Secret `b` are applied. */
 async function openSynced(): Promise<FakeStack> {
   const fake = openFakeStack();
-  fake.source.commit({ "a.yaml": configMapText("a", "1"), ...SECRET });
+  fake.source.commit({ "a.yaml": configMapText("a", "1"), ...SECRET_FILES });
   await pass(fake);
   await pass(fake);
   return fake;
@@ -21,7 +21,7 @@ async function openSynced(): Promise<FakeStack> {
 
 /** Advances the clock by ten seconds, fetches, and runs one pass. */
 async function pass(fake: FakeStack) {
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   await fake.stack.source.fetch();
   return fake.stack.pass();
 }
@@ -34,7 +34,7 @@ function edit({ cluster }: FakeStack, patch: string): void {
 describe("the kinds in the inventory", () => {
   test("a kind stays while it cannot be listed, and is dropped once it has no managed objects", async () => {
     const fake = await openSynced();
-    fake.source.commit(SECRET);
+    fake.source.commit(SECRET_FILES);
     fake.cluster.remove(A);
     fake.cluster.unlistableKinds.add("ConfigMap");
     await pass(fake);
@@ -46,7 +46,7 @@ describe("the kinds in the inventory", () => {
 
   test("a kind that was removed from the cluster is dropped", async () => {
     const fake = await openSynced();
-    fake.source.commit(SECRET);
+    fake.source.commit(SECRET_FILES);
     fake.cluster.remove(A);
     fake.cluster.unservedKinds.add("ConfigMap");
     await pass(fake);
@@ -74,7 +74,9 @@ describe("a stack that another process leads", () => {
     };
     await pass(fake);
     await fake.stack.reports.settle();
-    const sent = fake.cluster.requests.filter((line) => line === STATE || line.startsWith("event"));
+    const sent = fake.cluster.requests.filter(
+      (line) => line === STATE_WRITE || line.startsWith("event"),
+    );
     expect(sent).toEqual([]);
     expect(fake.reportBranch.commits).toHaveLength(1);
   });

@@ -21,11 +21,11 @@ test.each([
     const { cluster, source, clock } = fake;
     source.commit({ "a.yaml": configMapText("a", "from Git") });
     runFakeStack(fake);
-    await clock.pass(10_000);
+    await clock.advance(10_000);
 
     const edit = { metadata: { labels: { [label]: "true" } }, data: { x: "edited" } };
     cluster.put(editObject(cluster.objects.get(KEY) ?? {}, "kubectl-edit", edit));
-    await clock.pass(10_000);
+    await clock.advance(10_000);
 
     const live = cluster.objects.get(KEY) ?? {};
     expect(live["data"]).toEqual({ x: isReverted ? "from Git" : "edited" });

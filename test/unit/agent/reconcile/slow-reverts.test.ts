@@ -10,25 +10,25 @@ test("a persistent writer is reverted five times at once, then after 1, 2 and ev
   const fake = openFakeStack();
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   const running = run(fake);
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   function countOf(line: string): number {
     return fake.cluster.writes().filter((each) => each.endsWith(line)).length;
   }
   const before = { object: countOf(A), state: countOf("lockstep-shop") };
-  const conditions = new Set<string>();
+  const contestedValues = new Set<string>();
   for (let second = 0; second < 600; second += 1) {
     const data = fake.cluster.objects.get(keyFrom(A))?.["data"];
     if (JSON.stringify(data) === '{"x":"1"}') {
       const live = fake.cluster.objects.get(keyFrom(A)) ?? {};
       fake.cluster.put(editObject(live, "rival", { data: { x: `r${second}` } }));
     }
-    await fake.clock.pass(1_000);
+    await fake.clock.advance(1_000);
     const contested = running.statuses.at(-1)?.fights.some((each) => each.contested);
-    if (second > 10) conditions.add(String(contested));
+    if (second > 10) contestedValues.add(String(contested));
   }
   // Five reverts in the first seconds, then one each at about 1, 3 and 8 minutes.
   expect(countOf(A) - before.object).toBe(8);
-  expect(conditions).toEqual(new Set(["true"]));
+  expect(contestedValues).toEqual(new Set(["true"]));
   expect(running.statuses.at(-1)?.fights).toMatchObject([
     { id: A, path: "/data/x", managers: ["rival"], count: 8, contested: true },
   ]);
@@ -40,8 +40,8 @@ test("a persistent writer is reverted five times at once, then after 1, 2 and ev
   // The state ConfigMap is written only for each foreign change and each revert.
   expect(countOf("lockstep-shop") - before.state).toBeLessThanOrEqual(3 * 8);
 
-  await fake.clock.pass(4 * 60_000);
-  await fake.clock.pass(11 * 60_000);
+  await fake.clock.advance(4 * 60_000);
+  await fake.clock.advance(11 * 60_000);
   expect(running.statuses.at(-1)).toMatchObject({
     inSync: true,
     fights: [{ count: 9, contested: false }],

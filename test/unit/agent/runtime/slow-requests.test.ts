@@ -25,7 +25,7 @@ async function openSynced() {
   const fake = openFakeStack();
   fake.source.commit(files("1"));
   const running = runFakeStack(fake);
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   fake.cluster.requests.length = 0;
   return { ...fake, running };
 }
@@ -69,14 +69,14 @@ describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
     const fake = await openSynced();
     delay(fake, request, 30_000);
     edit(fake, "x");
-    await fake.clock.pass(1_500);
+    await fake.clock.advance(1_500);
     expect(await inSync(fake)).toEqual([false, false]);
     edit(fake, "y");
-    await fake.clock.pass(2_500);
+    await fake.clock.advance(2_500);
     expect(values(fake)).toBe("911");
     expect(await inSync(fake)).toEqual([false, false]);
     expect(fake.stack.hasFinished).toBe(false);
-    await fake.clock.pass(30_000);
+    await fake.clock.advance(30_000);
     expect(values(fake)).toBe("111");
     expect(await inSync(fake)).toEqual([true, true]);
     expect(fake.stack.status.drift).toContainEqual(
@@ -89,9 +89,9 @@ describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
     const fake = await openSynced();
     delay(fake, request, 30_000);
     fake.source.commit(files("2"));
-    await fake.clock.pass(29_000);
+    await fake.clock.advance(29_000);
     expect(values(fake)).toBe("121");
-    await fake.clock.pass(40_000);
+    await fake.clock.advance(40_000);
     expect([values(fake), ...(await inSync(fake))]).toEqual(["222", true, true]);
   });
 
@@ -105,12 +105,12 @@ describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
     );
     fake.running.statuses.length = 0;
     edit(fake, "x");
-    await fake.clock.pass(300_000);
+    await fake.clock.advance(300_000);
     expect(fake.running.statuses.filter((each) => each.inSync)).toEqual([]);
     expect(JSON.stringify(fake.running.statuses)).toContain("timed out");
     expect(fake.stack.watchdog.stuckLoops).toEqual([]);
     fake.cluster.onRequest = () => undefined;
-    await fake.clock.pass(130_000);
+    await fake.clock.advance(130_000);
     expect([values(fake), ...(await inSync(fake))]).toEqual(["111", true, true]);
   });
 });
@@ -119,9 +119,9 @@ test("a gate opens although every read of its target is slow", async () => {
   const fake = await openSynced();
   delay(fake, `read ${X}`, 5_000);
   fake.source.commit({ ...files("2"), "x.yaml": configMapText("x", "1") });
-  await fake.clock.pass(4_000);
+  await fake.clock.advance(4_000);
   expect(values(fake)).toBe("121");
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   expect(values(fake)).toBe("122");
 });
 
@@ -132,11 +132,11 @@ test("an object that leaves Git during its slow create is pruned", async () => {
     ...files("1"),
     "s.yaml": "{ apiVersion: v1, kind: Secret, metadata: { name: s } }",
   });
-  await fake.clock.pass(5_000);
+  await fake.clock.advance(5_000);
   fake.source.commit(files("1"));
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   expect(await inSync(fake)).toEqual([false, false]);
-  await fake.clock.pass(30_000);
+  await fake.clock.advance(30_000);
   expect(fake.cluster.writes()).toContain("delete Secret/shop/s");
 });
 
@@ -144,11 +144,11 @@ test("a slow delete is sent once and delays no revert", async () => {
   const fake = await openSynced();
   delay(fake, "delete", 30_000);
   fake.source.commit({ ...files("1"), "z.yaml": "" });
-  await fake.clock.pass(1_000);
+  await fake.clock.advance(1_000);
   edit(fake, "y");
-  await fake.clock.pass(5_000);
+  await fake.clock.advance(5_000);
   expect([values(fake), ...(await inSync(fake))]).toEqual(["111", false, false]);
-  await fake.clock.pass(30_000);
+  await fake.clock.advance(30_000);
   expect([values(fake), ...(await inSync(fake))]).toEqual(["11-", true, true]);
   expect(fake.cluster.writes().filter((line) => line.startsWith("delete"))).toHaveLength(1);
 });
@@ -163,16 +163,16 @@ test.each([
     const fake = openFakeStack({ sibling: { name: "other", source } });
     fake.source.commit(files("1"));
     runFakeStack(fake);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     source.commit({ "other.yaml": configMapText("other", "1"), ...otherStackFiles });
     // "tip" is the request for the newest commit of the branch.
     source.onRequest = async (line) => (line === "tip" ? pause(fake.clock, 60_000) : undefined);
     fake.source.commit({ ...files("1"), "z.yaml": "" });
-    await fake.clock.pass(1_000);
+    await fake.clock.advance(1_000);
     edit(fake, "y");
-    await fake.clock.pass(12_000);
+    await fake.clock.advance(12_000);
     const earlyState = [values(fake), ...(await inSync(fake))];
-    await fake.clock.pass(60_000);
+    await fake.clock.advance(60_000);
     expect([...earlyState, values(fake)]).toEqual(["111", false, false, finalValues]);
   },
 );
@@ -180,14 +180,14 @@ test.each([
 test("a slow search for dependents holds only the downgrade", async () => {
   const fake = await openSynced();
   fake.source.commit({ ...files("1"), "db.yaml": versionedDeployment("db", "2.0.0") });
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   fake.cluster.requests.length = 0;
   delay(fake, "list ConfigMap", 30_000);
   fake.source.commit({ ...files("2"), "db.yaml": versionedDeployment("db", "1.0.0") });
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   expect(values(fake)).toBe("222");
   expect(fake.cluster.writes().join()).not.toContain("/db");
-  await fake.clock.pass(60_000);
+  await fake.clock.advance(60_000);
   expect(fake.cluster.writes().join()).toContain("/db");
 });
 
@@ -195,20 +195,20 @@ test("a slow list of a kind that left Git delays no revert, and the kind stays i
   const fake = await openSynced();
   const secret = "{ apiVersion: v1, kind: Secret, metadata: { name: s } }";
   fake.source.commit({ ...files("1"), "s.yaml": secret });
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   delay(fake, "list Secret", 60_000);
   fake.source.commit(files("1"));
-  await fake.clock.pass(1_000);
+  await fake.clock.advance(1_000);
   edit(fake, "y");
-  await fake.clock.pass(4_000);
+  await fake.clock.advance(4_000);
   expect(values(fake)).toBe("111");
-  await fake.clock.pass(120_000);
+  await fake.clock.advance(120_000);
   expect(fake.cluster.requests.filter((line) => line.startsWith("list Secret"))).toHaveLength(1);
   expect(fake.stack.state.current?.content.scope.kinds).toContain("Secret");
   fake.cluster.onRequest = () => undefined;
-  await fake.clock.pass(600_000);
+  await fake.clock.advance(600_000);
   edit(fake, "y");
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   expect(fake.stack.state.current?.content.scope.kinds).not.toContain("Secret");
 });
 
@@ -216,9 +216,9 @@ test("a slow Event write delays no revert", async () => {
   const fake = await openSynced();
   delay(fake, "event", 60_000);
   edit(fake, "x");
-  await fake.clock.pass(500);
+  await fake.clock.advance(500);
   edit(fake, "y");
-  await fake.clock.pass(3_500);
+  await fake.clock.advance(3_500);
   expect(values(fake)).toBe("111");
 });
 
@@ -230,21 +230,21 @@ test("a pass that hangs is not in sync, and counts as stuck after 15 minutes", a
     await pause(fake.clock, 1_000_000);
   };
   fake.source.commit(files("2"));
-  await fake.clock.pass(899_000);
+  await fake.clock.advance(899_000);
   expect([await inSync(fake), fake.stack.watchdog.stuckLoops]).toEqual([[false, false], []]);
-  await fake.clock.pass(2_000);
+  await fake.clock.advance(2_000);
   expect(fake.stack.watchdog.stuckLoops).toEqual(["reconcile"]);
-  await fake.clock.pass(3_600_000);
+  await fake.clock.advance(3_600_000);
   expect([await inSync(fake), fake.stack.watchdog.stuckLoops]).toEqual([[true, true], []]);
 });
 
 test("a stack whose watch has failed is not in sync", async () => {
   const fake = await openSynced();
   fake.cluster.unlistableKinds.add("ConfigMap");
-  await fake.clock.pass(2_000);
+  await fake.clock.advance(2_000);
   expect(await inSync(fake)).toEqual([false, false]);
   fake.cluster.unlistableKinds.clear();
-  await fake.clock.pass(2_000);
+  await fake.clock.advance(2_000);
   expect(await inSync(fake)).toEqual([true, true]);
 });
 
@@ -252,18 +252,18 @@ test("a slow read of an earlier commit holds only the objects that were applied 
   const before = await openSynced();
   const first = before.source.tip;
   before.source.commit({ ...files("2"), "x.yaml": configMapText("x", "1") });
-  await before.clock.pass(10_000);
+  await before.clock.advance(10_000);
   await before.running.stop();
-  const fake = openFakeStack({ like: before });
+  const fake = openFakeStack({ reuseFrom: before });
   fake.source.onRequest = async (line) => {
     if (line === `tree ${first.slice(0, 7)}`) await pause(fake.clock, 30_000);
   };
   edit(fake, "x");
   edit(fake, "y");
   runFakeStack(fake);
-  await fake.clock.pass(11_000);
+  await fake.clock.advance(11_000);
   const earlyState = values(fake);
-  await fake.clock.pass(120_000);
+  await fake.clock.advance(120_000);
   expect([earlyState, values(fake), ...(await inSync(fake))]).toEqual(["922", "122", true, true]);
 });
 
@@ -289,7 +289,7 @@ test("a stack that watches single namespaces is not in sync while a watch has fa
   runFakeStack(fake);
   for (isDown of [false, true, false]) {
     for (const onChange of handlers) onChange(undefined);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect(await inSync(fake)).toEqual([!isDown, !isDown]);
   }
 });
@@ -303,8 +303,8 @@ test("a slow read among many holds only its object", async () => {
   function missing() {
     return names.filter((name) => textAt(live(fake, name), "data", "x") === undefined);
   }
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   expect([values(fake), missing(), fake.stack.status.inSync]).toEqual(["222", ["new-7"], false]);
-  await fake.clock.pass(120_000);
+  await fake.clock.advance(120_000);
   expect([missing(), fake.stack.status.inSync]).toEqual([[], true]);
 });

@@ -9,24 +9,24 @@ test("after a force-push and a restart, a held object reports that its edits are
   const { cluster, clock, source } = before;
   const first = source.commit({ "x.yaml": configMapText("x", "1") });
   const running = runFakeStack(before);
-  await clock.pass(5_000);
+  await clock.advance(5_000);
   source.commit({
     "x.yaml": configMapText("x", "2", "{ lockstep.dev/after: ConfigMap/shop/missing }"),
   });
   source.relation = "diverged";
-  await clock.pass(5_000);
+  await clock.advance(5_000);
   await running.stop();
   source.removeCommit(first);
 
-  const fake = openFakeStack({ like: before });
+  const fake = openFakeStack({ reuseFrom: before });
   runFakeStack(fake);
-  await clock.pass(5_000);
+  await clock.advance(5_000);
   cluster.put(
     editObject(cluster.objects.get(keyFrom("ConfigMap/shop/x")) ?? {}, "kubectl-edit", {
       data: { x: "9" },
     }),
   );
-  await clock.pass(5_000);
+  await clock.advance(5_000);
   expect(fake.stack.status.inSync).toBe(false);
   expect(fake.stack.status.objects[0]?.conditions.map(({ type }) => type)).toContain("Unprotected");
   expect(fake.warnings.join()).toContain("held ones keep their edits");

@@ -7,7 +7,7 @@ import { setLeader } from "../../../support/agent/leadership.ts";
 
 const DOWN = new SourceError("unreachable", "503");
 // An unquoted `y` is a boolean in YAML 1.1.
-const OLD = { "x.yaml": configMapText("x", "1"), "y.yaml": configMapText('"y"', "1") };
+const OLD_FILES = { "x.yaml": configMapText("x", "1"), "y.yaml": configMapText('"y"', "1") };
 
 async function sync({ stack }: FakeStack) {
   await stack.source.fetch();
@@ -20,11 +20,11 @@ async function sync({ stack }: FakeStack) {
  */
 async function openReplicas(settings = {}) {
   const leader = openFakeStack();
-  const standby = openFakeStack({ like: { ...leader, source: new FakeSource() } });
+  const standby = openFakeStack({ reuseFrom: { ...leader, source: new FakeSource() } });
   Object.assign(standby.stack.setup.config.source, settings);
   setLeader(standby.stack, false);
   for (const each of [leader, standby]) {
-    each.source.commit(OLD);
+    each.source.commit(OLD_FILES);
     await sync(each);
   }
   const newer = { "x.yaml": configMapText("x", "2") };
@@ -99,7 +99,7 @@ test.each([
     const standby = await openReplicas({ mirror: true });
     const { source, stack, recorded } = standby;
     source.commit(standby.newer);
-    source.commit(OLD);
+    source.commit(OLD_FILES);
     source.relation = relation;
     source.readCommit = async (commit) => ({
       message: "",

@@ -141,24 +141,24 @@ describe("SourceTracker.activate", () => {
 });
 
 /** A restarted stack whose state ConfigMap records the valid commit `good`. */
-async function restarted(): Promise<{ readonly fake: FakeStack; readonly good: string }> {
+async function openRestarted(): Promise<{ readonly fake: FakeStack; readonly good: string }> {
   const before = openFakeStack();
   const good = before.source.commit(VALID_FILES);
   await activateTip(before);
   await before.stack.state.write(() => ({ revision: good }));
-  return { fake: openFakeStack({ like: before }), good };
+  return { fake: openFakeStack({ reuseFrom: before }), good };
 }
 
 describe("SourceTracker.activate after a restart", () => {
   test("an invalid tip activates the recorded revision", async () => {
-    const { fake, good } = await restarted();
+    const { fake, good } = await openRestarted();
     fake.source.commit(INVALID_FILES);
     await activateTip(fake);
     expect(describeSource(fake)).toBe(`${short(good)}, 1 problem`);
   });
 
   test("a failed fetch activates the recorded revision if its commit is still readable", async () => {
-    const { fake, good } = await restarted();
+    const { fake, good } = await openRestarted();
     fake.source.onRequest = (line) => {
       // "tip" is the request for the newest commit of the branch.
       if (line === "tip") throw REMOTE_DOWN;
@@ -168,7 +168,7 @@ describe("SourceTracker.activate after a restart", () => {
   });
 
   test("nothing is active if the recorded commit is lost too, and the error reports that", async () => {
-    const { fake } = await restarted();
+    const { fake } = await openRestarted();
     await fake.stack.state.write(() => ({ revision: "f".repeat(40) }));
     fake.source.commit(INVALID_FILES);
     await activateTip(fake);
@@ -176,7 +176,7 @@ describe("SourceTracker.activate after a restart", () => {
   });
 
   test("a valid tip becomes active", async () => {
-    const { fake } = await restarted();
+    const { fake } = await openRestarted();
     const newerCommit = fake.source.commit(NEWER_FILES);
     await activateTip(fake);
     expect(describeSource(fake)).toBe(short(newerCommit));
@@ -199,18 +199,19 @@ describe("a tip that does not descend from the active revision", () => {
       fake.source.relation = relation;
       await pass(fake);
       await pass(fake);
-      const [next, last] = [short(newerCommit), short(good)];
+      const [next, previous] = [short(newerCommit), short(good)];
       expect(describeSource(fake)).toBe(next);
       expect(fake.warnings).toEqual(
         warnings.map(
-          (text) => `commit ${next} is not a descendant of the previous revision ${last}: ${text}`,
+          (text) =>
+            `commit ${next} is not a descendant of the previous revision ${previous}: ${text}`,
         ),
       );
     },
   );
 
   test("causes a warning after a restart with a different repository", async () => {
-    const { fake, good } = await restarted();
+    const { fake, good } = await openRestarted();
     fake.source.removeCommit(good);
     fake.source.commit(NEWER_FILES);
     await pass(fake);
@@ -222,7 +223,7 @@ describe("a tip that does not descend from the active revision", () => {
   });
 
   test("is applied even if the remote cannot compare the commits", async () => {
-    const { fake } = await restarted();
+    const { fake } = await openRestarted();
     const newerCommit = fake.source.commit(NEWER_FILES);
     fake.source.relate = async () => Promise.reject(REMOTE_DOWN);
     await pass(fake);
@@ -230,7 +231,7 @@ describe("a tip that does not descend from the active revision", () => {
   });
 
   test("causes a warning only on the leader, not in a preview or on a standby", async () => {
-    const { fake } = await restarted();
+    const { fake } = await openRestarted();
     fake.source.commit(NEWER_FILES);
     fake.source.relation = "diverged";
     await fake.stack.source.fetch();
@@ -259,7 +260,7 @@ describe("a tip that does not descend from the active revision", () => {
 });
 
 test("a valid tip becomes active even if the state ConfigMap is unreadable", async () => {
-  const { fake } = await restarted();
+  const { fake } = await openRestarted();
   const newerCommit = fake.source.commit(NEWER_FILES);
   fake.cluster.onRequest = () => {
     throw new ClusterError("unreachable", "no answer");

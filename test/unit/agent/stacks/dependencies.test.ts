@@ -23,7 +23,7 @@ async function start(where: string) {
   const options = {
     name: "apps",
     config: ["dependsOn: [infra]"],
-    like: { ...infra, source },
+    reuseFrom: { ...infra, source },
     sibling: { name: "infra", source: infra.source },
   };
   const apps = openFakeStack({ ...options, ...(where === "this process" && { registry }) });
@@ -48,7 +48,7 @@ async function start(where: string) {
   }
   commit("1");
   const loops = { apps: runFakeStack(apps), infra: runFakeStack(infra) };
-  await clock.pass(10_000);
+  await clock.advance(10_000);
   expect(apps.stack.status.inSync).toBe(true);
   cluster.requests.length = 0;
   return {
@@ -73,9 +73,9 @@ describe.each(["this process", "another replica"])(
     test("rolls out first, even if the dependent fetches the commit earlier", async () => {
       const { apps, clock, commit, loops, writes } = await start(where);
       commit("2");
-      await clock.pass(10_000);
-      loops.infra.tick();
-      await clock.pass(10_000);
+      await clock.advance(10_000);
+      loops.infra.fireSchedule();
+      await clock.advance(10_000);
       expect(writes()[0]).toBe("apply ConfigMap/shop/db");
       expect(writes()).toContain("delete ConfigMap/shop/only-1");
       expect(apps.stack.status).toMatchObject({ inSync: true, revision: apps.source.tip });
@@ -103,22 +103,22 @@ describe.each(["this process", "another replica"])(
         cluster.onRequest = (line) => {
           if (line === "dry-run ConfigMap/shop/db") throw new ClusterError("invalid", "no");
         };
-        loops.infra.tick();
-        await clock.pass(10_000);
+        loops.infra.fireSchedule();
+        await clock.advance(10_000);
         expect(writes()).toEqual([]);
         expect(reasons()).toEqual([`Stack/infra ${reason}`]);
         expect(apps.stack.hasFinished).toBe(fault !== "slow");
 
         cluster.put(editObject(cluster.objects.get(WEB) ?? {}, "person", { data: { x: "edit" } }));
-        await clock.pass(5_000);
+        await clock.advance(5_000);
         expect(textAt(cluster.objects.get(WEB), "data", "x")).toBe("1");
 
         infra.source.error = undefined;
         infra.source.onRequest = () => undefined;
         cluster.onRequest = () => undefined;
         infra.source.commit({ "db.yaml": configMapText("db", "3") });
-        loops.infra.tick();
-        await clock.pass(30_000);
+        loops.infra.fireSchedule();
+        await clock.advance(30_000);
         expect(textAt(cluster.objects.get(WEB), "data", "x")).toBe("2");
       },
     );
@@ -126,8 +126,8 @@ describe.each(["this process", "another replica"])(
     test("is not read while the dependent has nothing to write", async () => {
       const { cluster, clock, infra, loops } = await start(where);
       infra.source.requests.length = 0;
-      loops.apps.tick();
-      await clock.pass(120_000);
+      loops.apps.fireSchedule();
+      await clock.advance(120_000);
       expect([...cluster.requests, ...infra.source.requests]).toEqual([]);
     });
   },
@@ -139,7 +139,7 @@ test("a dependency that waits for a held object is reported as a cycle", async (
   infra.source.commit({
     "db.yaml": configMapText("db", "2", "{ lockstep.dev/after: ConfigMap/shop/only-2 }"),
   });
-  await clock.pass(10_000);
+  await clock.advance(10_000);
   expect(reasons()).toEqual(["Stack/infra Cycle"]);
 });
 
@@ -153,7 +153,7 @@ test("a status that the dependency's new leader has not checked yet is not trust
     spec: { holderIdentity: "next", acquireTime: time, renewTime: time },
   });
   apps.source.commit({ "web.yaml": configMapText("web", "2") });
-  await clock.pass(5_000);
+  await clock.advance(5_000);
   expect(reasons()).toEqual(["Stack/infra RollingOut"]);
 });
 
@@ -163,7 +163,7 @@ test("the stored status of a dependency without a leader is not trusted", async 
   cluster.remove("Lease.coordination.k8s.io/agents/lockstep-infra");
   cluster.remove("ConfigMap/shop/db");
   apps.source.commit({ "web.yaml": configMapText("web", "2") });
-  await clock.pass(5_000);
+  await clock.advance(5_000);
   expect(reasons()).toEqual(["Stack/infra Stalled"]);
 });
 
@@ -195,7 +195,7 @@ test.each([
       "web.yaml": configMapText("web", "1"),
       "boat.yaml": "{ apiVersion: sea.example/v1, kind: Boat, metadata: { name: a } }",
     });
-    await clock.pass(delayMs);
+    await clock.advance(delayMs);
     expect(reasons()).toEqual([]);
     expect(apps.stack.hasFinished).toBe(!isWaiting);
   },

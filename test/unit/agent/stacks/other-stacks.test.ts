@@ -8,20 +8,20 @@ test("a stack searches only those objects of another stack that may refer to its
   const registry = new StackRegistry();
   const source = new FakeSource();
   const shop = openFakeStack({ sibling: { name: "billing", source }, registry });
-  const billing = openFakeStack({ like: { ...shop, source }, name: "billing", registry });
+  const billing = openFakeStack({ reuseFrom: { ...shop, source }, name: "billing", registry });
   shop.source.commit({ "a.yaml": configMapText("a", "1") });
   const after = "{ lockstep.dev/after: ConfigMap/shop/a@exists }";
   source.commit({ "u.yaml": configMapText("u", "1", after), "v.yaml": configMapText("v", "1") });
   for (const each of [shop, billing]) runFakeStack(each);
-  async function referring() {
-    await shop.clock.pass(20_000);
+  async function listReferringObjects() {
+    await shop.clock.advance(20_000);
     return [...(shop.stack.otherStacks.describe(new Set())[0].referring ?? [])];
   }
-  expect(await referring()).toEqual(["ConfigMap/shop/u"]);
+  expect(await listReferringObjects()).toEqual(["ConfigMap/shop/u"]);
 
   source.commit({ "u.yaml": configMapText("u", "1"), "v.yaml": configMapText("v", "1", after) });
-  expect(await referring()).toEqual(["ConfigMap/shop/v"]);
+  expect(await listReferringObjects()).toEqual(["ConfigMap/shop/v"]);
 
   source.commit({ "u.yaml": configMapText("u", "1") });
-  expect(await referring()).toEqual([]);
+  expect(await listReferringObjects()).toEqual([]);
 });

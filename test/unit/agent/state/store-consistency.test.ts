@@ -7,10 +7,10 @@ import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const STATE = "ConfigMap/agents/lockstep-shop";
 const OLD_STATE = "ConfigMap/agents/lockstep-store";
-const A = { "a.yaml": configMapText("a", "1") };
+const A_FILES = { "a.yaml": configMapText("a", "1") };
 
 async function pass({ stack, clock }: FakeStack): Promise<void> {
-  await clock.pass(10_000);
+  await clock.advance(10_000);
   await stack.source.fetch();
   await stack.pass();
 }
@@ -25,16 +25,16 @@ async function planOnce({ stack: { source, planning } }: FakeStack) {
 describe("a prune confirmation", () => {
   test("is kept by an agent that cannot fetch its commit", async () => {
     const agent = openFakeStack();
-    agent.source.commit(A);
+    agent.source.commit(A_FILES);
     await pass(agent);
-    const cli = openFakeStack({ like: agent });
+    const cli = openFakeStack({ reuseFrom: agent });
     const tip = agent.source.commit({ "readme.md": "nothing" });
     expect(await confirmPrune(cli.stack, tip)).toBe(true);
     agent.stack.state.invalidate();
     agent.source.error = new SourceError("unreachable", "the remote is down");
     agent.cluster.remove("ConfigMap/shop/a");
     await agent.stack.pass();
-    await agent.clock.pass(10_000);
+    await agent.clock.advance(10_000);
     await agent.stack.pass();
     agent.stack.state.invalidate();
     expect((await agent.stack.state.read()).content.confirmedPrune).toBe(tip);
@@ -42,9 +42,9 @@ describe("a prune confirmation", () => {
 
   test("for an unknown commit makes the agent fetch once", async () => {
     const agent = openFakeStack();
-    agent.source.commit(A);
+    agent.source.commit(A_FILES);
     await pass(agent);
-    const cli = openFakeStack({ like: agent });
+    const cli = openFakeStack({ reuseFrom: agent });
     const tip = agent.source.commit({ "readme.md": "nothing" });
     await confirmPrune(cli.stack, tip);
     await agent.stack.pass();
@@ -58,7 +58,7 @@ describe("a prune confirmation", () => {
 
   test("is cleared by the next commit", async () => {
     const fake = openFakeStack();
-    fake.source.commit(A);
+    fake.source.commit(A_FILES);
     await pass(fake);
     expect(await confirmPrune(fake.stack, fake.stack.source.tip)).toBe(true);
     await pass(fake);
@@ -70,7 +70,7 @@ describe("a prune confirmation", () => {
 
   test("in a commit message applies only to that commit", async () => {
     const fake = openFakeStack();
-    const confirmed = fake.source.commit(A);
+    const confirmed = fake.source.commit(A_FILES);
     fake.source.readCommit = async (commit) => ({
       author: "someone",
       message: commit === confirmed ? "Drop\n\nLockstep-Confirm-Prune: shop" : "Change",
@@ -88,7 +88,7 @@ describe("a prune confirmation", () => {
 describe("a state ConfigMap that has not been read", () => {
   test("allows no writes, because it may hold a suspension", async () => {
     const fake = openFakeStack();
-    fake.source.commit(A);
+    fake.source.commit(A_FILES);
     const { plan, index } = await planOnce(fake);
     await suspendStack(fake.stack, { reason: "look", until: "" });
     // This happens when the Lease changes hands in the middle of a pass.
@@ -168,7 +168,7 @@ describe("the state ConfigMap of a stack's previous name", () => {
 describe("SourceTracker.activate", () => {
   test("concurrent calls run one at a time, so a commit message stays with its commit", async () => {
     const fake = openFakeStack();
-    const first = fake.source.commit(A);
+    const first = fake.source.commit(A_FILES);
     await fake.stack.source.fetch();
     let running = 0;
     let maxRunning = 0;

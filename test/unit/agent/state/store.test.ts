@@ -82,7 +82,7 @@ describe("writeAhead", () => {
       ids: [idFrom("Deployment.apps/web/b")],
       revision: "c0ffee",
     });
-    const { stack, cluster } = openFakeStack({ like: before });
+    const { stack, cluster } = openFakeStack({ reuseFrom: before });
     await writeAhead(stack, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" });
     expect(summarizeState(cluster)).toBe("ConfigMap,Deployment.apps in shop,web at c0ffee");
   });

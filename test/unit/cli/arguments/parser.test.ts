@@ -7,7 +7,7 @@ import { describeValidationError } from "../../../../src/core/report/messages/er
 const HOUR_MS = 3_600_000;
 
 /** Formats a parsed command as `name key=value …`, or else its errors joined by `|`. */
-function brief(parsed: Parsed<Command>): string {
+function formatParsed(parsed: Parsed<Command>): string {
   if (!parsed.ok) return parsed.problems.map(describeValidationError).join(" | ");
   return Object.entries(parsed.value)
     .filter(([, value]) => value !== undefined)
@@ -103,7 +103,7 @@ describe("a valid command line", () => {
     { commandLine: "--version", command: "version text=0.1.0\n" },
     { commandLine: "sync --version", command: "version text=0.1.0\n" },
   ])("lockstep $commandLine → $command", ({ commandLine, command }) => {
-    expect(brief(parseArguments(commandLine.split(" "), "0.1.0"))).toBe(command);
+    expect(formatParsed(parseArguments(commandLine.split(" "), "0.1.0"))).toBe(command);
   });
 });
 
@@ -194,7 +194,7 @@ describe("an invalid command line", () => {
       problem: "--ref: cannot be combined with --path; expected only one of the two options",
     },
   ])("lockstep $commandLine → $problem", ({ commandLine, problem }) => {
-    expect(brief(parseArguments(commandLine, "0.1.0"))).toBe(problem);
+    expect(formatParsed(parseArguments(commandLine, "0.1.0"))).toBe(problem);
   });
 });
 
@@ -210,19 +210,19 @@ test.each([
   ["init . --from flux", "--from: cannot be combined with a URL"],
   ["completion csh", 'unknown shell "csh"'],
 ])("lockstep %s is rejected instead of guessing", (commandLine, problem) => {
-  expect(brief(parseArguments(commandLine.split(" "), "0.1.0"))).toContain(problem);
+  expect(formatParsed(parseArguments(commandLine.split(" "), "0.1.0"))).toContain(problem);
 });
 
 describe("the help", () => {
   test("lists the commands and the global options", () => {
-    expect(brief(parseArguments(["--help"], "0.1.0"))).toBe(`help text=${HELP}`);
-    expect(brief(parseArguments(["help"], "0.1.0"))).toBe(`help text=${HELP}`);
+    expect(formatParsed(parseArguments(["--help"], "0.1.0"))).toBe(`help text=${HELP}`);
+    expect(formatParsed(parseArguments(["help"], "0.1.0"))).toBe(`help text=${HELP}`);
   });
 
   test.each([[["sync", "--help"]], [["sync", "-h"]], [["help", "sync"]]])(
     "of a command: %j",
     (commandLine) => {
-      expect(brief(parseArguments(commandLine, "0.1.0"))).toBe(`help text=${SYNC_HELP}`);
+      expect(formatParsed(parseArguments(commandLine, "0.1.0"))).toBe(`help text=${SYNC_HELP}`);
     },
   );
 });

@@ -11,7 +11,7 @@ const inSync = stackStatus({ objects: [objectStatus(web)] });
 const reverted = stackStatus({ objects: [objectStatus(web)], drift: [driftStatus(web)] });
 const held = stackStatus({ objects: [objectStatus(web, { phase: "DelayingChanges" })] });
 // `refusals` are the errors of requests that failed.
-const refusedObject = stackStatus({
+const rejectedObject = stackStatus({
   inSync: false,
   refusals: [{ id: web, code: "forbidden", message: "no" }],
 });
@@ -19,8 +19,8 @@ const cycle = stackStatus({
   inSync: false,
   problems: [{ where: "a.yaml:1:1", what: "waits for itself", expected: "no cycle" }],
 });
-const badTip = stackStatus({ ...cycle, tip: "5d6e7f8" });
-const badFirst = stackStatus({ ...cycle, revision: "", tip: "" });
+const invalidTip = stackStatus({ ...cycle, tip: "5d6e7f8" });
+const invalidFirstCommit = stackStatus({ ...cycle, revision: "", tip: "" });
 const unreachable = stackStatus({
   inSync: false,
   refusals: [{ id: "", code: "unreachable", message: "no answer" }],
@@ -31,17 +31,17 @@ test.each([
   { title: "all in sync", stacks: [inSync, inSync], code: 0 },
   { title: "drift was reverted", stacks: [reverted], code: 0 },
   { title: "an object is held", stacks: [inSync, held], code: 1 },
-  { title: "an object was rejected", stacks: [refusedObject], code: 1 },
+  { title: "an object was rejected", stacks: [rejectedObject], code: 1 },
   { title: "there is a dependency cycle", stacks: [cycle], code: 1 },
-  { title: "the tip is invalid and an older commit is active", stacks: [badTip], code: 2 },
-  { title: "the first commit is invalid", stacks: [badFirst], code: 2 },
+  { title: "the tip is invalid and an older commit is active", stacks: [invalidTip], code: 2 },
+  { title: "the first commit is invalid", stacks: [invalidFirstCommit], code: 2 },
   { title: "the cluster is unreachable", stacks: [unreachable], code: 3 },
   {
     title: "the worst of several stacks decides",
-    stacks: [held, unreachable, badTip, inSync],
+    stacks: [held, unreachable, invalidTip, inSync],
     code: 3,
   },
-  { title: "an invalid tip is worse than a held object", stacks: [held, badTip], code: 2 },
+  { title: "an invalid tip is worse than a held object", stacks: [held, invalidTip], code: 2 },
 ])("$title → exit code $code", ({ stacks, code }) => {
   expect(chooseExitCode({ stacks })).toBe(code);
 });

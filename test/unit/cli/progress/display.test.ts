@@ -19,7 +19,7 @@ const CURSOR_MOVES = /\u001B\[\d*[A-Z]|\r/g;
  * Opens a progress display on a 60-column terminal or in a pipe. `written` returns the new output,
  * without cursor movements.
  */
-function open(
+function openDisplay(
   isTerminal: boolean,
   now = () => NOW_MS,
 ): Progress & { written(): readonly string[] } {
@@ -44,7 +44,7 @@ function open(
 }
 
 test("on a terminal, drift is printed above the frame and wrapped at spaces", () => {
-  const progress = open(true);
+  const progress = openDisplay(true);
   progress.show(settled);
   progress.written();
   progress.show({ ...settled, drift: [drift] });
@@ -58,7 +58,7 @@ test("on a terminal, drift is printed above the frame and wrapped at spaces", ()
 });
 
 test("the same drift is printed once", () => {
-  const progress = open(true);
+  const progress = openDisplay(true);
   progress.show(settled);
   progress.show({ ...settled, drift: [drift] });
   progress.written();
@@ -67,7 +67,7 @@ test("the same drift is printed once", () => {
 });
 
 test("in a pipe, drift is one line", () => {
-  const progress = open(false);
+  const progress = openDisplay(false);
   progress.show(settled);
   progress.written();
   progress.show({ ...settled, drift: [drift] });
@@ -77,11 +77,11 @@ test("in a pipe, drift is one line", () => {
 });
 
 test("in a pipe, a standby names the leader once and does not print the leader's progress", () => {
-  const progress = open(false);
-  const other = { ...settled, revision: "5d6e7f8a9b", inSync: false };
+  const progress = openDisplay(false);
+  const outOfSync = { ...settled, revision: "5d6e7f8a9b", inSync: false };
   // The second argument is the agent that holds the Lease.
   progress.show(settled, "host\u001B[2J_1");
-  progress.show(other, "host\u001B[2J_1");
+  progress.show(outOfSync, "host\u001B[2J_1");
   progress.show({ ...settled, drift: [drift] }, "host\u001B[2J_1");
   const [line = "", ...otherLines] = progress.written();
   expect(line).toMatch(
@@ -96,7 +96,7 @@ test("in a pipe, a standby names the leader once and does not print the leader's
 });
 
 test("on a terminal, a standby's frame names the leader until it takes over", () => {
-  const progress = open(true);
+  const progress = openDisplay(true);
   progress.show({ ...settled, drift: [drift] }, "host_1");
   expect(progress.written()).toEqual([
     "shop: in sync at 1a2b3c4 (1 object)",
@@ -112,19 +112,19 @@ test.each([
   { where: "in a pipe", isTerminal: false },
 ])("$where, the previous leader's reverts are not printed after a takeover", ({ isTerminal }) => {
   let nowMs = NOW_MS - 600_000;
-  const progress = open(isTerminal, () => nowMs);
+  const progress = openDisplay(isTerminal, () => nowMs);
   const path = "/spec/paused";
-  const before = driftStatus(WEB, { path: "/spec/replicas", seenAt: ago(300) });
+  const standbyDrift = driftStatus(WEB, { path: "/spec/replicas", seenAt: ago(300) });
   progress.show(settled);
   progress.show({ ...settled, drift: [driftStatus(WEB, { action: "open" })] }, "host_1");
   nowMs = NOW_MS - 60_000;
-  progress.show({ ...settled, drift: [before] }, "host_1");
+  progress.show({ ...settled, drift: [standbyDrift] }, "host_1");
   progress.written();
   nowMs = NOW_MS;
   const previousLeaderDrift = driftStatus(WEB, { path: "/spec/template", seenAt: ago(200) });
   progress.show({
     ...settled,
-    drift: [driftStatus(WEB, { path, seenAt: ago(1) }), previousLeaderDrift, before],
+    drift: [driftStatus(WEB, { path, seenAt: ago(1) }), previousLeaderDrift, standbyDrift],
   });
   const driftLines = progress.written().filter((line) => line.includes("drift:"));
   expect(driftLines.length).toBe(1);

@@ -58,17 +58,17 @@ describe("a small terminal", () => {
   });
 
   test("with few rows, settled tiers are dropped first, and then the remaining lines are counted", () => {
-    const [head, errorLine, , tier1, tier2, stall, wait] = fullFrame;
+    const [headline, errorLine, , tier1, tier2, stallLine, waitLine] = fullFrame;
     expect(progressFrame([stack], { ...view, rows: 7 })).toEqual([
-      head,
+      headline,
       errorLine,
       tier1,
       tier2,
-      stall,
-      wait,
+      stallLine,
+      waitLine,
     ]);
     expect(progressFrame([stack], { ...view, rows: 5 })).toEqual([
-      head,
+      headline,
       errorLine,
       tier1,
       "  … 3 more lines",
@@ -81,8 +81,8 @@ describe("a small terminal", () => {
       "  … 5 more lines",
       "logs: in sync at 1a2b3c4 (0 objects)",
     ]);
-    const names = ["a", "b", "c"].map((name) => stackStatus({ name }));
-    expect(progressFrame(names, { ...view, rows: 3 })).toEqual([
+    const stacks = ["a", "b", "c"].map((name) => stackStatus({ name }));
+    expect(progressFrame(stacks, { ...view, rows: 3 })).toEqual([
       "a: in sync at 1a2b3c4 (0 objects)",
       "  … 2 more lines",
     ]);

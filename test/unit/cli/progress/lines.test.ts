@@ -156,7 +156,7 @@ describe("at the start", () => {
 
 describe("each change prints one line", () => {
   const settled = stackStatus({ objects: [objectStatus(DB)] });
-  const open = stackStatus({
+  const withOpenDrift = stackStatus({
     objects: [objectStatus(DB)],
     inSync: false,
     drift: [driftStatus(DB, { action: "open" })],
@@ -169,14 +169,14 @@ describe("each change prints one line", () => {
     {
       title: "drift found",
       from: settled,
-      to: open,
+      to: withOpenDrift,
       expected: [
         "drift: StatefulSet/shop/db: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: not reverted yet",
       ],
     },
     {
       title: "drift reverted",
-      from: open,
+      from: withOpenDrift,
       to: { ...settled, drift: [driftStatus(DB)] },
       expected: [
         "drift: StatefulSet/shop/db: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted",
@@ -270,23 +270,23 @@ describe("each change prints one line", () => {
 
 describe("a large stack", () => {
   const ready = Array.from({ length: 30 }, (_, index) => objectStatus(`ConfigMap/shop/c${index}`));
-  function changed(count: number, change: Partial<ObjectStatus>): readonly string[] {
+  function linesAfterChanging(count: number, change: Partial<ObjectStatus>): readonly string[] {
     const objects = ready.map((each, index) => (index < count ? { ...each, ...change } : each));
     return lines(stackStatus({ objects: ready }), stackStatus({ objects, inSync: false }));
   }
 
   test("more than three objects with the same change share a line", () => {
-    expect(changed(3, { phase: "ApplyingChanges" })).toHaveLength(3);
-    expect(changed(4, { phase: "ApplyingChanges" })).toEqual([
+    expect(linesAfterChanging(3, { phase: "ApplyingChanges" })).toHaveLength(3);
+    expect(linesAfterChanging(4, { phase: "ApplyingChanges" })).toEqual([
       "shop: ConfigMap/shop/c0 and 3 more are rolling out",
     ]);
-    expect(changed(30, { phase: "DelayingChanges", blockers: [versionBlocker] })).toEqual([
-      "shop: ConfigMap/shop/c0 and 29 more are held (VersionBehind)",
-    ]);
+    expect(
+      linesAfterChanging(30, { phase: "DelayingChanges", blockers: [versionBlocker] }),
+    ).toEqual(["shop: ConfigMap/shop/c0 and 29 more are held (VersionBehind)"]);
   });
 
   test("each stall keeps its own line and cause", () => {
     const cause = { pod: "p", reason: "CrashLoopBackOff", message: "" };
-    expect(changed(5, { phase: "Stalled", cause })).toHaveLength(5);
+    expect(linesAfterChanging(5, { phase: "Stalled", cause })).toHaveLength(5);
   });
 });

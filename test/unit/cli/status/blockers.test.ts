@@ -96,8 +96,8 @@ test.each([
   ["just now", ago(0), "(VersionBehind)"],
   ["for an unknown time", "", "(VersionBehind)"],
   ["for hours", ago(7500), "(VersionBehind, for 2h5m)"],
-])("a gate that has been closed %s", (_title, since, note) => {
+])("a gate that has been closed %s", (_title, since, suffix) => {
   expect(describeBlocker(blockerStatus("A/b", { since }), view)).toBe(
-    `waits for A/b: it runs 8.19.2, 9.1.0 wanted ${note}`,
+    `waits for A/b: it runs 8.19.2, 9.1.0 wanted ${suffix}`,
   );
 });

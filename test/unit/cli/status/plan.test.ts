@@ -246,8 +246,8 @@ test.each([
 
 test("a plan lists an object whose only change is giving up ownership of a field", () => {
   // `releases` are the fields whose ownership Lockstep gives up.
-  const released = { action: "keep", releases: ["/spec/replicas"] } as const;
-  const lines = render(stackStatus({ objects: [objectStatus(WEB, released)] })).split("\n");
+  const givesUpField = { action: "keep", releases: ["/spec/replicas"] } as const;
+  const lines = render(stackStatus({ objects: [objectStatus(WEB, givesUpField)] })).split("\n");
   expect(lines.slice(2, 5)).toEqual([
     "    would release Deployment/shop/web",
     "      spec.replicas released to other field managers",
@@ -310,7 +310,7 @@ test.each<{ title: string; stack: Partial<StackStatus>; counts: string }>([
 test.each([
   [20, 43],
   [21, 23],
-])("a plan of %i new objects that are held has %i lines below its headline", (count, length) => {
+])("a plan of %i new objects that are held has %i lines below its headline", (count, lineCount) => {
   const objects = Array.from({ length: count }, (_, index) =>
     objectStatus(`${KB}-${index}`, {
       action: "hold",
@@ -320,5 +320,5 @@ test.each([
   );
   const lines = render(stackStatus({ objects })).trimEnd().split("\n").slice(1);
   expect(lines.filter((line) => line.includes("waits for"))).toHaveLength(count);
-  expect(lines).toHaveLength(length);
+  expect(lines).toHaveLength(lineCount);
 });

@@ -211,7 +211,7 @@ test("ten drifts are listed, and the rest are counted", () => {
 });
 
 test("with more than 20 settled objects, each tier only counts them", () => {
-  const settings = Array.from({ length: 20 }, (_, index) =>
+  const configMaps = Array.from({ length: 20 }, (_, index) =>
     objectStatus(`ConfigMap/shop/c${index}`),
   );
   const web = objectStatus(WEB, { tier: 1, phase: "ApplyingChanges" });
@@ -219,8 +219,8 @@ test("with more than 20 settled objects, each tier only counts them", () => {
   const withCondition = objectStatus("Widget.example.org/shop/w", {
     conditions: [{ type: "HealthUnknown", since: "", message: "" }],
   });
-  expect(render(stackStatus({ objects: settings })).split("\n").length).toBe(23);
-  expect(render(stackStatus({ objects: [...settings, withCondition, web, db] }))).toBe(
+  expect(render(stackStatus({ objects: configMaps })).split("\n").length).toBe(23);
+  expect(render(stackStatus({ objects: [...configMaps, withCondition, web, db] }))).toBe(
     `shop: 1a2b3c4 is rolling out, 22 of 23 objects ready
   tier 0: 20 ready
     Widget/shop/w        Ready

@@ -37,7 +37,7 @@ test("no kind has two health entries", () => {
 test.each(STATES.map((state) => [state.title, state] as const))(
   "the catalogue assesses the fixture %s as labelled",
   (_title, state) => {
-    expect(assessState(state)).toBe(state.label);
+    expect(assessState(state)).toBe(state.expectedVerdict);
   },
 );
 
@@ -46,7 +46,7 @@ test.each(CATALOGUE.filter(({ health }) => health !== undefined))(
   ({ health = [] }) => {
     const index = indexByKind(health);
     const labels = STATES.filter(({ kind }) => index.get(kind) !== undefined).map(
-      ({ label }) => label,
+      ({ expectedVerdict }) => expectedVerdict,
     );
     expect(new Set(labels)).toEqual(new Set(["ready", "waiting", "failed"]));
   },
@@ -55,7 +55,7 @@ test.each(CATALOGUE.filter(({ health }) => health !== undefined))(
 test("every result that a rule can give has a fixture", () => {
   const index = indexByKind(ENTRIES);
   const testedResults = new Set(
-    STATES.map(({ kind, label }) => `${index.get(kind)?.kind} ${label}`),
+    STATES.map(({ kind, expectedVerdict }) => `${index.get(kind)?.kind} ${expectedVerdict}`),
   );
   const results = ENTRIES.flatMap(({ kind, ready, failed }) => [
     ...(ready === undefined ? [] : [`${kind} ready`]),

@@ -53,5 +53,5 @@ test.each([
   "ready | | status: active, httpStatus: 200, previousState: [Failed]",
 ])("a status field of an unexpected type is not ready if it may hide a failure: %s", (line) => {
   const state = parseState("Thing.example.com", line);
-  expect(assessState(state)).toBe(state.label);
+  expect(assessState(state)).toBe(state.expectedVerdict);
 });

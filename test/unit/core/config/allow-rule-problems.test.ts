@@ -1,42 +1,47 @@
 import { describe, expect, test } from "vitest";
-import { briefConfig, stackWith } from "../../../support/cli/config-text.ts";
+import { summarizeConfig, configWithStackLines } from "../../../support/cli/config-text.ts";
 
 // Each expected error is `line:column problem -> what is expected`.
 describe("an invalid allow rule is reported with its location", () => {
-  const KINDS =
+  const EXPECTED_MANAGER =
     "an exact name, a prefix and *, or a regular expression between slashes, made of plain characters, . [a-z] \\d \\w \\s ( ) | * + ? {n,m} ^ $";
 
   test.each([
     [
       "{ manager: '/(/' }",
-      `5:37 stacks[0].ownership.allow[0].manager has an unclosed group -> ${KINDS}`,
+      `5:37 stacks[0].ownership.allow[0].manager has an unclosed group -> ${EXPECTED_MANAGER}`,
     ],
     [
       "{ manager: '/a**/' }",
-      `5:37 stacks[0].ownership.allow[0].manager has a quantifier with nothing to repeat -> ${KINDS}`,
+      `5:37 stacks[0].ownership.allow[0].manager has a quantifier with nothing to repeat -> ${EXPECTED_MANAGER}`,
     ],
     [
       "{ manager: '/(a+)+/' }",
-      `5:37 stacks[0].ownership.allow[0].manager has nested quantifiers -> ${KINDS}`,
+      `5:37 stacks[0].ownership.allow[0].manager has nested quantifiers -> ${EXPECTED_MANAGER}`,
     ],
     [
       "{ manager: '/open' }",
-      `5:37 stacks[0].ownership.allow[0].manager is a regular expression without a closing slash -> ${KINDS}`,
+      `5:37 stacks[0].ownership.allow[0].manager is a regular expression without a closing slash -> ${EXPECTED_MANAGER}`,
     ],
     [
       "{ manager: 'a*b' }",
-      `5:37 stacks[0].ownership.allow[0].manager has a * that is not its last character -> ${KINDS}`,
+      `5:37 stacks[0].ownership.allow[0].manager has a * that is not its last character -> ${EXPECTED_MANAGER}`,
     ],
     [
       "{ manager: a, operation: Patch }",
       "5:51 stacks[0].ownership.allow[0].operation has an unsupported value -> Apply, Update",
     ],
-    ["{ operation: Apply }", `5:26 stacks[0].ownership.allow[0].manager is missing -> ${KINDS}`],
+    [
+      "{ operation: Apply }",
+      `5:26 stacks[0].ownership.allow[0].manager is missing -> ${EXPECTED_MANAGER}`,
+    ],
     [
       "{ manager: a, paths: [spec.replicas] }",
       "5:48 stacks[0].ownership.allow[0].paths[0] is not a valid JSON pointer -> a JSON pointer such as /spec/replicas, with * for any one segment",
     ],
   ])("%s", (rule, problem) => {
-    expect(briefConfig(stackWith(`ownership: { allow: [${rule}] }`))).toEqual([problem]);
+    expect(summarizeConfig(configWithStackLines(`ownership: { allow: [${rule}] }`))).toEqual([
+      problem,
+    ]);
   });
 });

@@ -1,8 +1,12 @@
 import { expect, test } from "vitest";
-import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-text.ts";
+import {
+  summarizeConfig,
+  readConfig,
+  configWithStackLines,
+} from "../../../support/cli/config-text.ts";
 
 function reportsOf(lines: string): unknown {
-  const parsed = readConfig(stackWith(lines));
+  const parsed = readConfig(configWithStackLines(lines));
   return parsed.ok ? parsed.value.config.stacks[0]?.reports : parsed.problems;
 }
 
@@ -34,54 +38,54 @@ test("the author, trailers and signing key can be configured", () => {
 });
 
 // Errors are written as `problem -> what is expected`.
-const NAME =
+const NAME_ERROR =
   "is not a valid committer name -> 1 to 256 characters without < and >, and no leading or trailing space or punctuation";
-const EMAIL = "is not a valid email address -> an address such as lockstep@example.org";
+const EMAIL_ERROR = "is not a valid email address -> an address such as lockstep@example.org";
 
 test.each([
-  ["''", "a@b.example", `name ${NAME}`],
-  ["'a <b'", "a@b.example", `name ${NAME}`],
-  ["'a>'", "a@b.example", `name ${NAME}`],
-  ["' a'", "a@b.example", `name ${NAME}`],
-  ["'a.'", "a@b.example", `name ${NAME}`],
-  ['"a\\nb"', "a@b.example", `name ${NAME}`],
-  ['"a\\u2028b"', "a@b.example", `name ${NAME}`],
-  [`'${"a".repeat(257)}'`, "a@b.example", `name ${NAME}`],
-  ["a", "''", `email ${EMAIL}`],
-  ["a", "nobody", `email ${EMAIL}`],
-  ["a", "'a@b>'", `email ${EMAIL}`],
-  ["a", "'<a@b'", `email ${EMAIL}`],
-  ["a", "'a b@c'", `email ${EMAIL}`],
-  ["a", '"a@b\\n"', `email ${EMAIL}`],
-  ["a", "'@b'", `email ${EMAIL}`],
-  ["a", "'a@'", `email ${EMAIL}`],
+  ["''", "a@b.example", `name ${NAME_ERROR}`],
+  ["'a <b'", "a@b.example", `name ${NAME_ERROR}`],
+  ["'a>'", "a@b.example", `name ${NAME_ERROR}`],
+  ["' a'", "a@b.example", `name ${NAME_ERROR}`],
+  ["'a.'", "a@b.example", `name ${NAME_ERROR}`],
+  ['"a\\nb"', "a@b.example", `name ${NAME_ERROR}`],
+  ['"a\\u2028b"', "a@b.example", `name ${NAME_ERROR}`],
+  [`'${"a".repeat(257)}'`, "a@b.example", `name ${NAME_ERROR}`],
+  ["a", "''", `email ${EMAIL_ERROR}`],
+  ["a", "nobody", `email ${EMAIL_ERROR}`],
+  ["a", "'a@b>'", `email ${EMAIL_ERROR}`],
+  ["a", "'<a@b'", `email ${EMAIL_ERROR}`],
+  ["a", "'a b@c'", `email ${EMAIL_ERROR}`],
+  ["a", '"a@b\\n"', `email ${EMAIL_ERROR}`],
+  ["a", "'@b'", `email ${EMAIL_ERROR}`],
+  ["a", "'a@'", `email ${EMAIL_ERROR}`],
 ])("author %s <%s> is rejected", (name, email, problem) => {
   const lines = `reports: { author: { name: ${name}, email: ${email} } }`;
-  expect(briefConfig(stackWith(lines)).map((line) => line.replace(/^\S+ /, ""))).toEqual([
-    `stacks[0].reports.author.${problem}`,
-  ]);
+  expect(
+    summarizeConfig(configWithStackLines(lines)).map((line) => line.replace(/^\S+ /, "")),
+  ).toEqual([`stacks[0].reports.author.${problem}`]);
 });
 
 test("an author without an email address is rejected", () => {
-  expect(briefConfig(stackWith("reports: { author: { name: a } }"))).toEqual([
+  expect(summarizeConfig(configWithStackLines("reports: { author: { name: a } }"))).toEqual([
     "5:16 stacks[0].reports.author.email is missing -> an address such as lockstep@example.org",
   ]);
 });
 
-const TRAILER =
+const TRAILER_ERROR =
   'is not a valid Git trailer -> one line "Token: value" of at most 256 characters, such as "Skip-CI: true"';
 
 test.each([
-  ["Skip-CI", TRAILER],
-  ["Skip-CI:true", TRAILER],
-  ["Skip CI: true", TRAILER],
-  ["-Skip: true", TRAILER],
-  ["Skip-CI: ", TRAILER],
-  ["Skip-CI: true ", TRAILER],
-  [": true", TRAILER],
-  ["", TRAILER],
-  ["A: b\\nC: d", TRAILER],
-  [`A: ${"b".repeat(256)}`, TRAILER],
+  ["Skip-CI", TRAILER_ERROR],
+  ["Skip-CI:true", TRAILER_ERROR],
+  ["Skip CI: true", TRAILER_ERROR],
+  ["-Skip: true", TRAILER_ERROR],
+  ["Skip-CI: ", TRAILER_ERROR],
+  ["Skip-CI: true ", TRAILER_ERROR],
+  [": true", TRAILER_ERROR],
+  ["", TRAILER_ERROR],
+  ["A: b\\nC: d", TRAILER_ERROR],
+  [`A: ${"b".repeat(256)}`, TRAILER_ERROR],
   [
     "Lockstep-Confirm-Prune: shop",
     "is a trailer reserved by Lockstep -> a different token, so that merging a Lockstep commit never counts as a confirmation",
@@ -92,15 +96,15 @@ test.each([
   ],
 ])("trailer %j is rejected", (trailer, problem) => {
   expect(
-    briefConfig(stackWith(`reports: { trailers: ["${trailer}"] }`)).map((line) =>
+    summarizeConfig(configWithStackLines(`reports: { trailers: ["${trailer}"] }`)).map((line) =>
       line.replace(/^\S+ /, ""),
     ),
   ).toEqual([`stacks[0].reports.trailers[0] ${problem}`]);
 });
 
 test("more than twenty trailers are rejected", () => {
-  const all = Array.from({ length: 21 }, (_, index) => `'A: ${index}'`).join();
-  expect(briefConfig(stackWith(`reports: { trailers: [${all}] }`))).toEqual([
+  const trailers = Array.from({ length: 21 }, (_, index) => `'A: ${index}'`).join();
+  expect(summarizeConfig(configWithStackLines(`reports: { trailers: [${trailers}] }`))).toEqual([
     "5:26 stacks[0].reports.trailers is too long -> at most twenty trailers",
   ]);
 });

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import {
-  briefConfig,
+  summarizeConfig,
   MINIMAL_CONFIG,
   readConfig,
-  stackWith,
+  configWithStackLines,
 } from "../../../support/cli/config-text.ts";
 
 // Each expected error is `line:column problem -> what is expected`.
@@ -20,7 +20,7 @@ describe("a report branch that collides with a source branch is rejected", () =>
     ],
     ["another branch", "reports: { branch: drift }", "ok"],
   ])("%s", (_title, line, expected) => {
-    expect(briefConfig(stackWith(line))).toEqual([expected]);
+    expect(summarizeConfig(configWithStackLines(line))).toEqual([expected]);
   });
 
   test("one stack's report branch cannot be another's source branch", () => {
@@ -29,7 +29,7 @@ stacks:
   - { name: a, source: { url: https://git.example/x.git } }
   - { name: b, source: { url: https://git.example/x/, branch: lockstep/demo/a } }
 `;
-    expect(briefConfig(text)).toEqual([
+    expect(summarizeConfig(text)).toEqual([
       "3:5 stacks[0].reports.branch conflicts with the source branch of stacks[1] in the same repository -> a dedicated branch: the names must differ, and neither may be a path prefix of the other",
     ]);
   });
@@ -49,9 +49,9 @@ describe("secrets in the configuration are rejected and never quoted", () => {
       "branch: 'hunter2secret  '",
       "4:61 stacks[0].source.branch is not a valid branch name -> a name such as main or team/main, without refs/heads/, of at most 200 characters",
     ],
-  ])("a source with `%s`", (key, problem) => {
-    const text = MINIMAL_CONFIG.replace("team/stack }", `team/stack , ${key} }`);
-    expect(briefConfig(text)).toEqual([problem]);
+  ])("a source with `%s`", (setting, problem) => {
+    const text = MINIMAL_CONFIG.replace("team/stack }", `team/stack , ${setting} }`);
+    expect(summarizeConfig(text)).toEqual([problem]);
     expect(JSON.stringify(readConfig(text))).not.toContain("hunter2secret");
   });
 
@@ -81,7 +81,7 @@ describe("secrets in the configuration are rejected and never quoted", () => {
     "/srv/git/a b",
   ])("%s is accepted", (url) => {
     expect(
-      briefConfig(MINIMAL_CONFIG.replace("https://git.example/team/stack", `"${url}"`)),
+      summarizeConfig(MINIMAL_CONFIG.replace("https://git.example/team/stack", `"${url}"`)),
     ).toEqual(["ok"]);
   });
 });

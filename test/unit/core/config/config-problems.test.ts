@@ -1,7 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { briefConfig, MINIMAL_CONFIG, stackWith } from "../../../support/cli/config-text.ts";
+import {
+  summarizeConfig,
+  MINIMAL_CONFIG,
+  configWithStackLines,
+} from "../../../support/cli/config-text.ts";
 
-const LOOPBACK =
+const EXPECTED_LOOPBACK =
   "one of 127.0.0.1, ::1, localhost and a port, such as 127.0.0.1:6443 (0: any free port)";
 
 // Each expected error is `line:column problem -> what is expected`.
@@ -20,7 +24,7 @@ stacks:
   - name: shop
     source: { path: ../up }
 `;
-    expect(briefConfig(text)).toEqual([
+    expect(summarizeConfig(text)).toEqual([
       '1:1 unknown key "clustr" in the file -> did you mean "cluster"?',
       "3:9 cluster.name is not a valid name -> lower-case letters, digits and inner hyphens, at most 63 characters",
       "4:12 cluster.connect has an unsupported value -> embedded, in-cluster, kubeconfig",
@@ -44,7 +48,7 @@ stacks:
     source: { url: https://git.example/b }
     renamedFrom: [store]
 `;
-    expect(briefConfig(text)).toEqual([
+    expect(summarizeConfig(text)).toEqual([
       "6:26 stacks[0].renamedFrom[1] is already used by stacks[1].name -> a former stack name that is not used elsewhere",
       "6:34 stacks[0].renamedFrom[2] is already used by stacks[0].name -> a former stack name that is not used elsewhere",
       "9:19 stacks[1].renamedFrom[0] is already used by stacks[0].renamedFrom[0] -> a former stack name that is not used elsewhere",
@@ -80,7 +84,7 @@ stacks:
         'connect: embedded, embedded: { listen: "6443", podStart: 2h, podstart: 1s }',
       ),
       [
-        `1:63 cluster.embedded.listen is not a valid listen address -> ${LOOPBACK}`,
+        `1:63 cluster.embedded.listen is not a valid listen address -> ${EXPECTED_LOOPBACK}`,
         "1:81 cluster.embedded.podStart is out of range -> a duration such as 30s, 10m or 1h30m, from 0s to 1h",
         '1:85 unknown key "podstart" in cluster.embedded -> did you mean "podStart"?',
       ],
@@ -91,7 +95,7 @@ stacks:
         "connect: kubeconfig",
         'connect: embedded, embedded: { listen: "0.0.0.0:0" }',
       ),
-      [`1:63 cluster.embedded.listen is not a loopback address -> ${LOOPBACK}`],
+      [`1:63 cluster.embedded.listen is not a loopback address -> ${EXPECTED_LOOPBACK}`],
     ],
     [
       "two listeners on one port",
@@ -106,7 +110,7 @@ stacks:
       ],
     ],
   ])("%s", (_title, text, problems) => {
-    expect(briefConfig(text)).toEqual(problems);
+    expect(summarizeConfig(text)).toEqual(problems);
   });
 
   test.each([
@@ -214,7 +218,7 @@ stacks:
       "5:28 stacks[0].associations[0].kind is not a valid kind -> Kind or Kind.group, such as Deployment.apps or ConfigMap|5:40 stacks[0].associations[0].field is not a valid field path -> field names separated by dots, with [] after lists: spec.elasticsearchRefs[]|5:66 stacks[0].associations[0].gate is not a valid gate -> exists, ready, rolled-out, lockstep, or a semver range such as >=3.13 <5",
     ],
   ])("in a stack: %s", (line, problems) => {
-    expect(briefConfig(stackWith(line)).join("|")).toBe(problems);
+    expect(summarizeConfig(configWithStackLines(line)).join("|")).toBe(problems);
   });
 });
 
@@ -232,7 +236,7 @@ stacks:
     ownership: { allow: [{ manager: 5, kinds: [5], paths: [5] }], revert: [5] }
     reports: { path: 5, branch: 5, every: 5, offer: 5, people: [5], pullRequest: { forge: gitea, api: 5, repository: 5, tokenFile: 5, labels: [5] } }
 `;
-  const problems = briefConfig(text);
+  const problems = summarizeConfig(text);
   expect(problems).toHaveLength(38);
   const withoutFormat = problems.filter(
     (each) => !/ has the wrong type -> (?!text$|string$|Invalid)/.test(each),

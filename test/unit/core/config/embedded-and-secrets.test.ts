@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import {
-  briefConfig,
+  summarizeConfig,
   MINIMAL_CONFIG,
   readConfig,
-  stackWith,
+  configWithStackLines,
 } from "../../../support/cli/config-text.ts";
 
 test("the embedded cluster's address and pod start time can be configured", () => {
@@ -22,7 +22,7 @@ test("the embedded cluster's address and pod start time can be configured", () =
 test("the restart settings can be configured", () => {
   const settings =
     "secrets: { watch: all, window: 1m, imagePullSecrets: true, rollAtOnce: 1, budget: 2, duringRollout: wait, templates: [{ kind: Rollout.argoproj.io, path: spec.template }] }";
-  const parsed = readConfig(stackWith(settings));
+  const parsed = readConfig(configWithStackLines(settings));
   expect(parsed.ok && parsed.value.config.stacks[0]?.secrets).toEqual({
     watch: "all",
     windowMs: 60_000,
@@ -46,5 +46,7 @@ test.each([
   ],
   ["templates: [{ kind: Boat.sea.example, path: 'spec..x' }]", "is not a valid field path"],
 ])("%s is rejected", (settings, expected) => {
-  expect(briefConfig(stackWith(`secrets: { ${settings} }`)).join("\n")).toContain(expected);
+  expect(summarizeConfig(configWithStackLines(`secrets: { ${settings} }`)).join("\n")).toContain(
+    expected,
+  );
 });

@@ -1,13 +1,17 @@
 import { describe, expect, test } from "vitest";
-import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-text.ts";
+import {
+  summarizeConfig,
+  readConfig,
+  configWithStackLines,
+} from "../../../support/cli/config-text.ts";
 
-const CONDITION = `a condition such as status.phase == "Ready" && status.replicas >= 3`;
+const EXPECTED_CONDITION = `a condition such as status.phase == "Ready" && status.replicas >= 3`;
 
 // Each expected error is `line:column problem -> what is expected`.
 describe("health", () => {
   test("expressions and paths are parsed with the configuration", () => {
     const parsed = readConfig(
-      stackWith(`health:
+      configWithStackLines(`health:
   - kind: Database.example.com
     ready: status.phase == "Ready"
     failed: status.phase == "Broken"
@@ -32,20 +36,22 @@ describe("health", () => {
     [
       "an invalid expression, with its position in the file and in the expression",
       `health:\n  - kind: A.b.c\n    ready: status.phase = "Ready"`,
-      [`7:16 stacks[0].health[0].ready uses = instead of == at character 14 -> ${CONDITION}`],
+      [
+        `7:16 stacks[0].health[0].ready uses = instead of == at character 14 -> ${EXPECTED_CONDITION}`,
+      ],
     ],
     [
       "two invalid expressions, without quoting them",
       `health:\n  - kind: A.b.c\n    ready: hunter2 hunter2\n    failed: "status.a ; hunter2"`,
       [
-        `7:16 stacks[0].health[0].ready has an unexpected token at character 9 -> ${CONDITION}`,
-        `8:17 stacks[0].health[0].failed has invalid syntax at character 10 -> ${CONDITION}`,
+        `7:16 stacks[0].health[0].ready has an unexpected token at character 9 -> ${EXPECTED_CONDITION}`,
+        `8:17 stacks[0].health[0].failed has invalid syntax at character 10 -> ${EXPECTED_CONDITION}`,
       ],
     ],
     [
       "a value that is not a string",
       `health: [{ kind: A.b.c, ready: true }]`,
-      [`5:36 stacks[0].health[0].ready has the wrong type -> ${CONDITION}`],
+      [`5:36 stacks[0].health[0].ready has the wrong type -> ${EXPECTED_CONDITION}`],
     ],
     [
       "an invalid path",
@@ -93,6 +99,6 @@ describe("health", () => {
       ],
     ],
   ])("%s", (_name, lines, expected) => {
-    expect(briefConfig(stackWith(lines))).toEqual(expected);
+    expect(summarizeConfig(configWithStackLines(lines))).toEqual(expected);
   });
 });

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import {
-  briefConfig,
+  summarizeConfig,
   MINIMAL_CONFIG,
   readConfig,
-  stackWith,
+  configWithStackLines,
 } from "../../../support/cli/config-text.ts";
 
 type Stack = Extract<
@@ -134,7 +134,7 @@ describe("a valid configuration", () => {
   });
 
   test("the whole example is accepted", () => {
-    expect(briefConfig(FULL_CONFIG)).toEqual(["ok"]);
+    expect(summarizeConfig(FULL_CONFIG)).toEqual(["ok"]);
   });
 
   interface Row {
@@ -221,9 +221,11 @@ describe("a valid configuration", () => {
       ],
     },
   ])("$title", ({ line, select, expected }) => {
-    const parsed = readConfig(stackWith(line));
+    const parsed = readConfig(configWithStackLines(line));
     expect(
-      parsed.ok ? parsed.value.config.stacks.map(select) : briefConfig(stackWith(line)),
+      parsed.ok
+        ? parsed.value.config.stacks.map(select)
+        : summarizeConfig(configWithStackLines(line)),
     ).toEqual([expected]);
   });
 });
@@ -256,6 +258,6 @@ describe("a file that is not a YAML mapping of unique keys is rejected", () => {
     ["[".repeat(5000), "1:1 the file is nested too deeply -> at most 64 levels"],
     ["a: b\n".repeat(300_000), "1:1 the file is too large -> at most 1 MiB"],
   ])("invalid file %#", (text, problem) => {
-    expect(briefConfig(text)).toEqual([problem]);
+    expect(summarizeConfig(text)).toEqual([problem]);
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { briefConfig, MINIMAL_CONFIG } from "../../../support/cli/config-text.ts";
+import { summarizeConfig, MINIMAL_CONFIG } from "../../../support/cli/config-text.ts";
 
 test.each([
   ["CR line ends are accepted", MINIMAL_CONFIG.replaceAll("\n", "\r"), /^ok$/],
@@ -14,5 +14,5 @@ test.each([
     /^1:1 .*Markdown code fence/,
   ],
 ])("%s", (_, text, expected) => {
-  expect(briefConfig(text).join("\n")).toMatch(expected);
+  expect(summarizeConfig(text).join("\n")).toMatch(expected);
 });

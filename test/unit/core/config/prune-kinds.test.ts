@@ -1,8 +1,12 @@
 import { expect, test } from "vitest";
-import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-text.ts";
+import {
+  summarizeConfig,
+  readConfig,
+  configWithStackLines,
+} from "../../../support/cli/config-text.ts";
 
 function allowedKinds(prune: string): readonly string[] | undefined {
-  const parsed = readConfig(stackWith(`prune: ${prune}`));
+  const parsed = readConfig(configWithStackLines(`prune: ${prune}`));
   return parsed.ok ? parsed.value.config.stacks[0]?.prune.kinds : undefined;
 }
 
@@ -19,7 +23,7 @@ test.each(["allowKinds", "protected"])("prune.%s lists the kinds that may be pru
 });
 
 test.each(["allowKinds", "protected"])("prune.%s rejects an invalid kind", (key) => {
-  expect(briefConfig(stackWith(`prune: { ${key}: [apps/v1] }`))).toEqual([
+  expect(summarizeConfig(configWithStackLines(`prune: { ${key}: [apps/v1] }`))).toEqual([
     expect.stringContaining(`stacks[0].prune.${key}[0] is not a valid kind`),
   ]);
 });
@@ -30,7 +34,9 @@ test.each([
   ["[Namespace]", "[]"],
 ])("allowKinds: %s together with protected: %s is an error", (allowKinds, alias) => {
   expect(
-    briefConfig(stackWith(`prune:\n  allowKinds: ${allowKinds}\n  protected: ${alias}`)),
+    summarizeConfig(
+      configWithStackLines(`prune:\n  allowKinds: ${allowKinds}\n  protected: ${alias}`),
+    ),
   ).toEqual([
     "7:18 stacks[0].prune.protected cannot be combined with prune.allowKinds, of which it is an alias -> only allowKinds, with every protected kind that Lockstep may delete",
   ]);

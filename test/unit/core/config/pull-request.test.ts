@@ -1,12 +1,16 @@
 import { expect, test } from "vitest";
-import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-text.ts";
+import {
+  summarizeConfig,
+  readConfig,
+  configWithStackLines,
+} from "../../../support/cli/config-text.ts";
 
 const FULL_SECTION =
   "reports: { pullRequest: { forge: gitea, api: https://git.example/api/v1, repository: team/stack, tokenFile: token } }";
 
 /** A configuration with the complete `pullRequest` section, in which `from` is replaced by `to`. */
 function configWith(from: string, to: string): string {
-  return stackWith(FULL_SECTION.replace(from, to));
+  return configWithStackLines(FULL_SECTION.replace(from, to));
 }
 
 function reportsOf(text: string): unknown {
@@ -34,7 +38,7 @@ test("a pull request's branch name is derived, and trailing slashes are removed 
 // managers that count as users' tools.
 test("reports.offer is converted to milliseconds, and reports.people accepts manager patterns", () => {
   const lines = "reports: { offer: 24h, people: ['kubectl*', '/^alice@/'] }";
-  expect(reportsOf(stackWith(lines))).toMatchObject({
+  expect(reportsOf(configWithStackLines(lines))).toMatchObject({
     proposalMs: 86_400_000,
     people: ["kubectl*", "/^alice@/"],
     pullRequest: undefined,
@@ -65,7 +69,7 @@ test.each([
   ["a token from a variable", "tokenFile: token", "tokenEnv: FORGE_TOKEN"],
   ["labels", "tokenFile: token", "tokenFile: token, labels: [drift, 'kind: report', 🚦]"],
 ])("accepts %s", (_title, from, to) => {
-  expect(briefConfig(configWith(from, to))).toEqual(["ok"]);
+  expect(summarizeConfig(configWith(from, to))).toEqual(["ok"]);
 });
 
 // Each expected error is `line:column problem -> what is expected`.
@@ -100,7 +104,7 @@ test.each([
   ],
 ])("rejects the API URL %s", (url, problem) => {
   const text = configWith("https://git.example/api/v1", url);
-  expect(briefConfig(text)).toEqual([`5:50 ${problem}`]);
+  expect(summarizeConfig(text)).toEqual([`5:50 ${problem}`]);
   expect(JSON.stringify(readConfig(text))).not.toContain("hunter2secret");
 });
 
@@ -114,7 +118,7 @@ test.each([
   "team/a?b",
   "./stack",
 ])("rejects the repository %s", (repository) => {
-  expect(briefConfig(configWith("team/stack", repository))).toEqual([
+  expect(summarizeConfig(configWith("team/stack", repository))).toEqual([
     `5:90 ${KEY_PATH}.repository ${INVALID_REPOSITORY}`,
   ]);
 });
@@ -156,12 +160,15 @@ test.each([
     `5:128 ${KEY_PATH}.labels is too long -> at most ten labels`,
   ],
 ])("rejects replacing %s with %s", (from, to, problem) => {
-  expect(briefConfig(configWith(from, to))).toEqual([problem]);
+  expect(summarizeConfig(configWith(from, to))).toEqual([problem]);
 });
 
 test("a folder source cannot have pull requests", () => {
-  const text = stackWith(FULL_SECTION).replace("https://git.example/team/stack", "./manifests");
-  expect(briefConfig(text)).toEqual([
+  const text = configWithStackLines(FULL_SECTION).replace(
+    "https://git.example/team/stack",
+    "./manifests",
+  );
+  expect(summarizeConfig(text)).toEqual([
     `5:29 ${KEY_PATH} requires a repository on a forge, but the source is a local folder -> the key to be removed, or an HTTPS or SSH URL in source.url`,
   ]);
 });
@@ -175,8 +182,8 @@ test.each([
     "people: ['ku*ctl']",
     "5:25 stacks[0].reports.people[0] has a * that is not its last character -> an exact name, a prefix and *, or a regular expression between slashes, made of plain characters, . [a-z] \\d \\w \\s ( ) | * + ? {n,m} ^ $",
   ],
-])("rejects %s", (key, problem) => {
-  expect(briefConfig(stackWith(`reports: { ${key} }`))).toEqual([problem]);
+])("rejects %s", (setting, problem) => {
+  expect(summarizeConfig(configWithStackLines(`reports: { ${setting} }`))).toEqual([problem]);
 });
 
 test.each([
@@ -186,8 +193,8 @@ test.each([
 ])(
   "the pull request's branch must not collide with a report branch: %s in stack %s",
   (reports, name, conflictingKey) => {
-    const text = `${stackWith(FULL_SECTION)}  - { name: ${name}, source: { url: https://git.example/team/stack.git }, ${reports} }\n`;
-    expect(briefConfig(text)).toEqual([
+    const text = `${configWithStackLines(FULL_SECTION)}  - { name: ${name}, source: { url: https://git.example/team/stack.git }, ${reports} }\n`;
+    expect(summarizeConfig(text)).toEqual([
       conflictingKey === "ok"
         ? "ok"
         : `5:29 ${KEY_PATH} uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${conflictingKey} in the same repository -> a different branch or stack name`,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { briefConfig } from "../../../support/cli/config-text.ts";
+import { summarizeConfig } from "../../../support/cli/config-text.ts";
 
 const SHA = "a".repeat(40);
 const reports = {
@@ -17,7 +17,7 @@ function check(...stacks: readonly { source: object; reports?: object }[]): read
     name: `s${index}`,
     source: { url: "git@git.example:a/b", ...stack.source },
   }));
-  return briefConfig(
+  return summarizeConfig(
     JSON.stringify({ cluster: { name: "demo", connect: "kubeconfig" }, stacks: completeStacks }),
   );
 }
@@ -53,8 +53,8 @@ test("pull requests need a branch", () => {
 });
 
 test("a report branch cannot be another stack's source branch, even if one uses SSH and the other HTTPS", () => {
-  const reader = { source: { url: "https://git.example/a/b.git", branch: "lockstep/demo/s0" } };
-  expect(check({ source: {} }, reader)).toEqual([
+  const httpsStack = { source: { url: "https://git.example/a/b.git", branch: "lockstep/demo/s0" } };
+  expect(check({ source: {} }, httpsStack)).toEqual([
     expect.stringContaining("stacks[0].reports.branch"),
   ]);
 });

@@ -3,7 +3,7 @@ import {
   findPromotedTogether,
   withDependencies,
 } from "../../../../src/core/plan/stacks/related.ts";
-import { briefConfig, readConfig } from "../../../support/cli/config-text.ts";
+import { summarizeConfig, readConfig } from "../../../support/cli/config-text.ts";
 
 /** A configuration whose stacks are named a, b and c, and share one repository. */
 function configOf(stacks: readonly object[]): string {
@@ -32,18 +32,22 @@ test.each([
   ["has no forge", [{ promote: { ...promote, pullRequest: true } }]],
   ["other settings", [{ promote }, { promote: { ...promote, after: "1h" } }]],
 ])("the configuration is rejected with an error containing %j", (message, stacks) => {
-  expect(briefConfig(configOf(stacks))).toEqual([expect.stringContaining(message)]);
+  expect(summarizeConfig(configOf(stacks))).toEqual([expect.stringContaining(message)]);
 });
 
 test("indirect dependencies are included, and stacks with the same target branch are promoted together", () => {
   const parsed = readConfig(
     configOf([{ dependsOn: ["b"], promote }, { dependsOn: ["c"] }, { promote }]),
   );
-  const all = parsed.ok ? parsed.value.config.stacks : [];
-  expect(withDependencies(all.slice(0, 1), all).map(({ name }) => name)).toEqual(["a", "b", "c"]);
+  const allStacks = parsed.ok ? parsed.value.config.stacks : [];
+  expect(withDependencies(allStacks.slice(0, 1), allStacks).map(({ name }) => name)).toEqual([
+    "a",
+    "b",
+    "c",
+  ]);
   expect(
-    all.map((each) =>
-      findPromotedTogether(each, all)
+    allStacks.map((each) =>
+      findPromotedTogether(each, allStacks)
         .map(({ name }) => name)
         .join(),
     ),

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { briefConfig, readConfig } from "../../../support/cli/config-text.ts";
+import { summarizeConfig, readConfig } from "../../../support/cli/config-text.ts";
 
 /** A configuration whose `agent.hooks` value begins at line 2, column 17. */
 function withHooks(hooks: string, otherAgentKeys = ""): string {
@@ -75,11 +75,11 @@ test.each([
     "2:17 agent.hooks has the wrong type -> a mapping",
   ],
 ])("rejects %s", (_, hooks, problem) => {
-  expect(briefConfig(withHooks(hooks))).toEqual([problem]);
+  expect(summarizeConfig(withHooks(hooks))).toEqual([problem]);
 });
 
 test("the status page cannot use the default webhook port", () => {
-  expect(briefConfig(withHooks("{ secretFile: a }", ", page: 127.0.0.1:8082"))).toEqual([
+  expect(summarizeConfig(withHooks("{ secretFile: a }", ", page: 127.0.0.1:8082"))).toEqual([
     "2:17 agent.hooks.listen and agent.page have the same port -> different ports",
   ]);
 });

@@ -35,7 +35,7 @@ function writtenBy(git, manager, otherFields, liveFields = {}) {
   return { entry, id: idOf(live), object: { live, git }, rules: RULES };
 }
 
-function fields(path: string) {
+function fieldPath(path: string) {
   return path.split(".").map((name) => ({ kind: "field", name }) as const);
 }
 
@@ -73,9 +73,9 @@ describe("an addition that no rule covers", () => {
     "%s added by %s (other owned fields: %s) is allowed: %s",
     (...[path, manager, otherFields, isAllowedToStay, git]) => {
       const { entry, ...context } = writtenBy(git, manager, otherFields, { spec });
-      expect(inferAllowance(entry, fields(path), context) !== undefined).toBe(isAllowedToStay);
+      expect(inferAllowance(entry, fieldPath(path), context) !== undefined).toBe(isAllowedToStay);
       expect(
-        inferAllowance(entry, fields(path), { ...context, rules: { ...RULES, isStrict: true } }),
+        inferAllowance(entry, fieldPath(path), { ...context, rules: { ...RULES, isStrict: true } }),
       ).toBeUndefined();
     },
   );
@@ -103,10 +103,10 @@ describe("a controller's change inside an atomic list", () => {
     ["[{name: a}]", "[{name: a}, {name: b}]", undefined],
     ["[{name: a}, {name: b}]", "[{name: b}, {name: a}]", undefined],
     ["[{name: a}]", "[]", undefined],
-  ])("from %s to %s is allowed by %s", (desired, live, by) => {
+  ])("from %s to %s is allowed by %s", (desired, live, allowedBy) => {
     const { entry, ...context } = writtenBy(BUCKET, "operator", "status");
-    const change = { path: fields("spec.items"), desired: parse(desired), live: parse(live) };
-    expect(findChangeAllowance(entry, change, context)?.by).toBe(by);
+    const change = { path: fieldPath("spec.items"), desired: parse(desired), live: parse(live) };
+    expect(findChangeAllowance(entry, change, context)?.by).toBe(allowedBy);
   });
 });
 
@@ -116,19 +116,22 @@ describe("catalogue rules", () => {
     ["[{name: a, route: [{host: x, weight: 80}]}]", "integration"],
     ["[{name: header}, {name: a, route: [{host: x, weight: 100}]}]", "integration"],
     ["[{name: a, route: [{host: z, weight: 80}]}]", undefined],
-  ])("the routes %s of Argo Rollouts are allowed by %s", (live, by) => {
+  ])("the routes %s of Argo Rollouts are allowed by %s", (live, allowedBy) => {
     const { entry, ...context } = writtenBy(ROUTES, "rollouts-controller", "none");
     const desired = parse("[{name: a, route: [{host: x, weight: 100}]}]");
     expect(
-      findChangeAllowance(entry, { path: fields("spec.http"), desired, live: parse(live) }, context)
-        ?.by,
-    ).toBe(by);
+      findChangeAllowance(
+        entry,
+        { path: fieldPath("spec.http"), desired, live: parse(live) },
+        context,
+      )?.by,
+    ).toBe(allowedBy);
   });
 
-  const range = "/metadata/annotations/openshift.io~1sa.scc.uid-range";
+  const uidRangePath = "/metadata/annotations/openshift.io~1sa.scc.uid-range";
   test.each([
-    ["Namespace", range, "cluster-policy-controller", true, {}],
-    ["Namespace", range, "kubectl-annotate", false, {}],
+    ["Namespace", uidRangePath, "cluster-policy-controller", true, {}],
+    ["Namespace", uidRangePath, "kubectl-annotate", false, {}],
     ["Namespace", "/metadata/labels/field.cattle.io~1projectId", "rancher", true, {}],
     ["Namespace", "/metadata/labels/team", "rancher", false, {}],
     ["Secret", "/data/a", "controller", true, { "sealedsecrets.bitnami.com/patch": "true" }],

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import {
   allowRule,
-  briefDrift,
+  formatDrift,
   driftLines,
   findDriftWithDefaults,
   movedPaths,
@@ -84,7 +84,7 @@ describe("findDrift on a Deployment with foreign changes, recorded from kube-api
         controllerOrRule: "",
       })),
     });
-    expect(found.found.map(briefDrift)).toEqual([]);
+    expect(found.found.map(formatDrift)).toEqual([]);
     expect(found.allowed.map(({ drift: { path, manager } }) => `${path} ${manager}`)).toEqual([
       "/spec/replicas kubectl",
     ]);

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import {
   allowRule,
-  briefDrift,
+  formatDrift,
   driftLines,
   findDriftWithDefaults,
   movedPaths,
@@ -24,15 +24,15 @@ describe("findDrift in keyed lists", () => {
   const desired: JsonObject = {
     spec: { selector: { a: "b" }, ports: [{ port: 80, name: "http" }] },
   };
-  const selector = rawEntry("lockstep/Apply", { "f:spec": { "f:selector": {} } });
+  const selectorEntry = rawEntry("lockstep/Apply", { "f:spec": { "f:selector": {} } });
 
   test("a changed merge key is one removed and one added item, even without a dry run", () => {
     const port = { name: "http", protocol: "TCP", port: 81, targetPort: 80 };
     const live = withManagedFields(
       { spec: { selector: { a: "b" }, clusterIP: "10.0.0.1", ports: [port] } },
       [
-        selector,
-        rawEntry("kubectl-edit", { "f:spec": { "f:ports": { [item(81)]: allPortFields } } }),
+        selectorEntry,
+        rawEntry("kubectl-edit", { "f:spec": { "f:ports": { [portKey(81)]: allPortFields } } }),
       ],
     );
     expect(driftLines({ id: service, live, desired })).toEqual([
@@ -50,14 +50,20 @@ describe("findDrift in keyed lists", () => {
       rawEntry("lockstep/Apply", {
         "f:spec": {
           "f:selector": {},
-          "f:ports": { [item(80)]: { ".": {}, "f:name": {}, "f:port": {} } },
+          "f:ports": { [portKey(80)]: { ".": {}, "f:name": {}, "f:port": {} } },
         },
       }),
       rawEntry("kubectl-edit", {
         "f:spec": {
           "f:ports": {
-            [item(80)]: { "f:nodePort": {} },
-            [item(81)]: { ".": {}, "f:name": {}, "f:port": {}, "f:protocol": {}, "f:nodePort": {} },
+            [portKey(80)]: { "f:nodePort": {} },
+            [portKey(81)]: {
+              ".": {},
+              "f:name": {},
+              "f:port": {},
+              "f:protocol": {},
+              "f:nodePort": {},
+            },
           },
         },
       }),
@@ -80,13 +86,13 @@ describe("findDrift in keyed lists", () => {
         rawEntry("lockstep/Apply", {
           "f:spec": {
             "f:selector": {},
-            "f:ports": { [item(80)]: { ".": {}, "f:name": {}, "f:port": {} } },
+            "f:ports": { [portKey(80)]: { ".": {}, "f:name": {}, "f:port": {} } },
           },
         }),
         rawEntry("kubectl-edit", {
-          "f:spec": { "f:ports": { [item(81)]: { ".": {}, "f:name": {}, "f:port": {} } } },
+          "f:spec": { "f:ports": { [portKey(81)]: { ".": {}, "f:name": {}, "f:port": {} } } },
         }),
-        rawEntry("op", { "f:spec": { "f:ports": { [item(81)]: owned } } }),
+        rawEntry("op", { "f:spec": { "f:ports": { [portKey(81)]: owned } } }),
       ]),
     );
     const input = { id: service, desired, rules: ownershipRules(allowRule("op")) };
@@ -94,28 +100,28 @@ describe("findDrift in keyed lists", () => {
       `added /spec/ports/[port=81,protocol=TCP] - → ${JSON.stringify(ports[1])} by kubectl-edit/Update (shared with op) !`,
     ]);
     const found = findDriftWithDefaults({ ...input, live: withSharedItem ?? {} }).found;
-    expect(found.map(briefDrift)).toEqual([
+    expect(found.map(formatDrift)).toEqual([
       `added /spec/ports/[port=81,protocol=TCP]/name - → "x" by kubectl-edit/Update (recorded) !`,
     ]);
     expect(movedPaths(found)).toEqual(["/spec/ports/[port=81,protocol=TCP]/name"]);
   });
 
   test("reordering Git's items is drift, but the position of other items is not", () => {
-    const lockstepEntry = rawEntry("lockstep/Apply", items("a", "b"));
+    const lockstepEntry = rawEntry("lockstep/Apply", containerFields("a", "b"));
     expect(
       driftLines({
-        live: withManagedFields(names(["b", "a"]), [lockstepEntry]),
-        desired: names(["a", "b"]),
-        dryRunApplied: names(["a", "b"]),
+        live: withManagedFields(withContainers(["b", "a"]), [lockstepEntry]),
+        desired: withContainers(["a", "b"]),
+        dryRunApplied: withContainers(["a", "b"]),
       }),
     ).toEqual([
       `changed /spec/containers [{"name":"a"},{"name":"b"}] → [{"name":"b"},{"name":"a"}] by nobody (unknown)`,
     ]);
-    const operatorEntry = rawEntry("op", items("x"));
+    const operatorEntry = rawEntry("op", containerFields("x"));
     const input = {
-      live: withManagedFields(names(["x", "a", "b"]), [lockstepEntry, operatorEntry]),
-      desired: names(["a", "b"]),
-      dryRunApplied: names(["a", "x", "b"]),
+      live: withManagedFields(withContainers(["x", "a", "b"]), [lockstepEntry, operatorEntry]),
+      desired: withContainers(["a", "b"]),
+      dryRunApplied: withContainers(["a", "x", "b"]),
     };
     expect(driftLines({ ...input, rules: ownershipRules(allowRule("op")) })).toEqual([]);
   });
@@ -163,7 +169,7 @@ describe("findDrift in keyed lists", () => {
       dryRunCreated: { spec: { security: {} } },
       rules: ownershipRules(allowRule("op")),
     }).found;
-    expect(found.map(briefDrift)).toEqual([
+    expect(found.map(formatDrift)).toEqual([
       `added /spec/probe/port - → 1 by x/Update (recorded) !`,
       `added /spec/security/user - → 1 by x/Update (recorded) !`,
     ]);
@@ -172,29 +178,29 @@ describe("findDrift in keyed lists", () => {
   });
 
   test("a webhook's change to an added item in the dry run is not a second drift", () => {
-    const live = withManagedFields(names(["a", "b"]), [
-      rawEntry("lockstep/Apply", items("a")),
-      rawEntry("x", items("b")),
+    const live = withManagedFields(withContainers(["a", "b"]), [
+      rawEntry("lockstep/Apply", containerFields("a")),
+      rawEntry("x", containerFields("b")),
     ]);
     const dryRunApplied: JsonObject = {
       spec: { containers: [{ name: "a" }, { name: "b", injected: 1 }] },
     };
-    expect(driftLines({ live, desired: names(["a"]), dryRunApplied })).toEqual([
+    expect(driftLines({ live, desired: withContainers(["a"]), dryRunApplied })).toEqual([
       `added /spec/containers/[name=b] - → {"name":"b"} by x/Update (recorded) !`,
     ]);
   });
 });
 
 /** The FieldsV1 key of a Service port. */
-function item(port: number): string {
+function portKey(port: number): string {
   return `k:{"port":${port},"protocol":"TCP"}`;
 }
 
-function names(list: readonly string[]): JsonObject {
+function withContainers(list: readonly string[]): JsonObject {
   return { spec: { containers: list.map((name) => ({ name })) } };
 }
 
-function items(...list: readonly string[]): JsonObject {
+function containerFields(...list: readonly string[]): JsonObject {
   const nodes = list.map((name) => [`k:{"name":"${name}"}`, { ".": {}, "f:name": {} }] as const);
   return { "f:spec": { "f:containers": Object.fromEntries(nodes) } };
 }

@@ -4,7 +4,7 @@ import { driftLines } from "../../../support/drift/drift-finding.ts";
 import { rawEntry, withManagedFields } from "../../../support/ownership/managed-object.ts";
 
 const ID = { group: "", kind: "Pod", namespace: "shop", name: "web" };
-const TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount";
+const TOKEN_MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 function pod(spec: JsonObject): JsonObject {
   const labels = { "lockstep.dev/stack": "shop" };
@@ -15,7 +15,9 @@ function pod(spec: JsonObject): JsonObject {
 function withToken(suffix: string, extraSpec: JsonObject = {}): JsonObject {
   const name = `kube-api-access-${suffix}`;
   return pod({
-    containers: [{ name: "web", image: "web:1", volumeMounts: [{ mountPath: TOKEN, name }] }],
+    containers: [
+      { name: "web", image: "web:1", volumeMounts: [{ mountPath: TOKEN_MOUNT_PATH, name }] },
+    ],
     volumes: [{ name, projected: { sources: [] } }],
     ...extraSpec,
   });
@@ -35,14 +37,17 @@ test("server-injected fields of a Pod are not claimed after its ownership was lo
 });
 
 test("server-injected fields of a Pod are not additions when before-first-apply owns them", () => {
-  const token = `k:${JSON.stringify({ mountPath: TOKEN })}`;
+  const tokenMountKey = `k:${JSON.stringify({ mountPath: TOKEN_MOUNT_PATH })}`;
   const injectedFields = {
     "f:spec": {
       "f:nodeName": {},
       "f:ephemeralContainers": { 'k:{"name":"debugger"}': { ".": {}, "f:name": {} } },
       "f:containers": {
         'k:{"name":"web"}': {
-          "f:volumeMounts": { ".": {}, [token]: { ".": {}, "f:mountPath": {}, "f:name": {} } },
+          "f:volumeMounts": {
+            ".": {},
+            [tokenMountKey]: { ".": {}, "f:mountPath": {}, "f:name": {} },
+          },
         },
       },
       "f:volumes": {

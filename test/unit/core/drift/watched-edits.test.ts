@@ -127,11 +127,11 @@ describe("recording which write removed or set a field", () => {
         writer: { manager: "k9s", operation: "Update", time: "" },
       },
     ];
-    const without = live({ b: "1", c: "1" }, lockstepEntryWithoutA);
-    expect(brief(recordEdits(earlierEdits, without, before))).toEqual([
+    const liveWithoutA = live({ b: "1", c: "1" }, lockstepEntryWithoutA);
+    expect(brief(recordEdits(earlierEdits, liveWithoutA, before))).toEqual([
       `/data/z = "1" by k9s/Update`,
     ]);
-    expect(brief(recordEdits(earlierEdits, before, without))).toEqual([
+    expect(brief(recordEdits(earlierEdits, before, liveWithoutA))).toEqual([
       `/data/z = "1" by k9s/Update`,
       `/data/a = "1" by ?`,
     ]);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 
-const VALUE =
+const CIPHERTEXT =
   "ENC[AES256_GCM,data:kEblwXc+bQ==,iv:e5F7dFnQlMsnrKOq3b4lQSqrrb97fZ05PIeolbHsAb0=,tag:eJCGqD30uBczmpsCxHTdKw==,type:str]";
 
 function errorsOf(fields: object): readonly string[] {
@@ -11,17 +11,17 @@ function errorsOf(fields: object): readonly string[] {
 }
 
 test.each([
-  ["stringData.password", { stringData: { password: VALUE } }],
-  ["data.password", { data: { password: VALUE } }],
-  ["kind", { kind: VALUE }],
-  ["spec.args[1]", { kind: "Pod", spec: { args: ["run", `--password=${VALUE}`] } }],
+  ["stringData.password", { stringData: { password: CIPHERTEXT } }],
+  ["data.password", { data: { password: CIPHERTEXT } }],
+  ["kind", { kind: CIPHERTEXT }],
+  ["spec.args[1]", { kind: "Pod", spec: { args: ["run", `--password=${CIPHERTEXT}`] } }],
 ])("rejects ciphertext in %s", (path, fields) => {
   expect(errorsOf(fields)).toEqual([`${path} is encrypted with SOPS`]);
 });
 
 test("rejects ciphertext at any offset in wrapped base64", () => {
   for (let offset = 0; offset < 60; offset += 1) {
-    const file = btoa("x".repeat(offset) + VALUE).replace(/.{70}/g, "$&\n");
+    const file = btoa("x".repeat(offset) + CIPHERTEXT).replace(/.{70}/g, "$&\n");
     expect(errorsOf({ data: { file } })).toEqual(["data.file is encrypted with SOPS"]);
   }
 });
@@ -32,5 +32,5 @@ test("accepts text that only mentions the format", () => {
 
 test("accepts an object that an operator decrypts", () => {
   const fields = { apiVersion: "isindir.github.com/v1alpha3", kind: "SopsSecret" };
-  expect(errorsOf({ ...fields, spec: { password: VALUE } })).toEqual([]);
+  expect(errorsOf({ ...fields, spec: { password: CIPHERTEXT } })).toEqual([]);
 });

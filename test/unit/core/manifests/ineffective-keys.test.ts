@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { findIneffectiveKeys } from "../../../../src/core/manifests/parsing/normalization.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 
-const AFTER = "Deployment.apps/shop/db";
+const DEPENDENCY_ID = "Deployment.apps/shop/db";
 const WATCHED = { "lockstep.dev/watched-by": "lockstep" };
 
 function warningsOf(body: JsonObject): readonly string[] {
@@ -13,7 +13,7 @@ function warningsOf(body: JsonObject): readonly string[] {
 describe("findIneffectiveKeys", () => {
   test("does not warn about valid keys, or those reported elsewhere", () => {
     const annotations = {
-      "lockstep.dev/after": AFTER,
+      "lockstep.dev/after": DEPENDENCY_ID,
       "lockstep.dev/mode": "observe",
       "lockstep.dev/prune": "disabled",
       "lockstep.dev/recreate": "allowed",
@@ -23,7 +23,9 @@ describe("findIneffectiveKeys", () => {
       "example.org/mdoe": "x",
     };
     const template = {
-      metadata: { annotations: { "lockstep.dev/version": "1", "lockstep.dev/after": AFTER } },
+      metadata: {
+        annotations: { "lockstep.dev/version": "1", "lockstep.dev/after": DEPENDENCY_ID },
+      },
     };
     expect(warningsOf({ metadata: { annotations, labels: WATCHED }, spec: { template } })).toEqual(
       [],

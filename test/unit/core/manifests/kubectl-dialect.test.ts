@@ -7,7 +7,7 @@ const HEAD = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
 const YAML = `${HEAD}data: {a: b}\n`;
 const OBJECT = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" }, data: { a: "b" } };
 const JSON_TEXT = JSON.stringify(OBJECT);
-const AB = { a: "b" };
+const DATA = { a: "b" };
 
 /** Parses a file, and returns each object's `data` followed by the warnings, or else the errors. */
 function read(content: string | Buffer): readonly unknown[] {
@@ -25,11 +25,11 @@ function read(content: string | Buffer): readonly unknown[] {
 
 describe("input that kubectl accepts is parsed", () => {
   test.each<[string, string | Buffer, readonly unknown[]]>([
-    ["lines that end in CR", `# settings\n${YAML}`.replaceAll("\n", "\r"), [AB]],
-    ["UTF-16LE", Buffer.from(`\uFEFF${YAML}`, "utf16le"), [AB]],
-    ["UTF-16BE", Buffer.from(`\uFEFF${YAML}`, "utf16le").swap16(), [AB]],
-    ["a byte order mark after ---", `\uFEFF${YAML}---\r\n\uFEFF${YAML}`, [AB, AB]],
-    ["a byte order mark before ---", `${YAML}\uFEFF---\n${YAML}`, [AB, AB]],
+    ["lines that end in CR", `# settings\n${YAML}`.replaceAll("\n", "\r"), [DATA]],
+    ["UTF-16LE", Buffer.from(`\uFEFF${YAML}`, "utf16le"), [DATA]],
+    ["UTF-16BE", Buffer.from(`\uFEFF${YAML}`, "utf16le").swap16(), [DATA]],
+    ["a byte order mark after ---", `\uFEFF${YAML}---\r\n\uFEFF${YAML}`, [DATA, DATA]],
+    ["a byte order mark before ---", `${YAML}\uFEFF---\n${YAML}`, [DATA, DATA]],
     ["a byte order mark in a value", `${HEAD}data: "\uFEFFa"`, ["\uFEFFa"]],
     [
       "a quote that is not indented",
@@ -49,13 +49,13 @@ describe("input that kubectl accepts is parsed", () => {
       `${HEAD}data: |\n  "it\\'s" [-]\n`,
       ['"it\\\'s" [-]\n'],
     ],
-    ["JSON objects on separate lines", `${JSON_TEXT}\n${JSON_TEXT}\n`, [AB, AB]],
+    ["JSON objects on separate lines", `${JSON_TEXT}\n${JSON_TEXT}\n`, [DATA, DATA]],
     [
       "indented JSON objects back to back",
       JSON.stringify(OBJECT, null, "\t").repeat(3),
-      [AB, AB, AB],
+      [DATA, DATA, DATA],
     ],
-    ["JSON objects separated by ---", `${JSON_TEXT}\n---\n${JSON_TEXT}`, [AB, AB]],
+    ["JSON objects separated by ---", `${JSON_TEXT}\n---\n${JSON_TEXT}`, [DATA, DATA]],
     [
       "an int64 bound of a schema",
       `${HEAD}data: {openAPIV3Schema: {maximum: 9223372036854775807}}`,
@@ -64,7 +64,7 @@ describe("input that kubectl accepts is parsed", () => {
     [
       "the same key and value twice",
       `${HEAD}data: {a: b, a: b}`,
-      [AB, 'f:4:14 data: key "a" is written twice'],
+      [DATA, 'f:4:14 data: key "a" is written twice'],
     ],
     [
       "two merge keys",

@@ -105,7 +105,9 @@ function skipReport(text: string): readonly string[] {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return parsed.problems.map(({ where, what }) => `problem ${where} ${what}`);
   // `fault` is why the file could not be read, if so.
-  const reported = parsed.value.leftOut.map(({ where, fault }) => `${where} ${fault ?? ""}`.trim());
+  const reported = parsed.value.skippedInputs.map(({ where, fault }) =>
+    `${where} ${fault ?? ""}`.trim(),
+  );
   return [...reported, ...brief(text)];
 }
 

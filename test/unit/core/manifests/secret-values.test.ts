@@ -8,17 +8,17 @@ const HEAD = "apiVersion: v1\nkind: Secret\nmetadata:\n  name: a\n";
 function messagesOf(text: string): string {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return JSON.stringify(parsed.problems);
-  const { warnings, leftOut } = parsed.value;
-  return JSON.stringify([warnings, leftOut]);
+  const { warnings, skippedInputs } = parsed.value;
+  return JSON.stringify([warnings, skippedInputs]);
 }
 
 /**
  * Every YAML indicator character in several positions, and other values that are easily misread.
  */
 const VALUES = [
-  ..."-?:,[]{}#&*!|>'\"%@`<=~.\\/$^+0".split("").map((mark) => `${mark}${MARKER}`),
-  ..."-?:,[]{}#&*!|>'\"%@`<=~".split("").map((mark) => `${mark} ${MARKER}`),
-  ..."-:,[]{}#&*!|>'\"%@`".split("").map((mark) => `${MARKER}${mark} x`),
+  ..."-?:,[]{}#&*!|>'\"%@`<=~.\\/$^+0".split("").map((indicator) => `${indicator}${MARKER}`),
+  ..."-?:,[]{}#&*!|>'\"%@`<=~".split("").map((indicator) => `${indicator} ${MARKER}`),
+  ..."-:,[]{}#&*!|>'\"%@`".split("").map((indicator) => `${MARKER}${indicator} x`),
   `!!${MARKER}`,
   `!!${MARKER} x`,
   `!<${MARKER}> x`,

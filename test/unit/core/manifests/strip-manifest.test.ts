@@ -8,7 +8,7 @@ const SECRET = { apiVersion: "v1", kind: "Secret" };
  * Strips a Secret with this body. Returns the result without apiVersion and kind, then the warnings
  * and errors, joined by `|`.
  */
-function brief(body: JsonObject): string {
+function stripAndFormat(body: JsonObject): string {
   const { body: strippedBody, warnings, problems } = stripManifest({ ...SECRET, ...body });
   const { apiVersion: _, kind: __, ...content } = strippedBody;
   const reported = [...warnings, ...problems].map(({ path, what }) => `${path.join(".")}: ${what}`);
@@ -163,6 +163,6 @@ describe("stripManifest", () => {
       '{"stringData":{"a":"b"}}',
     ],
   ])("%s", (_, body, expected) => {
-    expect(brief(body)).toBe(expected);
+    expect(stripAndFormat(body)).toBe(expected);
   });
 });

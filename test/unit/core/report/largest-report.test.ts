@@ -20,7 +20,7 @@ const MARKDOWN_BYTES_MAX = 500_000;
 /** Half of the largest file that Gitea's API serves by default. */
 const JSON_BYTES_MAX = 5_000_000;
 const ENTRY_COUNT = 1_100;
-const EVERY_MS = 60_000;
+const REPORT_INTERVAL_MS = 60_000;
 
 /**
  * The inputs that grow most when escaped. `value` is a field's value, and `text` fills names and
@@ -31,11 +31,11 @@ const WORST_CASES: readonly (readonly [what: string, value: Json, text: string])
   ["backticks", "`".repeat(5_000), "`".repeat(5_000)],
   ["control characters", "\u0001".repeat(5_000), "\u0001".repeat(5_000)],
   ["tag characters", "\u{e0041}".repeat(5_000), "\u{e0041}".repeat(5_000)],
-  ["deep lists", Array.from({ length: 500 }, () => nested(30)), "[".repeat(5_000)],
+  ["deep lists", Array.from({ length: 500 }, () => nestedList(30)), "[".repeat(5_000)],
 ];
 
-function nested(depth: number): Json {
-  return depth === 0 ? 1 : [nested(depth - 1)];
+function nestedList(depth: number): Json {
+  return depth === 0 ? 1 : [nestedList(depth - 1)];
 }
 
 function driftsOf(value: Json, text: string, action: string): readonly DriftStatus[] {
@@ -59,8 +59,8 @@ interface ReportFiles {
   readonly report: DriftReport;
 }
 
-function commit(value: Json, text: string): ReportFiles {
-  const decision = plan(value, text, undefined);
+function committedFiles(value: Json, text: string): ReportFiles {
+  const decision = planLargestReport(value, text, undefined);
   if (decision.kind !== "commit") throw new Error("nothing to commit");
   const { files, report } = decision;
   const [markdown = "", json = ""] = ["md", "json"].map((extension) =>
@@ -69,7 +69,11 @@ function commit(value: Json, text: string): ReportFiles {
   return { markdown, json, report };
 }
 
-function plan(value: Json, text: string, previous: DriftReport | undefined): ReportDecision {
+function planLargestReport(
+  value: Json,
+  text: string,
+  previous: DriftReport | undefined,
+): ReportDecision {
   const ids = Array.from({ length: ENTRY_COUNT }, (_, index) => `ConfigMap/shop/a${index}`);
   const name = maskedName(text);
   return planReport({
@@ -79,7 +83,7 @@ function plan(value: Json, text: string, previous: DriftReport | undefined): Rep
     queue: EMPTY_QUEUE,
     nowMs: 0,
     lastCommitAtMs: undefined,
-    everyMs: EVERY_MS,
+    everyMs: REPORT_INTERVAL_MS,
     status: {
       revision: "c0ffee",
       objects: ids.map((id) =>
@@ -107,7 +111,7 @@ function plan(value: Json, text: string, previous: DriftReport | undefined): Rep
 
 describe("the largest report", () => {
   test.each(WORST_CASES)("fits a forge's limits with %s", (_, value, text) => {
-    const { json, markdown } = commit(value, text);
+    const { json, markdown } = committedFiles(value, text);
     expect(utf8Size(markdown)).toBeLessThan(MARKDOWN_BYTES_MAX);
     expect(utf8Size(json)).toBeLessThan(JSON_BYTES_MAX);
   });
@@ -117,7 +121,7 @@ describe("a report with omitted entries", () => {
   const value = "\u0001".repeat(5_000);
   let committed: ReportFiles;
   beforeAll(() => {
-    committed = commit(value, "x");
+    committed = committedFiles(value, "x");
   });
 
   test("counts what it omits, and can be parsed", () => {
@@ -139,6 +143,6 @@ describe("a report with omitted entries", () => {
   });
 
   test("does not cause another commit for omitted entries", () => {
-    expect(plan(value, "x", committed.report).kind).toBe("keep");
+    expect(planLargestReport(value, "x", committed.report).kind).toBe("keep");
   });
 });

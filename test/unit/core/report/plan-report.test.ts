@@ -139,11 +139,11 @@ describe("when a report is committed", () => {
 describe("the report branch is unreachable", () => {
   test("the drift found during the outage is delivered in one commit", () => {
     const reportBranch = new ReportHistory();
-    reportBranch.isDown = true;
+    reportBranch.isRepositoryDown = true;
     reportBranch.passAt(0, ["a=1"]);
     reportBranch.passAt(1, ["b=1"]);
     reportBranch.passAt(2, []);
-    reportBranch.isDown = false;
+    reportBranch.isRepositoryDown = false;
     expect([reportBranch.passAt(3), reportBranch.passAt(4, [])]).toEqual([
       "commit none: a=1 reverted, b=1 reverted",
       "keep",
@@ -152,13 +152,13 @@ describe("the report branch is unreachable", () => {
 
   test("more than 1,000 drifts: the newest are kept and the rest is counted", () => {
     const reportBranch = new ReportHistory();
-    reportBranch.isDown = true;
+    reportBranch.isRepositoryDown = true;
     reportBranch.passAt(
       0,
       Array.from({ length: 1003 }, (_, index) => `d${index}=1`),
     );
     reportBranch.passAt(2, []);
-    reportBranch.isDown = false;
+    reportBranch.isRepositoryDown = false;
     const line = reportBranch.passAt(3);
     expect([line.split(", ").length, line.includes("d2=1"), line.includes("d3=1")]).toEqual([
       1001,

@@ -136,7 +136,7 @@ test.each([
 );
 
 test("lists the newest drift first, using the time it was seen if managedFields has none", () => {
-  const gone = {
+  const deletion = {
     class: "missing",
     path: "",
     desired: null,
@@ -146,8 +146,8 @@ test("lists the newest drift first, using the time it was seen if managedFields 
   } as const;
   const entries = [
     reportEntry("A/old", { at: ago(500) }),
-    reportEntry("B/seen", { ...gone, seenAt: ago(100) }),
-    reportEntry("C/unknown", gone),
+    reportEntry("B/seen", { ...deletion, seenAt: ago(100) }),
+    reportEntry("C/unknown", deletion),
     reportEntry("D/label", {
       class: "removed",
       path: "/metadata/labels/lockstep.dev~1stack",

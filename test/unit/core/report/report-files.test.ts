@@ -28,7 +28,7 @@ describe("the report files", () => {
     graph: graphOf("ConfigMap/shop/a", "Deployment.apps/shop/web"),
   };
 
-  function commitOf(document: unknown): Extract<ReportDecision, { kind: "commit" }> | undefined {
+  function commitAfter(document: unknown): Extract<ReportDecision, { kind: "commit" }> | undefined {
     const decision = planReport({ ...input, previous: parseReport(document) });
     return decision.kind === "commit" ? decision : undefined;
   }
@@ -45,7 +45,7 @@ describe("the report files", () => {
   }
 
   test("a commit has both files, and a message without live values", () => {
-    const commit = commitOf(undefined);
+    const commit = commitAfter(undefined);
     expect([...(commit?.files.keys() ?? [])]).toEqual([
       "drift-reports/demo/shop.md",
       "drift-reports/demo/shop.json",
@@ -59,15 +59,15 @@ describe("the report files", () => {
     const drifts = Array.from({ length: 22 }, (_, index) => driftAt(`k${index}=1`, 0));
     const openingDecision = planReport({ ...input, drifts, previous: undefined });
     if (openingDecision.kind !== "commit") throw new Error(openingDecision.kind);
-    const [subject, , counts, , first, ...rest] = openingDecision.message.split("\n");
+    const [subject, , counts, , first, ...otherLines] = openingDecision.message.split("\n");
     expect(subject).toMatch(/ by kubectl-edit and 21 more$/);
     expect([counts, first]).toEqual([
       "22 reverted",
       "- reverted: ConfigMap/shop/k0 data.x by kubectl-edit",
     ]);
-    expect(rest.slice(19)).toEqual(["- and 2 more", "", "Lockstep-Report: demo/shop", ""]);
+    expect(otherLines.slice(19)).toEqual(["- and 2 more", "", "Lockstep-Report: demo/shop", ""]);
 
-    const singleDriftCommit = commitOf(undefined);
+    const singleDriftCommit = commitAfter(undefined);
     const closingDecision = planReport({
       ...input,
       previous: singleDriftCommit?.report,
@@ -96,7 +96,7 @@ describe("the report files", () => {
   );
 
   test("the report lists held objects and tiers, with credentials masked", () => {
-    expect(commitOf(undefined)?.report).toMatchObject({
+    expect(commitAfter(undefined)?.report).toMatchObject({
       held: [
         { id: "Deployment.apps/shop/web", blockers: [{ have: "https://(credentials)@host" }] },
       ],
@@ -129,14 +129,14 @@ describe("the report files", () => {
     expect(planReport({ ...input, previous: undefined, drifts: [] }).kind).toBe("keep");
   });
 
-  const deep: unknown = JSON.parse(`${"[".repeat(20_000)}${"]".repeat(20_000)}`);
+  const deeplyNested: unknown = JSON.parse(`${"[".repeat(20_000)}${"]".repeat(20_000)}`);
 
   test.each([
     ["of another shape", { a: 1 }],
     ["text", "drift"],
-    ["deeply nested JSON", deep],
-    ["a deeply nested report", { ...commitOf(undefined)?.report, fights: deep }],
+    ["deeply nested JSON", deeplyNested],
+    ["a deeply nested report", { ...commitAfter(undefined)?.report, fights: deeplyNested }],
   ])("a previous report that is %s is ignored", (_title, previous) => {
-    expect(commitOf(previous)?.report.entries.length).toBe(1);
+    expect(commitAfter(previous)?.report.entries.length).toBe(1);
   });
 });

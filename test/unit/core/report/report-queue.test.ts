@@ -17,7 +17,7 @@ function queueAfter(queue: ReportQueue, ...passes: readonly (readonly string[])[
 }
 
 /** Formats the ConfigMap names in the queue as `present: a; ended: b, c`. */
-function brief({ present, ended }: ReportQueue): string {
+function formatQueue({ present, ended }: ReportQueue): string {
   const [now, then] = [present ?? [], ended].map((drifts) =>
     drifts.map(({ id }) => id.split("/")[2]).join(", "),
   );
@@ -25,7 +25,7 @@ function brief({ present, ended }: ReportQueue): string {
 }
 
 test("ended drift is queued once, newest last", () => {
-  expect(brief(queueAfter(EMPTY_QUEUE, ["a=1"], ["b=1"], ["a=1"], ["c=1"], []))).toBe(
+  expect(formatQueue(queueAfter(EMPTY_QUEUE, ["a=1"], ["b=1"], ["a=1"], ["c=1"], []))).toBe(
     "present: ; ended: b, a, c",
   );
 });
@@ -33,7 +33,7 @@ test("ended drift is queued once, newest last", () => {
 test("drift that ends during a push stays in the queue", () => {
   const committed = queueAfter(EMPTY_QUEUE, ["a=1"], ["b=1"]);
   const now = queueAfter(committed, ["c=1"], ["a=1"], []);
-  expect([brief(now), brief(removeCommitted(now, committed))]).toEqual([
+  expect([formatQueue(now), formatQueue(removeCommitted(now, committed))]).toEqual([
     "present: ; ended: b, c, a",
     "present: ; ended: b, c, a",
   ]);
@@ -42,7 +42,7 @@ test("drift that ends during a push stays in the queue", () => {
 test("published drift leaves the queue, even if a pass ran during the push", () => {
   const committed = queueAfter(EMPTY_QUEUE, ["a=1"], []);
   const now = queueAfter(committed, ["b=1"], []);
-  expect([brief(now), brief(removeCommitted(now, committed))]).toEqual([
+  expect([formatQueue(now), formatQueue(removeCommitted(now, committed))]).toEqual([
     "present: ; ended: a, b",
     "present: ; ended: b",
   ]);

@@ -15,14 +15,14 @@ test("open drift is listed before ended drift, whatever its age", () => {
 
 test("the summary of many differences counts the objects and names the top managers", () => {
   const managers = ["k9s", "k9s", "k9s", "b", "b", "", "", "a|b", "d", "e", "f"];
-  function secondLine(count: number): string | undefined {
+  function summaryLine(count: number): string | undefined {
     const entries = managers
       .slice(0, count)
       .map((manager, index) => reportEntry(`ConfigMap/shop/a${index % 4}`, { manager }));
     return renderReportMarkdown(driftReport({ entries }), "").split("\n")[2];
   }
-  expect(secondLine(10)).toBe("The cluster matches Git again. In this report: 10 reverted.  ");
-  expect(secondLine(11)).toBe(
+  expect(summaryLine(10)).toBe("The cluster matches Git again. In this report: 10 reverted.  ");
+  expect(summaryLine(11)).toBe(
     "The cluster matches Git again. In this report: 11 reverted; on 4 objects, by `k9s` (3), unknown (2), `b` (2), `a\\u007cb` (1), 3 more.  ",
   );
 });

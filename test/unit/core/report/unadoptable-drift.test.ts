@@ -14,8 +14,8 @@ test("drift that cannot be adopted is listed with the reason, unless it is gone"
     reportEntry("Deployment.apps/shop/gone", { unadoptable, state: "gone" }),
   ];
   const lines = renderReportMarkdown(driftReport({ entries }), "").split("\n");
-  const at = lines.indexOf("## Cannot be adopted automatically");
-  expect(lines.slice(at + 2, lines.indexOf("", at + 2))).toEqual([
+  const headingIndex = lines.indexOf("## Cannot be adopted automatically");
+  expect(lines.slice(headingIndex + 2, lines.indexOf("", headingIndex + 2))).toEqual([
     "| Difference | Reason |",
     "| --- | --- |",
     "| `Secret/shop/keys` `spec.replicas` | values of Secrets are never written into Git (`a\\u007cb.yaml:3`) |",

@@ -4,8 +4,8 @@ import { reasonInfo } from "../../../../src/core/rollout/reasons.ts";
 test.each(["FromALaterRelease", "constructor", ""])(
   "the unknown reason code %j has a generic message, fails no preview and never becomes Stalled",
   (code) => {
-    const { message, ...classes } = reasonInfo(code);
-    expect(classes).toEqual({ endsBy: "unknown", failsPreview: "never", becomesStalled: false });
+    const { message, ...traits } = reasonInfo(code);
+    expect(traits).toEqual({ endsBy: "unknown", failsPreview: "never", becomesStalled: false });
     expect(message({ want: "", have: "2 of 3" })).toBe("its gate is closed: 2 of 3");
   },
 );

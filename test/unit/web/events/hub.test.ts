@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { type FrameEvents, openEventClient } from "../../../../src/web/events/hub.ts";
 
 /** A client whose stream drains only when the test calls `drain`. */
-function slowReader(clientFrameId = ""): {
+function slowClient(clientFrameId = ""): {
   readonly reader: ReturnType<typeof openEventClient>;
   readonly chunks: readonly string[];
   /** Drains what was sent so far. */
@@ -43,7 +43,7 @@ function slowReader(clientFrameId = ""): {
 function frame(id: number, before: number): FrameEvents {
   return {
     id: String(id),
-    beforeId: String(before),
+    previousFrameId: String(before),
     full: () => `full ${id};`,
     delta: () => `delta ${id};`,
   };
@@ -52,7 +52,7 @@ function frame(id: number, before: number): FrameEvents {
 const RETRY = "retry: 2000\n\n";
 
 test("a slow client is sent nothing until it drains, and then the newest frame in full", async () => {
-  const { reader, chunks, drain } = slowReader("1");
+  const { reader, chunks, drain } = slowClient("1");
   reader.sendFrame(frame(2, 1));
   reader.sendFrame(frame(3, 2));
   reader.sendHeartbeat("heartbeat;", 0);
@@ -82,7 +82,7 @@ test("a client that keeps up is sent differences", async () => {
 });
 
 test("a client that reads nothing for three heartbeats is dropped", () => {
-  const { reader, body } = slowReader();
+  const { reader, body } = slowClient();
   for (const beat of [1, 2, 3]) reader.sendHeartbeat("heartbeat;", beat);
   expect(body.destroyed).toBe(false);
   reader.sendHeartbeat("heartbeat;", 4);
@@ -92,7 +92,7 @@ test("a client that reads nothing for three heartbeats is dropped", () => {
 });
 
 test("a stream ends when it expires, and nothing is written afterwards", () => {
-  const { reader, body } = slowReader();
+  const { reader, body } = slowClient();
   reader.sendHeartbeat("heartbeat;", 1000);
   expect(body.writableEnded).toBe(true);
   reader.sendFrame(frame(2, 1));

@@ -18,7 +18,7 @@ const DB = "StatefulSet.apps/shop/db";
  * Renders a card, and returns its filter group (`moving` is "In progress") followed by the text
  * that shows while it is collapsed.
  */
-function brief(overrides: Partial<ObjectStatus>): readonly (string | undefined)[] {
+function collapsedCard(overrides: Partial<ObjectStatus>): readonly (string | undefined)[] {
   const object = objectStatus(WEB, overrides);
   const status = stackStatus({ objects: [object, objectStatus(DB)] });
   const card = renderCard(object, createStackContext(pageStack(status)));
@@ -140,7 +140,7 @@ test.each<[Partial<ObjectStatus>, readonly string[]]>([
     ],
   ],
 ])("renders the card of an object with %j", (overrides, lines) => {
-  expect(brief(overrides)).toEqual(lines);
+  expect(collapsedCard(overrides)).toEqual(lines);
 });
 
 test("an expanded card shows the full id, the commit, and the dependencies in both directions", () => {
@@ -178,7 +178,7 @@ test("an expanded card shows the full id, the commit, and the dependencies in bo
     ],
   ]);
   const [, web] = objects.map((object) => renderCard(object, context));
-  expect(web?.attributes["data-targets"]).toBe(context.cardOf(DB));
+  expect(web?.attributes["data-targets"]).toBe(context.cardIdOf(DB));
 });
 
 test("an object with many edges lists twelve and counts the rest", () => {

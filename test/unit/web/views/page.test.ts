@@ -16,11 +16,11 @@ import { pageLines, withClass } from "../../../support/web/page-text.ts";
 import { stalledPage } from "../../../support/web/stalled-page.ts";
 
 /** Renders the page, and returns the text of the elements with this CSS class. */
-function lines(document: PageDocument, className: string): readonly string[] {
+function textOfClass(document: PageDocument, className: string): readonly string[] {
   return withClass(renderPage(document), className).flatMap(pageLines);
 }
 
-function shop(overrides: Partial<StackStatus>): PageDocument {
+function shopPage(overrides: Partial<StackStatus>): PageDocument {
   return pageOf(
     pageStack(stackStatus({ objects: [objectStatus("ConfigMap/shop/a")], ...overrides })),
   );
@@ -33,12 +33,12 @@ test.each([
 ])("the summary of %s", (_, document, text) => {
   expect(summarizePage(document)).toBe(text);
   // The class `unseen` marks text for screen readers only.
-  expect(lines(document, "unseen")[0]).toBe(text);
+  expect(textOfClass(document, "unseen")[0]).toBe(text);
 });
 
 describe("the header of a stack", () => {
   test("shows the commit, the source and the time of the last pass", () => {
-    expect(lines(shop({}), "stack-head")).toEqual([
+    expect(textOfClass(shopPage({}), "stack-head")).toEqual([
       "shop",
       "in sync at 1a2b3c4 (1 object)",
       "Commit",
@@ -63,7 +63,7 @@ describe("the header of a stack", () => {
         source: { url: "../repo", branch: "main", path: "deploy" },
       }),
     );
-    const text = lines(document, "stack-head").join(" ");
+    const text = textOfClass(document, "stack-head").join(" ");
     expect(text).toContain("Latest fffffff (not active)");
     expect(text).toContain("Mode observe (nothing is written)");
     expect(text).toContain("../repo, branch main, deploy");
@@ -71,7 +71,7 @@ describe("the header of a stack", () => {
 });
 
 test("every stack without objects explains what to do", () => {
-  expect(lines(newStacksPage(), "empty")).toEqual([
+  expect(textOfClass(newStacksPage(), "empty")).toEqual([
     "Loading",
     "Lockstep is fetching branch main of https://git.example/team/stack and listing the objects in the cluster. They appear here when both are done.",
     "No objects",
@@ -82,7 +82,7 @@ test("every stack without objects explains what to do", () => {
 });
 
 test("errors come first, worded as in the terminal", () => {
-  expect(lines(stalledPage(), "faults")).toEqual([
+  expect(textOfClass(stalledPage(), "faults")).toEqual([
     "3 errors to fix",
     'Error Deployment.apps/elastic/web: deployments.apps "web" is forbidden: User "system:serviceaccount:lockstep-system:lockstep" cannot patch resource "deployments" in API group "apps" (forbidden); grant the account this permission',
     "Invalid elastic/beat.yaml:9:3: unknown key replica; did you mean replicas?",
@@ -92,7 +92,7 @@ test("errors come first, worded as in the terminal", () => {
 
 describe("tiers", () => {
   test("are in order, each with its count", () => {
-    expect(lines(heldPage(), "tier-head")).toEqual([
+    expect(textOfClass(heldPage(), "tier-head")).toEqual([
       "Tier 0",
       "1 of 1 ready",
       "Tier 1",
@@ -148,7 +148,7 @@ describe("tiers", () => {
         phase: index < 2400 ? "Ready" : "ApplyingChanges",
       }),
     );
-    const page = renderPage(shop({ objects }));
+    const page = renderPage(shopPage({ objects }));
     expect(
       withClass(page, "card").filter((each) => each.attributes["data-group"] === "moving"),
     ).toHaveLength(100);
@@ -158,7 +158,7 @@ describe("tiers", () => {
 });
 
 test("drift shows the manager, the change, the time, the attribution and the outcome", () => {
-  expect(lines(driftPage(), "entries")).toEqual([
+  expect(textOfClass(driftPage(), "entries")).toEqual([
     "Deployment/elastic/web: kubectl-edit changed spec.replicas from 3 to 5",
     "not reverted yet 42s ago Update according to managedFields",
     'ConfigMap/elastic/settings: k9s changed data.mode from "calm" to "loud"',
@@ -184,7 +184,7 @@ test.each([
   ["failed", "bad"],
   ["contested", "bad"],
 ])("drift that is %s has the colour tone %s", (action, tone) => {
-  const page = renderPage(shop({ drift: [driftStatus("ConfigMap/shop/a", { action })] }));
+  const page = renderPage(shopPage({ drift: [driftStatus("ConfigMap/shop/a", { action })] }));
   const [list] = withClass(page, "entries");
   expect(JSON.stringify(list?.children[0])).toContain(`"data-tone":"${tone}"`);
 });
@@ -196,7 +196,7 @@ describe("reverted drift", () => {
   );
 
   test("is collapsed beyond the newest five, with a note on how long it is kept", () => {
-    const page = renderPage(shop({ drift: [openDrift, ...revertedDrifts] }));
+    const page = renderPage(shopPage({ drift: [openDrift, ...revertedDrifts] }));
     const lists = withClass(page, "entries").map((each) => each.children.length);
     expect(lists).toEqual([6, 3]);
     expect(withClass(page, "older").map((each) => [each.tag, pageLines(each)[0]])).toEqual([
@@ -209,21 +209,23 @@ describe("reverted drift", () => {
   });
 
   test("is not collapsed up to five entries, and has no note if nothing was reverted", () => {
-    const few = renderPage(shop({ drift: [openDrift, ...revertedDrifts.slice(0, 5)] }));
-    expect(withClass(few, "older")).toEqual([]);
-    expect(JSON.stringify(renderPage(shop({ drift: [openDrift] })))).not.toContain(
+    const pageWithFiveReverts = renderPage(
+      shopPage({ drift: [openDrift, ...revertedDrifts.slice(0, 5)] }),
+    );
+    expect(withClass(pageWithFiveReverts, "older")).toEqual([]);
+    expect(JSON.stringify(renderPage(shopPage({ drift: [openDrift] })))).not.toContain(
       "Reverted drift stays",
     );
   });
 
   test("shows when a removal was seen, since the cluster records no time for it", () => {
     const removal = driftStatus("ConfigMap/shop/a", { class: "missing", at: "", seenAt: ago(60) });
-    expect(lines(shop({ drift: [removal] }), "entry-facts")[0]).toContain("seen 1m ago");
+    expect(textOfClass(shopPage({ drift: [removal] }), "entry-facts")[0]).toContain("seen 1m ago");
   });
 });
 
 test("a fight shows the managers, and whether reverts continue", () => {
-  expect(lines(fightPage(), "entries").slice(2)).toEqual([
+  expect(textOfClass(fightPage(), "entries").slice(2)).toEqual([
     "Deployment/elastic/web: k9s and kubectl-scale changed spec.replicas 7 times",
     "Contested: further reverts are rate-limited last 12s ago first 8m ago",
   ]);
@@ -233,7 +235,7 @@ test("a fight shows the managers, and whether reverts continue", () => {
     { ...fight, path: "", managers: [], contested: true, nextRevertAt: "2026-01-01T00:00:00Z" },
     { ...fight, path: "/data/x", managers: ["k9s"], contested: false },
   ];
-  expect(lines(shop({ fights }), "entries")).toEqual([
+  expect(textOfClass(shopPage({ fights }), "entries")).toEqual([
     "ConfigMap/shop/a: k9s changed data 3 times",
     "Contested: reverts are paused until the changes stop last 12s ago first 8m ago",
     "ConfigMap/shop/a: an unknown field manager changed the whole object 3 times",
@@ -260,7 +262,7 @@ test("the history shows what each pass did, and counts the idle passes", () => {
     passRecord({ at: ago(61), inSync: false, quietPasses: 1 }),
   ];
   const status = stackStatus({ objects: [objectStatus("ConfigMap/shop/a")] });
-  expect(lines(pageOf(pageStack(status, { passes })), "pass-list")).toEqual([
+  expect(textOfClass(pageOf(pageStack(status, { passes })), "pass-list")).toEqual([
     "in sync",
     "5s ago 1a2b3c4 took 84 ms then 12 passes without changes",
     "2 applied, 1 reverted, 1 failed, 3 held",

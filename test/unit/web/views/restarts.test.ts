@@ -6,7 +6,7 @@ import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
 import { pageLines, withClass } from "../../../support/web/page-text.ts";
 
 /** The text of the lists on the page of one stack. */
-function lines(overrides: Partial<StackStatus>): readonly string[] {
+function entryLines(overrides: Partial<StackStatus>): readonly string[] {
   const status = stackStatus({ objects: [objectStatus("ConfigMap/shop/a")], ...overrides });
   return withClass(renderPage(pageOf(pageStack(status))), "entries").flatMap(pageLines);
 }
@@ -26,12 +26,12 @@ test("the newest five restarts are shown, each with its cause, its time and up t
       at: ago(3600),
     })),
   ];
-  const restartLines = lines({ restarts });
+  const restartLines = entryLines({ restarts });
   expect(restartLines).toHaveLength(5);
   expect(restartLines.slice(0, 3)).toEqual([
     "restarted 2 consumers because Secret/shop/db changed, 3m ago: Deployment/shop/web, StatefulSet/shop/queue",
     "restarted 7 consumers because ConfigMap/shop/a changed, 4m ago: Deployment/shop/w0, Deployment/shop/w1, Deployment/shop/w2, Deployment/shop/w3, Deployment/shop/w4 and 2 more",
     "restarted 1 consumer because Secret/shop/old changed, 1h ago: Deployment/shop/web",
   ]);
-  expect(lines({})).toEqual([]);
+  expect(entryLines({})).toEqual([]);
 });

@@ -136,10 +136,10 @@ function blockChanges(
   node: ValueNode,
   merged: Json,
 ): readonly TextChange[] {
-  const name = wordsOf(String(node.steps.at(-1)));
+  const nameWords = wordsOf(String(node.steps.at(-1)));
   return path.flatMap((element, depth) => {
     if (element.kind !== "field") return [];
-    const isNamedAlike = name.includes(wordsOf(element.name).at(-1) ?? "");
+    const isNamedAlike = nameWords.includes(wordsOf(element.name).at(-1) ?? "");
     const isCopy =
       !isScalar(node.value) &&
       !isEmptyValue(node.value) &&

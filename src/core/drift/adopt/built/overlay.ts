@@ -88,9 +88,9 @@ function literalChanges(driftedField: RenderedField, root: Json): readonly TextC
   const [field, key] = change.steps;
   if (object.id.kind !== "ConfigMap" || field !== "data" || typeof live !== "string") return [];
   return listAt(root, "configMapGenerator").flatMap((entry, index) => {
-    const literal = textsAt(entry, "literals").findIndex((each) => each.startsWith(`${key}=`));
-    if (literal < 0 || !mayReferTo(driftedField, textAt(entry, "name"))) return [];
-    const steps = ["configMapGenerator", index, "literals", literal];
+    const literalIndex = textsAt(entry, "literals").findIndex((each) => each.startsWith(`${key}=`));
+    if (literalIndex < 0 || !mayReferTo(driftedField, textAt(entry, "name"))) return [];
+    const steps = ["configMapGenerator", index, "literals", literalIndex];
     return [{ kind: "set", steps, value: `${key}=${live}` }];
   });
 }
@@ -248,10 +248,10 @@ function mergePatchOf(driftedField: RenderedField, name: string): JsonObject | u
 function jsonPatchOf({ object: { body }, path, change }: RenderedField): readonly JsonObject[] {
   const { steps } = change;
   const tests = path.slice(0, steps.length).flatMap((element, depth) => {
-    const item = steps.slice(0, depth + 1);
+    const itemSteps = steps.slice(0, depth + 1);
     const keys =
-      element.kind === "key" ? [...element.keys.keys()].map((key) => [...item, key]) : [];
-    return (element.kind === "value" ? [item] : keys).flatMap((key) => {
+      element.kind === "key" ? [...element.keys.keys()].map((key) => [...itemSteps, key]) : [];
+    return (element.kind === "value" ? [itemSteps] : keys).flatMap((key) => {
       const value = valueAt(body, ...key);
       return value === undefined ? [] : [{ op: "test", path: pointerOf(key), value }];
     });

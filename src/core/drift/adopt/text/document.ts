@@ -19,7 +19,7 @@ export interface EditableText {
   /** The 1-based line of an offset. */
   readonly lineAt: (offset: number) => number;
   /** The offset at which a 1-based line starts. */
-  readonly offsetOf: (line: number) => number;
+  readonly offsetOfLine: (line: number) => number;
 }
 
 /**
@@ -53,7 +53,7 @@ export function parseEditableText(text: string): EditableText | undefined {
     style: findTextStyle(text, roots),
     documents,
     lineAt: (offset) => lines.linePos(offset).line,
-    offsetOf: (line) => lines.lineStarts[line - 1] ?? text.length,
+    offsetOfLine: (line) => lines.lineStarts[line - 1] ?? text.length,
   };
 }
 
@@ -81,7 +81,7 @@ const NODES_MAX = 2_000;
 /** Detects the style from the first nested map and the first nested list. */
 function findTextStyle(text: string, roots: readonly unknown[]): TextStyle {
   const samples = [...blockMapsBelow(roots)].flatMap((map) =>
-    map.items.flatMap(({ value }) => columnDifference(text, map, value)),
+    map.items.flatMap(({ value }) => nestedIndentation(text, map, value)),
   );
   return {
     eol: /^[^\n]*\r\n/.test(text) ? "\r\n" : "\n",
@@ -117,7 +117,7 @@ function* blockMapsBelow(roots: readonly unknown[]): Generator<YAMLMap> {
 }
 
 /** The indentation of a nested block relative to its parent map. */
-function columnDifference(
+function nestedIndentation(
   text: string,
   map: YAMLMap,
   value: unknown,
@@ -148,9 +148,9 @@ export function splitDocuments(text: string): readonly TextPart[] {
   if (DIRECTIVE_OR_END_MARKER.test(text)) return [{ text, linesBefore: 0 }];
   let linesBefore = 0;
   return text.split(/(?<=\n)(?=---(?:[ \t\r\n]|$))/).map((part) => {
-    const before = linesBefore;
+    const partLinesBefore = linesBefore;
     linesBefore += countLineBreaks(part);
-    return { text: part, linesBefore: before };
+    return { text: part, linesBefore: partLinesBefore };
   });
 }
 

@@ -95,8 +95,8 @@ function changeMissing(
   const { editable, document, change } = request;
   const { node, depth } = located;
   if (change.kind !== "set" && change.kind !== "insert") return "not-in-file";
-  const after = withChange(document.value, change);
-  const parentPart = valueAt(after, ...change.steps.slice(0, depth)) ?? null;
+  const afterChange = withChange(document.value, change);
+  const parentPart = valueAt(afterChange, ...change.steps.slice(0, depth)) ?? null;
   const step = change.steps[depth] ?? "";
   const value = valueAt(parentPart, step) ?? null;
   if (!(isMap(node) || isSeq(node)) || node.items.length === 0) {
@@ -119,13 +119,13 @@ function changeAliased(
   const { depth } = located;
   const parentPart = change.steps.slice(0, depth);
   const step = change.steps[depth];
-  const after = valueAt(withChange(document.value, change), ...parentPart);
-  if (after === undefined) return [];
-  const value = typeof step === "string" ? valueAt(after, step) : undefined;
-  const isOverride = isJsonObject(after) && typeof step === "string" && value !== undefined;
+  const afterChange = valueAt(withChange(document.value, change), ...parentPart);
+  if (afterChange === undefined) return [];
+  const value = typeof step === "string" ? valueAt(afterChange, step) : undefined;
+  const isOverride = isJsonObject(afterChange) && typeof step === "string" && value !== undefined;
   return isOverride
     ? overrideAlias(located, { key: step, value }, editable)
-    : replaceNode(located, after, editable);
+    : replaceNode(located, afterChange, editable);
 }
 
 /** Overrides a merged key by writing it in the map itself, which takes precedence. */
@@ -151,11 +151,11 @@ export function findDisjointSplices(
   changes: readonly TextChange[],
 ): readonly Splice[] | undefined {
   const results = changes.map((change) => findSplices(editable, document, change));
-  const all = results.flatMap((splices) => (typeof splices === "string" ? [] : splices));
+  const allSplices = results.flatMap((splices) => (typeof splices === "string" ? [] : splices));
   if (results.some((splices) => typeof splices === "string" || splices.length === 0)) {
     return undefined;
   }
-  const sorted = all.toSorted((a, b) => a.start - b.start);
+  const sorted = allSplices.toSorted((a, b) => a.start - b.start);
   const isDisjoint = sorted.every(({ start }, index) => start >= (sorted[index - 1]?.end ?? 0));
   return isDisjoint ? sorted : undefined;
 }

@@ -17,7 +17,7 @@ import {
 import {
   defaultQuotesOf,
   flowFormatOf,
-  isBlock,
+  isNonEmptyCollection,
   renderFlow,
   renderFlowMember,
   renderItem,
@@ -48,12 +48,12 @@ export function addMember(
     const format = flowFormatOf(editable, map);
     const start = memberStart(map, map.items.length - 1);
     const newText = renderFlowMember(key, value, format);
-    const multiline = isMultiline(editable.text, map, start)
+    const multilineText = isMultiline(editable.text, map, start)
       ? `${renderFlowMember(key, null, format).slice(0, -"null".length)}${multilineValue(value, map, editable, start)}`
       : undefined;
     return addInFlow(
       map,
-      { end, newText: multiline ?? newText, column: multilineColumn(editable, map, start) },
+      { end, newText: multilineText ?? newText, column: multilineColumn(editable, map, start) },
       editable,
     );
   }
@@ -165,7 +165,7 @@ function multilineValue(
   start = 0,
 ): string {
   const format = flowFormatOf(editable, map);
-  if (!format.isJson || !isBlock(value)) return renderFlow(value, format);
+  if (!format.isJson || !isNonEmptyCollection(value)) return renderFlow(value, format);
   const column = columnOf(editable.text, start);
   return renderMultilineFlow(value, {
     indent: editable.style.indent,
@@ -201,16 +201,20 @@ function removeLines(
   { index, start, end }: Member,
   text: string,
 ): readonly Splice[] {
-  const to = lineEnd(text, end);
+  const lineEndOffset = lineEnd(text, end);
   if (beginsLine(text, start)) {
-    return [{ start: lineStart(text, start), end: afterBreak(text, to), text: "" }];
+    return [{ start: lineStart(text, start), end: afterBreak(text, lineEndOffset), text: "" }];
   }
   // The member shares its line with a list dash, so the next member moves up beside the dash.
-  const next = startOf(node, index + 1);
-  if (next === undefined) return [];
+  const nextStart = startOf(node, index + 1);
+  if (nextStart === undefined) return [];
   const hasComment = tokensBefore(node, index + 1).some(({ type }) => type === "comment");
   const dashEnd = text.slice(0, start).trimEnd().length;
-  return [hasComment ? { start: dashEnd, end: to, text: "" } : { start, end: next, text: "" }];
+  return [
+    hasComment
+      ? { start: dashEnd, end: lineEndOffset, text: "" }
+      : { start, end: nextStart, text: "" },
+  ];
 }
 
 function removeInFlow(
@@ -219,19 +223,24 @@ function removeInFlow(
   text: string,
 ): readonly Splice[] {
   const comma = tokensBefore(node, index).find(({ type }) => type === "comma");
-  const next = startOf(node, index + 1);
+  const nextStart = startOf(node, index + 1);
   const endWithComment =
     end +
     (/^[ \t]*,?[ \t]*(?:#[^\r\n]*)?/.exec(text.slice(end, lineEnd(text, end)))?.[0] ?? "").length;
-  if (comma === undefined) return removeFirstInFlow({ start, endWithComment, next }, text);
+  if (comma === undefined)
+    return removeFirstInFlow({ start, endWithComment, next: nextStart }, text);
   // Keep the trailing comment of the previous member.
   const comment = tokensBefore(node, index).findLast(({ type }) => type === "comment");
   if (comment === undefined) return [{ start: comma.offset, end, text: "" }];
   const commentEnd = comment.offset + comment.source.length;
   // Keep the line break if more text follows, or that text would become part of the comment.
-  const isLast = endWithComment === lineEnd(text, endWithComment);
-  const removal: Splice = { start: isLast ? commentEnd : start, end: endWithComment, text: "" };
-  return next === undefined
+  const isLastOnLine = endWithComment === lineEnd(text, endWithComment);
+  const removal: Splice = {
+    start: isLastOnLine ? commentEnd : start,
+    end: endWithComment,
+    text: "",
+  };
+  return nextStart === undefined
     ? [{ start: comma.offset, end: comma.offset + 1, text: "" }, removal]
     : [removal];
 }
@@ -245,9 +254,9 @@ function removeFirstInFlow(
   },
   text: string,
 ): readonly Splice[] {
-  const { start, endWithComment, next } = first;
-  const hasComment = next === undefined || text.slice(endWithComment, next).includes("#");
-  if (!hasComment) return [{ start, end: next, text: "" }];
+  const { start, endWithComment, next: nextStart } = first;
+  const hasComment = nextStart === undefined || text.slice(endWithComment, nextStart).includes("#");
+  if (!hasComment) return [{ start, end: nextStart, text: "" }];
   return beginsLine(text, start) && endWithComment === lineEnd(text, endWithComment)
     ? [{ start: lineStart(text, start), end: afterBreak(text, endWithComment), text: "" }]
     : [{ start, end: endWithComment, text: "" }];

@@ -13,7 +13,7 @@ interface BlockFormat {
 }
 
 /** Whether a value is a non-empty map or list, and so is written in block style. */
-export function isBlock(value: Json): boolean {
+export function isNonEmptyCollection(value: Json): boolean {
   if (isJsonList(value)) return value.length > 0;
   return isJsonObject(value) && Object.keys(value).length > 0;
 }
@@ -41,7 +41,7 @@ export function renderMember(key: string, value: Json, format: BlockFormat): rea
   const name = renderScalar(key, { quotes: "none", isInFlow: false });
   const literal = format.usesBlockScalars ? renderLiteralBlock(value, format.indent) : undefined;
   if (literal !== undefined) return [`${name}: ${literal[0] ?? ""}`, ...literal.slice(1)];
-  if (!isBlock(value)) return [`${name}: ${renderInline(value, format)}`];
+  if (!isNonEmptyCollection(value)) return [`${name}: ${renderInline(value, format)}`];
   const columns = isJsonList(value) ? format.dashIndent : format.indent;
   return [`${name}:`, ...indented(renderBlock(value, format), columns)];
 }

@@ -14,7 +14,7 @@ import {
 import {
   defaultQuotesOf,
   flowFormatOf,
-  isBlock,
+  isNonEmptyCollection,
   type Quotes,
   renderBlock,
   renderFlow,
@@ -62,15 +62,15 @@ export function overrideAlias(
   const span = spanOf(editable.text, node);
   const afterPrefix = tokens === undefined ? undefined : prefixEnd(tokens);
   if (span === undefined) return [];
-  const merge = `<<: ${editable.text.slice(span.start, span.end)}`;
+  const mergeLine = `<<: ${editable.text.slice(span.start, span.end)}`;
   if (isInFlow) {
     const newText = renderFlowMember(member.key, member.value, flowFormatOf(editable, node));
-    return [{ ...span, text: `{${merge}, ${newText}}` }];
+    return [{ ...span, text: `{${mergeLine}, ${newText}}` }];
   }
   if (afterPrefix === undefined) return [];
   const oldNode: OldNode = { ...located, span, afterPrefix };
   const format = { ...editable.style, quotes: defaultQuotesOf(editable) };
-  const lines = [merge, ...renderMember(member.key, member.value, format)];
+  const lines = [mergeLine, ...renderMember(member.key, member.value, format)];
   return replaceWithLines(
     oldNode,
     { header: "", lines: indented(lines, columnOfLines(oldNode, {}, editable)) },
@@ -84,16 +84,20 @@ interface OldNode extends NodeInParent {
   readonly afterPrefix: number;
 }
 
-interface Lines {
+interface BlockLines {
   /** The block scalar header (`|` or `|-`) that follows the key or dash, if any. */
   readonly header: string;
   readonly lines: readonly string[];
 }
 
 /** Renders a value as lines below its key or dash. Returns `undefined` if it is written inline. */
-function renderLines(oldNode: OldNode, value: Json, editable: EditableText): Lines | undefined {
+function renderLines(
+  oldNode: OldNode,
+  value: Json,
+  editable: EditableText,
+): BlockLines | undefined {
   const column = columnOfLines(oldNode, value, editable);
-  if (isBlock(value)) {
+  if (isNonEmptyCollection(value)) {
     const format = { ...editable.style, quotes: defaultQuotesOf(editable) };
     return { header: "", lines: indented(renderBlock(value, format), column) };
   }
@@ -113,7 +117,7 @@ function columnOfLines(
   editable: EditableText,
 ): number {
   const { style, text } = editable;
-  if (isBlockScalar(node) && !isBlock(value) && span !== undefined) {
+  if (isBlockScalar(node) && !isNonEmptyCollection(value) && span !== undefined) {
     const indentation = /\n( +)\S/.exec(text.slice(span.start, span.end));
     if (indentation?.[1] !== undefined) return indentation[1].length;
   }
@@ -150,10 +154,10 @@ function replaceInline(oldNode: OldNode, newText: string, text: string): readonl
     return [head, { start: lineEnd(text, afterPrefix), end: span.end, text: "" }];
   }
   // A trailing comment on the last line ends up below the leading comments.
-  const to = lineEnd(text, span.end);
-  const comment = text.slice(span.end, to).trimStart();
-  if (comment === "") return [head, { start: commentsEnd, end: to, text: "" }];
-  return [head, { start: span.start, end: to, text: comment }];
+  const endOffset = lineEnd(text, span.end);
+  const comment = text.slice(span.end, endOffset).trimStart();
+  if (comment === "") return [head, { start: commentsEnd, end: endOffset, text: "" }];
+  return [head, { start: span.start, end: endOffset, text: comment }];
 }
 
 /** The end of the comments between a key or dash and its nested block, if there are any. */
@@ -166,7 +170,7 @@ function leadingCommentsEnd(oldNode: OldNode, text: string): number | undefined 
 
 function replaceWithLines(
   oldNode: OldNode,
-  { header, lines }: Lines,
+  { header, lines }: BlockLines,
   editable: EditableText,
 ): readonly Splice[] {
   const { span, afterPrefix } = oldNode;
@@ -174,12 +178,12 @@ function replaceWithLines(
   const indentedText = lines.map((line) => editable.style.eol + line).join("");
   if (span !== undefined && startsOnLaterLine(oldNode, text)) {
     // Remove a trailing comment that would become part of the block scalar.
-    const to = header === "" ? span.end : lineEnd(text, span.end);
+    const endOffset = header === "" ? span.end : lineEnd(text, span.end);
     return [
       { start: afterPrefix, end: afterPrefix, text: header },
       {
         start: leadingCommentsEnd(oldNode, text) ?? lineEnd(text, afterPrefix),
-        end: to,
+        end: endOffset,
         text: indentedText,
       },
     ];

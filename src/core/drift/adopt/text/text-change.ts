@@ -80,9 +80,9 @@ export function withChanges(value: Json, changes: readonly TextChange[]): Json {
 function withAppendIndex(change: TextChange, before: Json, current: Json): TextChange {
   const parentSteps = change.steps.slice(0, -1);
   const step = change.steps.at(-1);
-  const old = typeof step === "number" ? valueAt(before, ...parentSteps) : undefined;
+  const oldValue = typeof step === "number" ? valueAt(before, ...parentSteps) : undefined;
   const list = valueAt(current, ...parentSteps);
-  return isJsonList(old) && isJsonList(list) && step === old.length
+  return isJsonList(oldValue) && isJsonList(list) && step === oldValue.length
     ? { ...change, steps: [...parentSteps, list.length] }
     : change;
 }
@@ -98,9 +98,9 @@ const SPLIT_CHANGES_MAX = 64;
 
 /** Splits a change into the smallest changes with the same effect. */
 export function splitChange(document: Json, change: TextChange): readonly TextChange[] {
-  const old = valueAt(document, ...change.steps);
-  if (change.kind !== "set" || old === undefined) return [change];
-  const minimalChanges = diffValues(old, change.value, change.steps);
+  const oldValue = valueAt(document, ...change.steps);
+  if (change.kind !== "set" || oldValue === undefined) return [change];
+  const minimalChanges = diffValues(oldValue, change.value, change.steps);
   const [firstChange] = minimalChanges;
   const isWhole = firstChange === undefined || firstChange.steps.length === change.steps.length;
   return isWhole || minimalChanges.length > SPLIT_CHANGES_MAX ? [change] : minimalChanges;
@@ -127,11 +127,11 @@ function diffMaps(
   steps: readonly Step[],
 ): readonly TextChange[] {
   const changed = Object.entries(after).flatMap(([key, value]) => {
-    const old = valueAt(before, key);
+    const oldValue = valueAt(before, key);
     const memberSteps = [...steps, key];
-    return old === undefined
+    return oldValue === undefined
       ? [{ kind: "set" as const, steps: memberSteps, value }]
-      : diffValues(old, value, memberSteps);
+      : diffValues(oldValue, value, memberSteps);
   });
   const removed = Object.keys(before)
     .filter((key) => !Object.hasOwn(after, key))
@@ -145,30 +145,31 @@ function diffLists(
   after: readonly Json[],
   steps: readonly Step[],
 ): readonly TextChange[] {
-  const shorter = Math.min(before.length, after.length);
+  const shorterLength = Math.min(before.length, after.length);
   const firstDifference = before.findIndex((item, index) => !isJsonEqual(item, after[index]));
-  const prefixLength = firstDifference < 0 ? shorter : Math.min(firstDifference, shorter);
+  const prefixLength =
+    firstDifference < 0 ? shorterLength : Math.min(firstDifference, shorterLength);
   let suffixLength = 0;
   while (
-    suffixLength < shorter - prefixLength &&
+    suffixLength < shorterLength - prefixLength &&
     isJsonEqual(before[before.length - 1 - suffixLength], after[after.length - 1 - suffixLength])
   ) {
     suffixLength += 1;
   }
-  const old = before.slice(prefixLength, before.length - suffixLength);
+  const oldValue = before.slice(prefixLength, before.length - suffixLength);
   const newItems = after.slice(prefixLength, after.length - suffixLength);
-  const pairedCount = Math.min(old.length, newItems.length);
+  const pairedCount = Math.min(oldValue.length, newItems.length);
   const changed = newItems
     .slice(0, pairedCount)
     .flatMap((value, index) =>
-      diffValues(old[index] ?? null, value, [...steps, prefixLength + index]),
+      diffValues(oldValue[index] ?? null, value, [...steps, prefixLength + index]),
     );
   const added = newItems.slice(pairedCount).map((value, index) => ({
     kind: "insert" as const,
     steps: [...steps, prefixLength + pairedCount + index],
     value,
   }));
-  const removed = old
+  const removed = oldValue
     .slice(pairedCount)
     .map((_, index) => ({
       kind: "remove" as const,

@@ -1,6 +1,11 @@
 import { memoizeByString } from "../../../model/base/memoize.ts";
 import { compareText } from "../../../model/base/text.ts";
-import { isJsonList, isJsonObject, type Json, parseJsonText } from "../../../model/object/json.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  parseStrictJson,
+} from "../../../model/object/json.ts";
 import { pointerOf, pointerSegments } from "../../../model/object/pointer.ts";
 
 /**
@@ -97,13 +102,13 @@ export function sortedKeys(keys: ReadonlyMap<string, Json>): readonly (readonly 
 const ELEMENT_RANK = { field: 0, key: 1, value: 2, index: 3 } as const;
 
 function parseKeys(text: string, remainder: string): ParsedElement {
-  const keys = parseJsonText(remainder)?.value;
+  const keys = parseStrictJson(remainder)?.value;
   if (!isJsonObject(keys)) return malformed(text, "does not contain a supported JSON object");
   return parsedElement({ kind: "key", keys: new Map(Object.entries(keys)) });
 }
 
 function parseSetValue(text: string, remainder: string): ParsedElement {
-  const parsed = parseJsonText(remainder);
+  const parsed = parseStrictJson(remainder);
   if (parsed === undefined) return malformed(text, "does not contain a supported JSON value");
   return parsedElement({ kind: "value", value: parsed.value });
 }
@@ -222,10 +227,10 @@ function parseSegment(segment: string): PathElement | undefined {
   if (!segment.endsWith("]")) return undefined;
   const inner = segment.slice(1, -1);
   if (inner.startsWith("=")) {
-    const parsed = parseJsonText(inner.slice(1));
+    const parsed = parseStrictJson(inner.slice(1));
     return parsed === undefined ? undefined : { kind: "value", value: parsed.value };
   }
-  const name = inner.startsWith('"') ? parseJsonText(inner)?.value : undefined;
+  const name = inner.startsWith('"') ? parseStrictJson(inner)?.value : undefined;
   if (typeof name === "string") return { kind: "field", name };
   return parseItemKeys(inner);
 }
@@ -250,5 +255,5 @@ const KEY_VALUE_PAIR =
 function parseKeyPart(text: string | undefined): Json | undefined {
   if (text === undefined) return undefined;
   const isJson = text.startsWith('"') || JSON_WORD.test(text);
-  return isJson ? parseJsonText(text)?.value : text;
+  return isJson ? parseStrictJson(text)?.value : text;
 }

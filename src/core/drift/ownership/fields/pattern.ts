@@ -5,9 +5,9 @@
  */
 export function matchesPattern(pattern: string, pointer: string): boolean {
   // Most patterns have no wildcard, or fail on their prefix.
-  const star = pattern.indexOf("*");
-  if (star < 0) return isAtOrBelow(pattern, pointer);
-  if (!pointer.startsWith(pattern.slice(0, star))) return false;
+  const starIndex = pattern.indexOf("*");
+  if (starIndex < 0) return isAtOrBelow(pattern, pointer);
+  if (!pointer.startsWith(pattern.slice(0, starIndex))) return false;
   const patternSegments = pattern.split("/");
   const pathSegments = pointer.split("/");
   return (
@@ -29,9 +29,9 @@ export function matchesSegment(pattern: string, segmentValue: string): boolean {
   if (!segmentValue.startsWith(head) || !segmentValue.endsWith(tail)) return false;
   let offset = head.length;
   for (const part of parts) {
-    const found = segmentValue.indexOf(part, offset);
-    if (found < 0) return false;
-    offset = found + part.length;
+    const partIndex = segmentValue.indexOf(part, offset);
+    if (partIndex < 0) return false;
+    offset = partIndex + part.length;
   }
   return offset + tail.length <= segmentValue.length;
 }

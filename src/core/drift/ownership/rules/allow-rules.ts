@@ -7,7 +7,7 @@ import { hasPath } from "../fields/field-set.ts";
 import { isOwnEntry, type ManagerEntry } from "../fields/manager-entry.ts";
 import { type FieldPath, fieldPath, formatPath } from "../fields/path.ts";
 import { matchesPattern } from "../fields/pattern.ts";
-import { explainAddition, type ManagedObject } from "./controller-fields.ts";
+import { explainAllowedAddition, type ManagedObject } from "./controller-fields.ts";
 import {
   compilePattern,
   isProgram,
@@ -135,7 +135,7 @@ export function inferAllowance(
   { object, rules }: { readonly object: ManagedObject; readonly rules: OwnershipRules },
 ): string | undefined {
   return mayInferAllowance(entry, formatPath(path), rules)
-    ? explainAddition(entry, path, object)
+    ? explainAllowedAddition(entry, path, object)
     : undefined;
 }
 

@@ -5,7 +5,7 @@ import {
   type Json,
   type JsonObject,
   objectAt,
-  parseJsonText,
+  parseStrictJson,
   textsAt,
 } from "../../../model/object/json.ts";
 import { isBuiltInKind } from "../../../model/object/kind-family.ts";
@@ -32,7 +32,7 @@ const FINALIZERS = fieldPath(["metadata", "finalizers"]);
  * Why a program may keep a field that Git does not set and that no rule allows. Returns `undefined`
  * if it may not.
  */
-export function explainAddition(
+export function explainAllowedAddition(
   entry: ManagerEntry,
   path: FieldPath,
   object: ManagedObject,
@@ -70,7 +70,7 @@ export function ownsData({ fields }: ManagerEntry): boolean {
  */
 export function readDataWriters(body: JsonObject | undefined): readonly string[] {
   const text = body && annotationOf(body, CONTROL_KEYS.filledBy);
-  return text === undefined ? [] : textsAt(parseJsonText(text)?.value);
+  return text === undefined ? [] : textsAt(parseStrictJson(text)?.value);
 }
 
 /**

@@ -57,12 +57,12 @@ export function findGeneratedFields(
  * Treating such a field as generated would hide later changes to it.
  */
 function isReordered(firstValue: Json, other: Json): boolean {
-  const [words, others] = [firstValue, other].map((value) =>
+  const [words, otherWords] = [firstValue, other].map((value) =>
     canonicalText(value)
       .split(/(\\n|\W)/)
       .toSorted(),
   );
-  return isJsonEqual(words, others);
+  return isJsonEqual(words, otherWords);
 }
 
 /** The body with its generated values emptied, which is the same for every render. */

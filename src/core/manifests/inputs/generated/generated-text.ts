@@ -53,14 +53,16 @@ function splitLines(text: string): readonly string[] {
 
 function compareLines(line: string, other: string): Line {
   if (line === other) return line;
-  let start = 0;
-  while (line[start] === other[start]) start += 1;
-  const suffixMax = Math.min(line.length, other.length) - start;
-  let end = 0;
-  while (end < suffixMax && line.at(-end - 1) === other.at(-end - 1)) end += 1;
-  const [before = ""] = FIXED_PREFIX.exec(line.slice(0, start).replace(/-----BEGIN .*/s, "")) ?? [];
+  let prefixLength = 0;
+  while (line[prefixLength] === other[prefixLength]) prefixLength += 1;
+  const suffixMax = Math.min(line.length, other.length) - prefixLength;
+  let suffixLength = 0;
+  while (suffixLength < suffixMax && line.at(-suffixLength - 1) === other.at(-suffixLength - 1))
+    suffixLength += 1;
+  const [before = ""] =
+    FIXED_PREFIX.exec(line.slice(0, prefixLength).replace(/-----BEGIN .*/s, "")) ?? [];
   const [after = ""] =
-    FIXED_SUFFIX.exec(line.slice(line.length - end).replace(/^.*-----/s, "")) ?? [];
+    FIXED_SUFFIX.exec(line.slice(line.length - suffixLength).replace(/^.*-----/s, "")) ?? [];
   const [value = "", otherValue = ""] = [line, other].map((each) =>
     each.slice(before.length, each.length - after.length),
   );

@@ -56,7 +56,11 @@ export function losesDollar(template: string, isSecret: boolean): boolean {
  * Whether parsing as YAML changed the text, as from `1.10` to `1.1`, or from `no` to `false`. File
  * modes are exempt, because they are meant as octal.
  */
-export function changesSpelling(text: string, parsedValue: Json, path: readonly Step[]): boolean {
+export function isChangedByParsing(
+  text: string,
+  parsedValue: Json,
+  path: readonly Step[],
+): boolean {
   if (typeof parsedValue !== "number" && typeof parsedValue !== "boolean") return false;
   return (
     String(parsedValue) !== text.toLowerCase() &&

@@ -13,7 +13,7 @@ import { parseYaml } from "../../yaml/parser.ts";
 import { parseScalar } from "../../yaml/scalars.ts";
 import {
   type Alteration,
-  changesSpelling,
+  isChangedByParsing,
   describeAlterations,
   isScript,
   losesDollar,
@@ -82,7 +82,8 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     // Flux quotes a template that begins like YAML syntax or has several lines, so it stays a string.
     if (text === value || /^[^\w$]|\n/.test(value)) return text;
     const parsedValue = parseSubstitutedValue(text, isStringField(object, path));
-    if (changesSpelling(text, parsedValue, path)) alterations.push({ cause: "changed-type", path });
+    if (isChangedByParsing(text, parsedValue, path))
+      alterations.push({ cause: "changed-type", path });
     return parsedValue;
   }
   const isDisabled = [labelOf(object, OPT_OUT_KEY), annotationOf(object, OPT_OUT_KEY)].includes(

@@ -54,7 +54,7 @@ function isRestarting({ step }: ObjectPlan): boolean {
  */
 function findCompetingRollouts(item: ObjectState, context: PlanContext): readonly ObjectKey[] {
   const found: ObjectKey[] = [];
-  for (const [key, state] of context.shared(findRolling)) {
+  for (const [key, state] of context.shared(findRestartRollouts)) {
     if (found.length >= context.snapshot.rules.restarts.rollAtOnce) break;
     const other = context.states.get(key);
     if (other === undefined || key === item.key) continue;
@@ -76,7 +76,9 @@ function selectRolling(key: ObjectKey, context: PlanContext): true | undefined {
  * The workloads that were restarted and have not rolled out. One whose strategy waits for a user,
  * such as a paused Deployment, does not count.
  */
-function findRolling(context: PlanContext): ReadonlyMap<ObjectKey, "progressing" | "stalled"> {
+function findRestartRollouts(
+  context: PlanContext,
+): ReadonlyMap<ObjectKey, "progressing" | "stalled"> {
   return new Map(
     [...context.select(selectRolling).keys()].flatMap((key) => {
       const phase = phaseAfterRestart(key, context);

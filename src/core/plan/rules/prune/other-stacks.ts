@@ -11,24 +11,27 @@ const RECHECK_MS = 30_000;
 export function checkOtherStacks({ orphan: { key, ref }, context }: PruneSubject): PruneCheck {
   const { otherStacks, stackChecks, nowMs } = context.snapshot;
   if (otherStacks.length === 0) return PASS;
-  const last = stackChecks.get(key);
-  const unloaded = otherStacks.find(
+  const lastCheck = stackChecks.get(key);
+  const unloadedStack = otherStacks.find(
     ({ keys, rollouts }) => keys === undefined || rollouts === undefined,
   );
   // A check from an earlier pass can keep the hold, but not end it.
   if (
-    last === undefined ||
-    !(last.isFromThisPass || (unloaded !== undefined && nowMs - last.atMs < RECHECK_MS))
+    lastCheck === undefined ||
+    !(
+      lastCheck.isFromThisPass ||
+      (unloadedStack !== undefined && nowMs - lastCheck.atMs < RECHECK_MS)
+    )
   ) {
     return holdWith({ reason: "checking whether another stack uses it" }, "event", [
       { type: "other-stacks", ref },
     ]);
   }
-  if (unloaded === undefined) return PASS;
-  const { name, keys } = unloaded;
+  if (unloadedStack === undefined) return PASS;
+  const { name, keys } = unloadedStack;
   const reason =
     keys === undefined
       ? `it may be moving to stack ${name}, whose manifests are not loaded yet`
       : `it may be used by stack ${name}, which has not read the cluster yet`;
-  return holdWith({ reason, blockingStacks: [name] }, last.atMs + RECHECK_MS);
+  return holdWith({ reason, blockingStacks: [name] }, lastCheck.atMs + RECHECK_MS);
 }

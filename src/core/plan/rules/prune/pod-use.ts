@@ -21,18 +21,19 @@ export function checkPodUse({ orphan, inputs: { orphans }, context }: PruneSubje
   const untilMs = context.snapshot.nowMs + POD_USE_RECHECK_MS;
   let user = context.snapshot.podUsers?.get(orphan.key);
   for (const id of user === undefined ? findUsedIds(orphan, orphans) : []) {
-    const { value: listed, queries } = listPods(id.namespace, orphan.ref, context);
-    if (listed === "unreadable") {
+    const { value: pods, queries } = listPods(id.namespace, orphan.ref, context);
+    if (pods === "unreadable") {
       const reason = `the pods in namespace ${id.namespace} cannot be listed, and may use it`;
       return holdWith({ reason }, untilMs, queries);
     }
-    if (listed === "forbidden") continue;
-    user ??= context.snapshot.memos.call(indexUsers, listed).get(objectKey(id));
+    if (pods === "forbidden") continue;
+    user ??= context.snapshot.memos.call(indexUsers, pods).get(objectKey(id));
   }
   if (user === undefined) return PASS;
   const relativeClause = user.key.startsWith("Pod/") ? "which" : "whose next pod";
   const endsByItself =
-    user.isTerminating || [...context.select(selectKeptPods).values()].flat().includes(user.key);
+    user.isTerminating ||
+    [...context.select(selectRollbackPods).values()].flat().includes(user.key);
   return holdWith(
     { reason: `waits for ${user.key}, ${relativeClause} uses it`, user, endsByItself },
     untilMs,
@@ -40,7 +41,7 @@ export function checkPodUse({ orphan, inputs: { orphans }, context }: PruneSubje
 }
 
 /** The pods that an operator keeps for a rollback, and later removes itself. */
-function selectKeptPods(
+function selectRollbackPods(
   key: ObjectKey,
   { snapshot }: PlanContext,
 ): readonly ObjectKey[] | undefined {

@@ -35,9 +35,9 @@ export function findAfterEdges(object: GraphObject, set: ObjectSet): AfterEdges 
     scopeOf: set.scopeOf,
     suggestId: (input) => suggestId(input, set),
   });
-  const self = objectKey(object.id);
+  const ownKey = objectKey(object.id);
   const dependent = object.id;
-  const otherItems = items.filter(({ target }) => objectKey(target) !== self);
+  const otherItems = items.filter(({ target }) => objectKey(target) !== ownKey);
   const idErrors = otherItems.flatMap(({ target }) => [
     ...findMissingGroup(target, set),
     ...findWrongCase(target, set),
@@ -158,9 +158,9 @@ export function parseAfter(input: AfterAnnotation): {
       continue;
     }
     const key = objectKey(item.target);
-    const earlier = items.get(key);
-    if (earlier === undefined) items.set(key, item);
-    else if (!isSameGate(earlier, item)) {
+    const earlierItem = items.get(key);
+    if (earlierItem === undefined) items.set(key, item);
+    else if (!isSameGate(earlierItem, item)) {
       errors.push({ what: `lists ${key} with two gates`, expected: "one gate for each target" });
     }
   }

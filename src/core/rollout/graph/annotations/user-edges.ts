@@ -155,7 +155,7 @@ function findDependsOnEdges(object: GraphObject): AnnotatedEdges {
       errors.push({ what: `lists ${objectKey(target)} twice`, expected: DEPENDS_ON_SYNTAX });
     } else targets.set(objectKey(target), target);
   }
-  const namesItself = targets.delete(objectKey(object.id));
+  const hasSelfReference = targets.delete(objectKey(object.id));
   return {
     edges: [...targets.values()].map((target) =>
       makeEdge({
@@ -166,7 +166,7 @@ function findDependsOnEdges(object: GraphObject): AnnotatedEdges {
       }),
     ),
     problems: errors.map((error) => annotationProblem(object, DEPENDS_ON_KEY, error)),
-    warnings: namesItself ? [selfReferenceWarning(object, DEPENDS_ON_KEY)] : [],
+    warnings: hasSelfReference ? [selfReferenceWarning(object, DEPENDS_ON_KEY)] : [],
   };
 }
 

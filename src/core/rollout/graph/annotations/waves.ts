@@ -40,11 +40,11 @@ interface FoundWaves extends SetEdges {
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/
  */
 export function findWaveEdges(fullSet: ObjectSet): FoundWaves {
-  const all = fullSet.objects.map((object) => ({ object, ...readWave(object) }));
-  const problems = all.flatMap(({ object, problems: objectProblems }) =>
+  const objectsWithWaves = fullSet.objects.map((object) => ({ object, ...readWave(object) }));
+  const problems = objectsWithWaves.flatMap(({ object, problems: objectProblems }) =>
     objectProblems.map((problem) => ({ object, problem })),
   );
-  const nonExempt = all.filter(
+  const nonExempt = objectsWithWaves.filter(
     ({ object }) => fullSet.exemptFromWaves?.has(objectKey(object.id)) !== true,
   );
   const set = { ...fullSet, objects: nonExempt.map(({ object }) => object) };
@@ -63,7 +63,7 @@ export function findWaveEdges(fullSet: ObjectSet): FoundWaves {
     waves,
     problems: isWithinLimit ? problems : [...problems, ...groups.slice(1).flat().map(tooManyEdges)],
     warnings:
-      groups.length > 1 || nonExempt.length < all.length
+      groups.length > 1 || nonExempt.length < objectsWithWaves.length
         ? warnOfMovedPrerequisites(annotated, { declaredWaves, waves })
         : annotated.map(singleWaveWarning),
   };
@@ -81,7 +81,7 @@ function readWave(object: GraphObject): {
 }
 
 function withPrerequisitesFirst(set: ObjectSet, declaredWaves: Waves): Waves {
-  const earliest = new Map(declaredWaves);
+  const earliestWaves = new Map(declaredWaves);
   const crds = crdsByKind(set);
   for (const { id } of set.objects) {
     const wave = declaredWaves.get(objectKey(id)) ?? 0;
@@ -93,11 +93,11 @@ function withPrerequisitesFirst(set: ObjectSet, declaredWaves: Waves): Waves {
     });
     const crd = crds.get(kindKey(id));
     for (const key of crd === undefined ? [namespace] : [namespace, objectKey(crd)]) {
-      const currentWave = earliest.get(key);
-      if (currentWave !== undefined) earliest.set(key, Math.min(currentWave, wave));
+      const currentWave = earliestWaves.get(key);
+      if (currentWave !== undefined) earliestWaves.set(key, Math.min(currentWave, wave));
     }
   }
-  return earliest;
+  return earliestWaves;
 }
 
 function countEdges(groups: readonly (readonly GraphObject[])[]): number {

@@ -42,14 +42,14 @@ export function findAssociationEdges(
     );
     return { edges: edges.map((edge) => ({ ...edge, isOptional: true })), errors: [] };
   });
-  const self = objectKey(object.id);
+  const ownKey = objectKey(object.id);
   // Two associations may report the same malformed field.
   const errors = uniqueBy(
     found.flatMap((each) => each.errors),
     ({ path, what }) => `${path} ${what}`,
   );
   return {
-    edges: found.flatMap(({ edges }) => edges).filter(({ target }) => objectKey(target) !== self),
+    edges: found.flatMap(({ edges }) => edges).filter(({ target }) => objectKey(target) !== ownKey),
     problems: errors.map((error) => problemOf(object, error)),
   };
 }
@@ -138,8 +138,8 @@ function hasOtherAssociation({ entry, entries }: Field, kind: string): boolean {
 function kindOf({ entry, entries, value: { value } }: Field): Pick<ObjectId, "kind" | "group"> {
   const defaultKind = parseKind(entry.target);
   if (entry.selector !== "any") return defaultKind;
-  const manifestValue = textAt(value, "kind") ?? "";
-  const kind = manifestValue === "" ? defaultKind.kind : manifestValue;
+  const explicitValue = textAt(value, "kind") ?? "";
+  const kind = explicitValue === "" ? defaultKind.kind : explicitValue;
   const apiVersion = textAt(value, "apiVersion") ?? "";
   if (apiVersion !== "") return { kind, group: groupOf(apiVersion) };
   const matchingEntry = [entry, ...entries].find(
@@ -178,14 +178,14 @@ function readLabels(field: Field): FoundInField {
     const error = { path: value.path, what: "is not a label selector", expected: "an object" };
     return { edges: [], errors: [error] };
   }
-  const [namespaces] = findFieldValues(object.body, "spec.namespaceSelector").values;
+  const [namespaceSelector] = findFieldValues(object.body, "spec.namespaceSelector").values;
   const isMap = Object.values(value.value).every((each) => typeof each === "string");
   const selector = isMap ? { matchLabels: value.value } : value.value;
-  const isLocal = entry.selector === "labels" && object.id.namespace !== "";
+  const isSameNamespaceOnly = entry.selector === "labels" && object.id.namespace !== "";
   const targets = selectByLabels(set.labelIndexOf(entry.target), selector).filter(({ id }) =>
-    namespaces === undefined
-      ? !isLocal || id.namespace === "" || id.namespace === object.id.namespace
-      : isSelected(namespaceLabels(id.namespace, set), namespaces.value),
+    namespaceSelector === undefined
+      ? !isSameNamespaceOnly || id.namespace === "" || id.namespace === object.id.namespace
+      : isSelected(namespaceLabels(id.namespace, set), namespaceSelector.value),
   );
   return { edges: targets.map(({ id }) => edgeTo(field, id)), errors: [] };
 }
@@ -193,8 +193,8 @@ function readLabels(field: Field): FoundInField {
 /** The labels that Git gives a Namespace, and the one that the API server gives every Namespace. */
 function namespaceLabels(name: string, set: ObjectSet): JsonObject {
   const id = { group: "", kind: "Namespace", namespace: "", name };
-  const manifestValue = objectAt(set.byKey.get(objectKey(id))?.body, "metadata", "labels");
-  return { ...manifestValue, "kubernetes.io/metadata.name": name };
+  const explicitValue = objectAt(set.byKey.get(objectKey(id))?.body, "metadata", "labels");
+  return { ...explicitValue, "kubernetes.io/metadata.name": name };
 }
 
 function edgeTo({ object, entry }: Field, target: ObjectId): Edge {

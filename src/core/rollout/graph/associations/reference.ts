@@ -23,7 +23,7 @@ export interface ReferenceFieldError {
   readonly expected: string;
 }
 
-type ReadReference =
+type ReferenceResult =
   | { readonly ok: true; readonly reference: Reference }
   | { readonly ok: false; readonly errors: readonly ReferenceFieldError[] };
 
@@ -59,7 +59,7 @@ const FIELD_COUNT: Readonly<Record<Selector, number>> = {
  * Parses and validates one reference. The rules are those of the Elastic operator's admission
  * webhook.
  */
-export function readReference(fieldValue: FieldValue, selector: Selector): ReadReference {
+export function readReference(fieldValue: FieldValue, selector: Selector): ReferenceResult {
   if (selector === "any" && typeof fieldValue.value === "string") {
     return { ok: true, reference: fieldsOf({ name: fieldValue.value }) };
   }

@@ -144,16 +144,16 @@ export function edgeKey({ dependent, target }: EdgeIds): EdgeKey {
 export function mergeEdges(edges: readonly Edge[]): readonly Edge[] {
   const merged = new Map<EdgeKey, Edge>();
   for (const { edge, pair } of edges.map(withSortKeys).toSorted(compareKeyed)) {
-    const earlier = merged.get(pair);
-    merged.set(pair, earlier === undefined ? edge : stricterOf(earlier, edge));
+    const earlierEdge = merged.get(pair);
+    merged.set(pair, earlierEdge === undefined ? edge : stricterOf(earlierEdge, edge));
   }
   return [...merged.values()];
 }
 
 function stricterOf(a: Edge, b: Edge): Edge {
   const difference = strictness(a) - strictness(b);
-  const isRequired = a.isOptional !== b.isOptional;
-  const required = isRequired ? { isOptional: false } : {};
+  const isOnlyOneOptional = a.isOptional !== b.isOptional;
+  const required = isOnlyOneOptional ? { isOptional: false } : {};
   if (difference !== 0) return { ...(difference > 0 ? a : b), ...required };
   const origins = new Set([...a.origin.split(ORIGIN_SEPARATOR), b.origin]);
   return {
@@ -220,7 +220,7 @@ export interface HookOrder {
   /** Every object of the stack, by stage. Within a stage, targets come before their dependents. */
   readonly stages: readonly (readonly RolloutPosition[])[];
   /** Objects other than hooks that are applied early because a hook needs them. */
-  readonly early: ReadonlySet<ObjectKey>;
+  readonly hookPrerequisites: ReadonlySet<ObjectKey>;
   /** The edges of the graph without those of `findHookEdges`. */
   readonly edges: readonly Edge[];
 }

@@ -65,8 +65,11 @@ function pathBack<L extends EdgeIds>(
 
 function rotateToSmallestKey<L extends EdgeIds>(edges: readonly L[]): readonly L[] {
   const keys = edges.map(({ dependent }) => objectKey(dependent));
-  const first = keys.reduce((best, key, index) => (key < (keys[best] ?? key) ? index : best), 0);
-  return [...edges.slice(first), ...edges.slice(0, first)];
+  const startIndex = keys.reduce(
+    (best, key, index) => (key < (keys[best] ?? key) ? index : best),
+    0,
+  );
+  return [...edges.slice(startIndex), ...edges.slice(0, startIndex)];
 }
 
 /**

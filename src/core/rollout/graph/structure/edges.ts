@@ -18,7 +18,7 @@ export function findStructureEdges(set: ObjectSet): readonly Edge[] {
   const crds = crdsByKind(set);
   const workloadIndex = indexWorkloads(set);
   return set.objects.flatMap((object) => {
-    const self = objectKey(object.id);
+    const ownKey = objectKey(object.id);
     const prerequisites = findPrerequisites(object, set.templates);
     const crd = crds.get(kindKey(object.id));
     const crdPrerequisites: readonly Prerequisite[] =
@@ -32,7 +32,7 @@ export function findStructureEdges(set: ObjectSet): readonly Edge[] {
     ]
       .filter(
         ({ id, isRequiredOutsideGit = false }) =>
-          objectKey(id) !== self && (isRequiredOutsideGit || set.byKey.has(objectKey(id))),
+          objectKey(id) !== ownKey && (isRequiredOutsideGit || set.byKey.has(objectKey(id))),
       )
       .map(({ id, gate }) => {
         const origin = `structure:${id.kind}`;
@@ -79,7 +79,7 @@ const POD_SELECTING_KINDS = [
 ];
 
 /** The kinds that `POD_SELECTING_KINDS` reference by name rather than by labels. */
-const NAMED_KINDS: ReadonlySet<string> = new Set(["Namespace", "Service"]);
+const KINDS_REFERENCED_BY_NAME: ReadonlySet<string> = new Set(["Namespace", "Service"]);
 
 /**
  * Whether the edge comes only from a label selector, so that any other matching object could
@@ -89,14 +89,14 @@ export function isFoundByLabels({ dependent, target, origin }: Edge): boolean {
   return (
     origin === `structure:${target.kind}` &&
     POD_SELECTING_KINDS.includes(kindKey(dependent)) &&
-    !NAMED_KINDS.has(kindKey(target))
+    !KINDS_REFERENCED_BY_NAME.has(kindKey(target))
   );
 }
 
 /**
  * API groups of the built-in workloads that keep running. Jobs are excluded because they finish.
  */
-const SERVING_GROUPS: ReadonlySet<string> = new Set(["", "apps"]);
+const LONG_RUNNING_GROUPS: ReadonlySet<string> = new Set(["", "apps"]);
 
 /** The workloads behind a Service that must be ready. A Service without a selector has none. */
 function findBackends(
@@ -109,7 +109,7 @@ function findBackends(
   const workloads = workloadIndex.get(id.namespace);
   if (workloads === undefined || Object.keys(matchLabels).length === 0) return [];
   return selectByLabels(workloads, { matchLabels })
-    .filter((workload) => SERVING_GROUPS.has(workload.id.group))
+    .filter((workload) => LONG_RUNNING_GROUPS.has(workload.id.group))
     .map((workload) => ({ id: workload.id, gate }));
 }
 
@@ -144,14 +144,16 @@ const POD_SETUP_ORIGIN = "structure:pod-setup";
  * of their namespace, which apply only to new pods, and the bindings of their ServiceAccount.
  */
 export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
-  const setup = SETUP_KINDS.flatMap((kind) => set.byKind.get(kind) ?? []).flatMap((object) => {
-    const { id } = object;
-    // Each object is indexed by what it applies to: a namespace, or the keys of ServiceAccounts.
-    const scopes = id.kind === "LimitRange" ? [id.namespace] : serviceAccountsOf(object, set);
-    return scopes.map((scope) => ({ scope, target: id }));
-  });
-  if (setup.length === 0) return [];
-  const byScope = groupBy(setup, ({ scope }) => scope);
+  const setupTargets = SETUP_KINDS.flatMap((kind) => set.byKind.get(kind) ?? []).flatMap(
+    (object) => {
+      const { id } = object;
+      // Each object is indexed by what it applies to: a namespace, or the keys of ServiceAccounts.
+      const scopes = id.kind === "LimitRange" ? [id.namespace] : serviceAccountsOf(object, set);
+      return scopes.map((scope) => ({ scope, target: id }));
+    },
+  );
+  if (setupTargets.length === 0) return [];
+  const byScope = groupBy(setupTargets, ({ scope }) => scope);
   return set.objects
     .filter(({ id }) => workloadFamilyOfKind(kindKey(id)) !== undefined)
     .flatMap((object) =>

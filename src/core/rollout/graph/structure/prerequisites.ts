@@ -52,14 +52,14 @@ const FINDERS_BY_KIND: ReadonlyMap<string, (object: GraphObject) => readonly Pre
   ]);
 
 function roleBindingPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
-  const role = textAt(body, "roleRef", "kind") ?? "";
-  const roleNamespace = role === "Role" ? id.namespace : "";
+  const roleKind = textAt(body, "roleRef", "kind") ?? "";
+  const roleNamespace = roleKind === "Role" ? id.namespace : "";
   const accounts = listAt(body, "subjects").filter(
     (subject) => textAt(subject, "kind") === "ServiceAccount",
   );
   return [
     prerequisite(
-      { group: RBAC, kind: role, namespace: roleNamespace },
+      { group: RBAC, kind: roleKind, namespace: roleNamespace },
       textAt(body, "roleRef", "name"),
     ),
     ...accounts.map((subject) => {

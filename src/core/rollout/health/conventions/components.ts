@@ -12,7 +12,7 @@ import {
   currentStateKeys,
   flagOf,
   isMistypedState,
-  MAIN_KEYS,
+  MAIN_STATE_KEYS,
   statusPath,
   unexpectedTypeSignal,
 } from "./fields.ts";
@@ -22,9 +22,9 @@ import { isUnhealthyWord, type Meaning, meaningOf, type Signal } from "./vocabul
  * Status fields about past or auxiliary work, such as backups, whose failure does not make the
  * object unhealthy.
  */
-const HISTORY_FIELD =
+const AUXILIARY_FIELD =
   /conditions|constraints|history|attempts|backup|events|jobs|revisions|runs|snapshot|transitions|upgrades/i;
-const FLAGS = ["ready", "healthy", "synced", "applied", "enforced"];
+const HEALTH_FLAGS = ["ready", "healthy", "synced", "applied", "enforced"];
 const EMPTY_VALUES: ReadonlySet<Json> = new Set([null, false, 0, ""]);
 
 /** A value such as `status.agent`, or an item of a list or map such as `status.nodes`. */
@@ -69,7 +69,7 @@ export function readComponents(groups: ComponentGroups, object: JsonObject): rea
 /** The components under each field of the status. */
 export function findComponentGroups(status: JsonObject): ComponentGroups {
   return currentStateKeys(status)
-    .filter((key) => !HISTORY_FIELD.test(key))
+    .filter((key) => !AUXILIARY_FIELD.test(key))
     .map((key) => {
       const value = status[key] ?? null;
       if (isJsonList(value)) return value.map((body, index) => ({ body, steps: [key, index] }));
@@ -82,20 +82,21 @@ export function findComponentGroups(status: JsonObject): ComponentGroups {
 
 function isMapOfComponents(value: JsonObject): boolean {
   return Object.entries(value).every(
-    ([key, member]) => isJsonObject(member) && !MAIN_KEYS.includes(key) && !FLAGS.includes(key),
+    ([key, member]) =>
+      isJsonObject(member) && !MAIN_STATE_KEYS.includes(key) && !HEALTH_FLAGS.includes(key),
   );
 }
 
 function readComponent({ body, steps }: Component, generation: number): readonly Signal[] {
   if (!isJsonObject(body) || body["enabled"] === false) return [];
   return Object.entries(body).flatMap(([key, value]) => {
-    if (MAIN_KEYS.includes(key) && isMistypedState(value)) {
+    if (MAIN_STATE_KEYS.includes(key) && isMistypedState(value)) {
       return [unexpectedTypeSignal(...steps, key)];
     }
     const meaning = meaningOfField(key, value, generation);
     if (meaning === undefined) return [];
     // Other values are left out, since some operators keep credentials in the status.
-    const isState = MAIN_KEYS.includes(key) && typeof value === "string";
+    const isState = MAIN_STATE_KEYS.includes(key) && typeof value === "string";
     const text = isState ? quoted(value) : (flagOf(value) ?? "set");
     return [{ meaning, message: `${statusPath(...steps, key)} is ${text}` }];
   });
@@ -103,8 +104,8 @@ function readComponent({ body, steps }: Component, generation: number): readonly
 
 /** What a component's field indicates, or `undefined` if it is not about health. */
 function meaningOfField(key: string, value: Json, generation: number): Meaning | undefined {
-  if (MAIN_KEYS.includes(key)) return meaningOfState(typeof value === "string" ? value : "");
-  if (FLAGS.includes(key)) return meaningOfFlag(key, flagOf(value));
+  if (MAIN_STATE_KEYS.includes(key)) return meaningOfState(typeof value === "string" ? value : "");
+  if (HEALTH_FLAGS.includes(key)) return meaningOfFlag(key, flagOf(value));
   // The generation may be that of another object, so a mismatch is only `unknown`.
   if (key === "observedGeneration") return value === generation ? undefined : "unknown";
   if (!isUnhealthyWord(key)) return undefined;

@@ -114,7 +114,7 @@ function readConditionList(parent: Json, kind: string): readonly Signal[] {
     if (UPDATE_NOTICE.test(type)) return [];
     const meaning = isTrue(rawCondition)
       ? meaningIfTrue(condition, context)
-      : meaningUnlessTrue(condition, context);
+      : meaningIfNotTrue(condition, context);
     return meaning === "unknown"
       ? []
       : [{ meaning, message: describeCondition(type, rawCondition) }];
@@ -155,7 +155,7 @@ function isStale({ type, reason }: Condition, { kind, isReady, isCompleted }: Co
   return isDone || (isCompleted && isTaskKind(kind));
 }
 
-function meaningUnlessTrue(condition: Condition, { isReady }: Context): Meaning {
+function meaningIfNotTrue(condition: Condition, { isReady }: Context): Meaning {
   const { type, status, reason } = condition;
   const isRequired = mustBeTrue(condition, isReady);
   if (isRequired || type === "Progressing") {

@@ -20,7 +20,7 @@ import {
   findStateFields,
   readErrors,
   readFlags,
-  readPartFlags,
+  readComponentFlags,
   readStates,
   statusPath,
   unexpectedTypeSignal,
@@ -38,10 +38,11 @@ export function assessByConventions(rollout: RolloutStatus): Verdict {
   const signals = readSignals(rollout);
   const failure = signals.find(({ meaning }) => meaning === "failed");
   if (failure !== undefined) return failed(withStatusMessage(failure.message, object));
-  const pending = signals.find(({ meaning }) => meaning === "waiting");
-  if (pending !== undefined) return waiting("NotReady", withStatusMessage(pending.message, object));
-  const unknown = signals.find(({ meaning }) => meaning === "unknown");
-  if (unknown !== undefined) return inconclusive(unknown.message, object);
+  const waitingSignal = signals.find(({ meaning }) => meaning === "waiting");
+  if (waitingSignal !== undefined)
+    return waiting("NotReady", withStatusMessage(waitingSignal.message, object));
+  const unknownSignal = signals.find(({ meaning }) => meaning === "unknown");
+  if (unknownSignal !== undefined) return inconclusive(unknownSignal.message, object);
   if (signals.length === 1 && mayBeFirstRun(objectAt(object, "status") ?? {})) {
     return inconclusive(
       "its status says only Running=True, which may mean that the operator is still working",
@@ -75,7 +76,7 @@ export function readSignals(rollout: RolloutStatus): readonly Signal[] {
   ];
   if (signals.length > 0 || isTaskKind(kind)) return signals;
   // If the object has no signal of its own, it is ready when all its components are.
-  const parts = [...components, ...readPartFlags(status, kind)];
+  const parts = [...components, ...readComponentFlags(status, kind)];
   return parts.every(({ meaning }) => meaning === "ready") ? parts : [];
 }
 
@@ -124,12 +125,12 @@ function suggestExpression(object: JsonObject): string {
 }
 
 /** Other names for `observedGeneration`. With any other prefix it may be the generation of another object. */
-const GENERATION =
+const OBSERVED_GENERATION_ALIAS =
   /^(?:last|(?:last|controller|operator|scheduler)Observed|(?:last)?(?:applied|processed|reconciled|successful|synced))Generation$/i;
-const NESTED_GENERATIONS = ["observed", "reconciled"];
+const NESTED_GENERATION_KEYS = ["observed", "reconciled"];
 
-const TARGET_VERSIONS = ["targetVersion", "desiredVersion"];
-const CURRENT_VERSIONS = ["currentVersion", "observedVersion", "version"];
+const TARGET_VERSION_KEYS = ["targetVersion", "desiredVersion"];
+const CURRENT_VERSION_KEYS = ["currentVersion", "observedVersion", "version"];
 
 /**
  * Signals for generation fields that lag behind the spec. They are skipped without a status
@@ -140,8 +141,8 @@ function readGenerations({ object, facts }: RolloutStatus): readonly Signal[] {
   const generation = numberAt(object, "metadata", "generation") ?? 0;
   const status = objectAt(object, "status") ?? {};
   const paths = Object.keys(status).flatMap((key) => {
-    if (/^generations?$/.test(key)) return NESTED_GENERATIONS.map((inner) => [key, inner]);
-    return GENERATION.test(key) ? [[key]] : [];
+    if (/^generations?$/.test(key)) return NESTED_GENERATION_KEYS.map((inner) => [key, inner]);
+    return OBSERVED_GENERATION_ALIAS.test(key) ? [[key]] : [];
   });
   return paths.flatMap((steps): Signal[] => {
     const value = valueAt(status, ...steps) ?? generation;
@@ -159,13 +160,13 @@ function readGenerations({ object, facts }: RolloutStatus): readonly Signal[] {
 }
 
 function readVersions({ object }: RolloutStatus): readonly Signal[] {
-  const target = TARGET_VERSIONS.find((key) => versionAt(object, key) !== "");
-  const current = CURRENT_VERSIONS.find((key) => versionAt(object, key) !== "");
-  if (target === undefined || current === undefined) return [];
+  const targetKey = TARGET_VERSION_KEYS.find((key) => versionAt(object, key) !== "");
+  const currentKey = CURRENT_VERSION_KEYS.find((key) => versionAt(object, key) !== "");
+  if (targetKey === undefined || currentKey === undefined) return [];
   // A target of 8.0 is met by 8.0.32 and by 8.0-alpine.
-  return `${versionAt(object, current)}.`.startsWith(`${versionAt(object, target)}.`)
+  return `${versionAt(object, currentKey)}.`.startsWith(`${versionAt(object, targetKey)}.`)
     ? []
-    : [{ meaning: "waiting", message: `status.${current} is not yet status.${target}` }];
+    : [{ meaning: "waiting", message: `status.${currentKey} is not yet status.${targetKey}` }];
 }
 
 function versionAt(object: JsonObject, key: string): string {

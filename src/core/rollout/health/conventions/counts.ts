@@ -11,13 +11,13 @@ import { hasReadyCondition } from "./conditions.ts";
 import { statusPath, unexpectedTypeSignal } from "./fields.ts";
 import { type Signal, wordSet, wordsOf } from "./vocabulary.ts";
 
-type Role = "unhealthy" | "updated" | "ready" | "total";
+type CountRole = "unhealthy" | "updated" | "ready" | "total";
 
 /**
  * The words that give a count its role. The first match wins: `updatedReadyReplicas` counts updated
  * replicas.
  */
-const ROLES: readonly (readonly [Role, ReadonlySet<string>])[] = [
+const ROLES: readonly (readonly [CountRole, ReadonlySet<string>])[] = [
   ["unhealthy", wordSet("degraded failed not offline unavailable unhealthy unready")],
   ["total", wordSet("desired expected matched total")],
   ["updated", wordSet("applied synced updated uptodate")],
@@ -32,7 +32,7 @@ const WORKER_WORDS = wordSet("agent broker component machine runner server shard
 /** A field such as `readyMachineCount`, whose role is `ready` and whose unit is `machine`. */
 interface Count {
   readonly key: string;
-  readonly role: Role;
+  readonly role: CountRole;
   readonly unit: string;
   readonly value: Json;
 }
@@ -46,7 +46,7 @@ export function readCounts({ object, facts }: RolloutStatus): readonly Signal[] 
     !countsIn(status).some(({ role, unit }) => role === "ready" && unit === "replica");
   const counts = isNoneReady ? { ...status, readyReplicas: 0 } : status;
   const unhealthy = hasReadyCondition(status) ? [] : readUnhealthyCounts(status);
-  return [...compareCounts(counts, [], declaredCount(object)), ...unhealthy];
+  return [...compareCounts(counts, [], specReplicasOf(object)), ...unhealthy];
 }
 
 /**
@@ -60,11 +60,11 @@ export function readCountsOfComponent(
 ): readonly Signal[] {
   const isNoneReady =
     part["updatedReplicas"] !== undefined && !countsIn(part).some(({ role }) => role === "ready");
-  const declared = steps.at(-1) === "cluster" ? declaredCount(object) : undefined;
-  return compareCounts(isNoneReady ? { readyReplicas: 0, ...part } : part, steps, declared);
+  const specReplicas = steps.at(-1) === "cluster" ? specReplicasOf(object) : undefined;
+  return compareCounts(isNoneReady ? { readyReplicas: 0, ...part } : part, steps, specReplicas);
 }
 
-function declaredCount(object: JsonObject): number | undefined {
+function specReplicasOf(object: JsonObject): number | undefined {
   return ["replicas", "instances", "replicaCount"]
     .map((key) => numberAt(object, "spec", key))
     .find((count) => count !== undefined);
@@ -73,7 +73,7 @@ function declaredCount(object: JsonObject): number | undefined {
 function compareCounts(
   parent: JsonObject,
   steps: readonly Step[],
-  declared: number | undefined,
+  specReplicas: number | undefined,
 ): readonly Signal[] {
   const counts = countsIn(parent);
   return counts.flatMap((count): Signal[] => {
@@ -85,12 +85,12 @@ function compareCounts(
       const meaning = /^([1-9]\d*)\/\1$/.test(value) ? "ready" : "waiting";
       return [{ meaning, message: `${path} is ${value}` }];
     }
-    const actual = amountOf(count);
+    const actual = workerCountOf(count);
     if (actual === undefined) return [];
     if (unit === "replica" && typeof (parent["replicas"] ?? 0) !== "number") {
       return [unexpectedTypeSignal(...steps, "replicas")];
     }
-    const expected = expectedCount(unit, counts, declared);
+    const expected = expectedCount(unit, counts, specReplicas);
     if (expected === undefined) return [];
     const message = `${path} is ${actual} of ${expected}`;
     if (actual < expected) return [{ meaning: "waiting", message }];
@@ -131,7 +131,7 @@ function isWorker(unit: string): boolean {
 }
 
 /** A count's value, or `undefined` if it does not count workers. An unreadable count is zero. */
-function amountOf({ key, unit, value }: Count): number | undefined {
+function workerCountOf({ key, unit, value }: Count): number | undefined {
   if (unit === "" ? key === "available" : !isWorker(unit)) return undefined;
   if (typeof value === "number") return value;
   // A non-number under a key such as `ready` or `podsReady` may be a boolean, so it is no count.
@@ -146,12 +146,12 @@ function amountOf({ key, unit, value }: Count): number | undefined {
 function expectedCount(
   unit: string,
   counts: readonly Count[],
-  declared: number | undefined,
+  specReplicas: number | undefined,
 ): number | undefined {
   const totals = counts.filter(({ role, value }) => role === "total" && typeof value === "number");
   const sameUnitTotals = totals.filter((each) => each.unit === unit);
   const replicaTotals = totals.filter((each) => isReplica(unit) && isReplica(each.unit));
-  const requested = isReplica(unit) ? declared : undefined;
+  const requested = isReplica(unit) ? specReplicas : undefined;
   const expected = (sameUnitTotals.length > 0 ? sameUnitTotals : replicaTotals).reduce(
     (highest, { value }) => Math.max(highest, Number(value)),
     requested ?? 0,

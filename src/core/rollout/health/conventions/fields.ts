@@ -22,14 +22,14 @@ import {
 } from "./vocabulary.ts";
 
 /** The status keys that usually hold the state of the whole object. */
-export const MAIN_KEYS = ["phase", "stage", "state", "status", "health", "healthStatus"];
+export const MAIN_STATE_KEYS = ["phase", "stage", "state", "status", "health", "healthStatus"];
 /** Further keys that hold a state, such as `updateStatus` or `currentState`. */
-const OTHER_KEY = /(?:Phase|State|Status|Health|_state|_status|^condition|^outcome|^result)$/;
+const OTHER_STATE_KEY = /(?:Phase|State|Status|Health|_state|_status|^condition|^outcome|^result)$/;
 /**
  * Fields about past or desired state. The last operation, reconciliation, sync or error still
  * counts as current.
  */
-const NOT_CURRENT = /^(?:last(?!Operation|Reconcil|Sync|Error)|prev|desired|target)/;
+const PAST_OR_DESIRED_KEY = /^(?:last(?!Operation|Reconcil|Sync|Error)|prev|desired|target)/;
 
 const ERROR_KEYS = ["error", "errorMessage", "failureReason", "failureMessage"];
 /**
@@ -49,7 +49,7 @@ interface StateField {
 }
 
 export function currentStateKeys(parent: JsonObject): readonly string[] {
-  return Object.keys(parent).filter((key) => !NOT_CURRENT.test(key));
+  return Object.keys(parent).filter((key) => !PAST_OR_DESIRED_KEY.test(key));
 }
 
 export function statusPath(...steps: readonly Step[]): string {
@@ -58,8 +58,8 @@ export function statusPath(...steps: readonly Step[]): string {
 
 function statePaths(status: JsonObject): readonly (readonly string[])[] {
   return currentStateKeys(status)
-    .filter((key) => MAIN_KEYS.includes(key) || OTHER_KEY.test(key))
-    .flatMap((key) => [[key], ...MAIN_KEYS.map((inner) => [key, inner])]);
+    .filter((key) => MAIN_STATE_KEYS.includes(key) || OTHER_STATE_KEY.test(key))
+    .flatMap((key) => [[key], ...MAIN_STATE_KEYS.map((inner) => [key, inner])]);
 }
 
 /**
@@ -71,7 +71,7 @@ export function isMistypedState(value: Json | undefined): boolean {
   return (
     isJsonObject(value) &&
     currentStateKeys(value).some(
-      (key) => !MAIN_KEYS.includes(key) && isUnhealthyWord(textAt(value, key) ?? ""),
+      (key) => !MAIN_STATE_KEYS.includes(key) && isUnhealthyWord(textAt(value, key) ?? ""),
     )
   );
 }
@@ -84,7 +84,7 @@ export function findStateFields(
     .map((steps) => ({
       path: statusPath(...steps),
       text: textAt(status, ...steps) ?? "",
-      isMain: steps.every((step) => MAIN_KEYS.includes(step)),
+      isMain: steps.every((step) => MAIN_STATE_KEYS.includes(step)),
     }))
     .filter(({ text }) => text !== "");
 }
@@ -154,9 +154,9 @@ export function unexpectedTypeSignal(...steps: readonly Step[]): Signal {
 }
 
 /** Flags that must be true even if the condition `Ready` is. */
-const REQUIRED = /^(?:ready|isReady|readyToUse|available|healthy|synced|applied|valid)$/;
+const REQUIRED_FLAG = /^(?:ready|isReady|readyToUse|available|healthy|synced|applied|valid)$/;
 /** Flags that may be false, as they are for an idle object. */
-const OPTIONAL = /^(?:is)?(?:active|running)$/i;
+const OPTIONAL_FLAG = /^(?:is)?(?:active|running)$/i;
 /** Flags that repeat a setting, or may be true of an object that has failed or not started. */
 const NEUTRAL_FLAG = /(?:^configured|enabled|finished|idle|open|updated|upgraded)$/i;
 
@@ -172,7 +172,7 @@ export function readFlags(status: JsonObject, kind: string): readonly Signal[] {
 }
 
 /** Flags about a part, such as `serverReady`. A false one may belong to a feature that is not in use. */
-export function readPartFlags(status: JsonObject, kind: string): readonly Signal[] {
+export function readComponentFlags(status: JsonObject, kind: string): readonly Signal[] {
   return currentStateKeys(status).flatMap((key): Signal[] => {
     const flag = flagOf(status[key]);
     if (flag === undefined || NEUTRAL_FLAG.test(key) || meaningOf(key, kind) !== "ready") return [];
@@ -190,14 +190,15 @@ export function flagOf(value: Json | undefined): boolean | undefined {
 
 function meaningIfTrue(key: string, kind: string): Meaning {
   if (isBusyFlag(key)) return "waiting";
-  if (OPTIONAL.test(key)) return meaningOf(key, kind);
+  if (OPTIONAL_FLAG.test(key)) return meaningOf(key, kind);
   return key === "readyToUse" || isHealthyFlag(key, kind) ? "ready" : "unknown";
 }
 
 function meaningIfFalse(key: string, kind: string, isReady: boolean): Meaning {
-  const isStep =
-    /^(?:configured|initialized)$/.test(key) || (isHealthyFlag(key, kind) && !OPTIONAL.test(key));
-  return REQUIRED.test(key) || (isStep && !isReady) ? "waiting" : "unknown";
+  const isNeededForReadiness =
+    /^(?:configured|initialized)$/.test(key) ||
+    (isHealthyFlag(key, kind) && !OPTIONAL_FLAG.test(key));
+  return REQUIRED_FLAG.test(key) || (isNeededForReadiness && !isReady) ? "waiting" : "unknown";
 }
 
 function isHealthyFlag(key: string, kind: string): boolean {

@@ -136,9 +136,9 @@ function isBusy(words: readonly string[]): boolean {
  */
 export function isIntermediateStep(text: string, kind: string): boolean {
   const name = kind.toLowerCase();
-  const others = wordsOf(text).filter((word) => !name.includes(word.replace(/s$/, "")));
-  if (isTaskKind(kind)) return others.filter((word) => !TASK_WORDS.has(word)).length > 1;
-  return !isRecordKind(kind) && others.some((word) => PREREQUISITE_WORDS.has(word));
+  const wordsNotInKind = wordsOf(text).filter((word) => !name.includes(word.replace(/s$/, "")));
+  if (isTaskKind(kind)) return wordsNotInKind.filter((word) => !TASK_WORDS.has(word)).length > 1;
+  return !isRecordKind(kind) && wordsNotInKind.some((word) => PREREQUISITE_WORDS.has(word));
 }
 
 /** Words that do not count as naming a step of a task. */

@@ -13,7 +13,10 @@ const LOCATIONS: KubeconfigLocations = {
 };
 
 /** Formats the chosen credentials as `in-cluster` or `<files> [@ <context>]`. */
-function brief(cluster: Partial<ClusterConfig>, locations: Partial<KubeconfigLocations>): string {
+function formatChosenCredentials(
+  cluster: Partial<ClusterConfig>,
+  locations: Partial<KubeconfigLocations>,
+): string {
   const chosen = chooseCredentials(
     {
       name: "demo",
@@ -62,5 +65,5 @@ test.each<{
     expected: "/home/ada/.lockstep/kubeconfig",
   },
 ])("$title → $expected", ({ cluster, locations = {}, expected }) => {
-  expect(brief(cluster, locations)).toBe(expected);
+  expect(formatChosenCredentials(cluster, locations)).toBe(expected);
 });

@@ -14,7 +14,7 @@ test("parses the groups, ordered versions and subresources of an aggregated docu
     scope: "Namespaced",
     subresources: [{ subresource: "scale" }, { subresource: "status" }],
   };
-  const scales = {
+  const autoscalers = {
     resource: "horizontalpodautoscalers",
     responseKind: { kind: "HorizontalPodAutoscaler" },
     scope: "Namespaced",
@@ -26,13 +26,13 @@ test("parses the groups, ordered versions and subresources of an aggregated docu
       {
         metadata: { name: "autoscaling" },
         versions: [
-          { version: "v2", resources: [scales] },
-          { version: "v1", resources: [scales] },
+          { version: "v2", resources: [autoscalers] },
+          { version: "v1", resources: [autoscalers] },
         ],
       },
     ],
   });
-  expect(kinds?.map(brief)).toEqual([
+  expect(kinds?.map(formatDiscoveredKind)).toEqual([
     "apps/v1 Deployment deployments namespaced status",
     "autoscaling/v2 HorizontalPodAutoscaler horizontalpodautoscalers namespaced",
     "autoscaling/v1 HorizontalPodAutoscaler horizontalpodautoscalers namespaced",
@@ -54,10 +54,9 @@ test("finds the status subresource among the entries of a resource list", () => 
     { name: "nodes/status", kind: "Node", namespaced: false },
     { name: "secrets", kind: "Secret", namespaced: true },
   ];
-  expect(parseResourceList({ resources }, { group: "", version: "v1" }).map(brief)).toEqual([
-    "v1 Node nodes cluster status",
-    "v1 Secret secrets namespaced",
-  ]);
+  expect(
+    parseResourceList({ resources }, { group: "", version: "v1" }).map(formatDiscoveredKind),
+  ).toEqual(["v1 Node nodes cluster status", "v1 Secret secrets namespaced"]);
 });
 
 test("puts the preferred version of a group first", () => {
@@ -71,7 +70,7 @@ test("puts the preferred version of a group first", () => {
 });
 
 /** Formats a kind as `apiVersion kind plural scope [status]`. */
-function brief(kind: DiscoveredKind): string {
+function formatDiscoveredKind(kind: DiscoveredKind): string {
   return [
     kind.group === "" ? kind.version : `${kind.group}/${kind.version}`,
     kind.kind,

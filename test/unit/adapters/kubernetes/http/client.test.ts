@@ -23,13 +23,13 @@ describe("ApiClient", () => {
     );
     expect((await api.client.send(GET)).status).toBe(401);
     // `loads` counts how often the credentials were loaded.
-    expect([api.requests.length, api.loads()]).toEqual([2, 2]);
+    expect([api.requests.length, api.credentialLoadCount()]).toEqual([2, 2]);
   });
 
   test("concurrent requests share one load of the credentials", async () => {
     const api = await startScriptedApi((_, response) => sendJson(response, { body: {} }));
     await Promise.all(Array.from({ length: 20 }, async () => api.client.send(GET)));
-    expect(api.loads()).toBe(1);
+    expect(api.credentialLoadCount()).toBe(1);
   });
 
   test.each([
@@ -54,8 +54,8 @@ describe("ApiClient", () => {
       const api = await startScriptedApi((_, response) => {
         sendJson(response, { status, body: {}, headers });
       });
-      const answer = await api.client.send(WRITE);
-      expect([answer.status, answer.retryAfterMs, api.requests.length]).toEqual([
+      const apiResponse = await api.client.send(WRITE);
+      expect([apiResponse.status, apiResponse.retryAfterMs, api.requests.length]).toEqual([
         status,
         retryAfter === undefined ? undefined : Number(retryAfter) * 1_000,
         requests,

@@ -8,10 +8,10 @@ test("parses the same values wherever the stream is split", () => {
     fc.property(
       fc.array(fc.record({ type: fc.string({ unit: "grapheme" }), count: fc.integer() })),
       fc.array(fc.nat({ max: 400 })),
-      (values, cuts) => {
+      (values, splitOffsets) => {
         const bytes = Buffer.from(values.map((value) => `${JSON.stringify(value)}\n`).join(""));
         const lines = new JsonLines();
-        expect(chunksOf(bytes, cuts).flatMap((chunk) => lines.push(chunk))).toEqual(values);
+        expect(chunksOf(bytes, splitOffsets).flatMap((chunk) => lines.push(chunk))).toEqual(values);
       },
     ),
   );
@@ -38,10 +38,10 @@ test("a line that is not JSON is a connection error, not an internal error", () 
   );
 });
 
-function chunksOf(bytes: Buffer, cuts: readonly number[]): readonly Buffer[] {
+function chunksOf(bytes: Buffer, splitOffsets: readonly number[]): readonly Buffer[] {
   const offsets = [
     0,
-    ...cuts.map((cut) => cut % (bytes.length + 1)).toSorted((a, b) => a - b),
+    ...splitOffsets.map((cut) => cut % (bytes.length + 1)).toSorted((a, b) => a - b),
     bytes.length,
   ];
   return offsets.map((offset, index) => bytes.subarray(offset, offsets[index + 1] ?? bytes.length));

@@ -46,7 +46,7 @@ test.each(CRASH_POINTS)(
       fake = await restartAgent(fake);
       await publishObserved(fake, ...drifts);
       // Closing after a restart counts towards the rate limit, so the next pull request is delayed.
-      await fake.clock.pass(20 * REPORT_INTERVAL_MS);
+      await fake.clock.advance(20 * REPORT_INTERVAL_MS);
       await publishObserved(fake, ...drifts);
       const open = fake.forge.pulls.filter(({ state }) => state === "open");
       expect(open).toHaveLength(drifts.length);
@@ -78,14 +78,14 @@ describe("a pull request whose creation was not confirmed", () => {
     fake.forge.onRequest = () => undefined;
     fake.forge.editPullRequest(1, { state: "closed" });
     const restarted = await resume(fake);
-    await restarted.clock.pass(REPORT_INTERVAL_MS);
+    await restarted.clock.advance(REPORT_INTERVAL_MS);
     await restarted.stack.pullRequests.settle();
     expect(restarted.stack.pullRequests.pullRequestState.proposals).toMatchObject([
       { pullRequest: 1, isDeclined: true },
     ]);
     expect(restarted.forge.pulls).toHaveLength(1);
     await publishReverted(restarted, "3");
-    await restarted.clock.pass(REPORT_INTERVAL_MS);
+    await restarted.clock.advance(REPORT_INTERVAL_MS);
     await restarted.stack.pullRequests.settle();
     expect(restarted.forge.pulls).toHaveLength(2);
   });
@@ -94,7 +94,7 @@ describe("a pull request whose creation was not confirmed", () => {
     const fake = await openProposalStack();
     await publishReverted(fake, "2");
     fake.forge.editPullRequest(1, { state: "closed" });
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     fake.forge.onRequest = (name) => {
       if (name === "create") throw new ForgeError("unreachable", "killed");
@@ -117,12 +117,12 @@ test("after a crash that follows the agent closing its pull request, recurring d
     if (name === "comment") throw new ForgeError("unreachable", "killed");
   };
   await publishObserved(fake);
-  await fake.clock.pass(REPORT_INTERVAL_MS);
+  await fake.clock.advance(REPORT_INTERVAL_MS);
   await fake.stack.pullRequests.settle();
   expect(fake.forge.writes.at(-1)).toBe("close 1");
   fake.stack.pullRequests.stop();
   fake.forge.onRequest = () => undefined;
-  const restarted = openFakeStack({ config: PROPOSAL_CONFIG, like: fake });
+  const restarted = openFakeStack({ config: PROPOSAL_CONFIG, reuseFrom: fake });
   await restarted.stack.restore();
   await publishObserved(restarted, proposedDrift("x"));
   expect(restarted.stack.pullRequests.pullRequestState.proposals).toMatchObject([

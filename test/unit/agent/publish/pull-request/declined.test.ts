@@ -25,7 +25,7 @@ async function openDeclined(): Promise<FakeStack> {
 /** Closes or reopens the pull request as a user, and lets the agent notice. */
 async function setPullRequestState(fake: FakeStack, state: "open" | "closed"): Promise<void> {
   fake.forge.editPullRequest(1, { state });
-  await fake.clock.pass(REPORT_INTERVAL_MS);
+  await fake.clock.advance(REPORT_INTERVAL_MS);
   await fake.stack.pullRequests.settle();
   await pass(fake);
 }

@@ -23,7 +23,7 @@ describe("forge errors", () => {
     expect(fake.forge.requestCount).toBe(requestCount);
     expect(fake.stack.errors.get("forge")?.code).toBe("unreachable");
     fake.forge.error = undefined;
-    await fake.clock.pass(RETRY_MS);
+    await fake.clock.advance(RETRY_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.pulls).toHaveLength(1);
     expect(fake.stack.errors.has("forge")).toBe(false);
@@ -35,7 +35,7 @@ describe("forge errors", () => {
     fake.forge.error = new ForgeError("rate-limited", "slow down", { retryAtMs });
     await publishObserved(fake, proposedDrift("x"));
     const { requestCount } = fake.forge;
-    await fake.clock.pass(9 * RETRY_MS);
+    await fake.clock.advance(9 * RETRY_MS);
     expect(fake.forge.requestCount).toBe(requestCount);
   });
 
@@ -46,7 +46,7 @@ describe("forge errors", () => {
     if (branchTip !== undefined) {
       fake.forge.branchTip = { ...branchTip, commit: "foreign-commit", isOurs: false };
     }
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
     expect(fake.forge.writes).toHaveLength(2);
     expect(fake.stack.errors.get("forge")?.message).toMatch(
@@ -57,13 +57,13 @@ describe("forge errors", () => {
   test("after reports.author changes, only a commit that we recorded as ours is overwritten", async () => {
     const fake = await openProposalStack();
     await publishObserved(fake, proposedDrift("x"));
-    await fake.clock.pass(2_000);
+    await fake.clock.advance(2_000);
     await pass(fake);
     const { branchTip } = fake.forge;
     if (branchTip !== undefined) fake.forge.branchTip = { ...branchTip, isOurs: false };
     const restarted = await restartAgent(fake);
     await publishObserved(restarted, proposedDrift("x", { live: "3" }));
-    await restarted.clock.pass(REPORT_INTERVAL_MS);
+    await restarted.clock.advance(REPORT_INTERVAL_MS);
     await restarted.stack.pullRequests.settle();
     expect(restarted.stack.errors.list().length).toBe(0);
     const rebuiltTip = restarted.forge.branchTip;
@@ -71,7 +71,7 @@ describe("forge errors", () => {
     if (rebuiltTip !== undefined) {
       restarted.forge.branchTip = { ...rebuiltTip, commit: "foreign-commit", isOurs: false };
     }
-    await restarted.clock.pass(REPORT_INTERVAL_MS);
+    await restarted.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(restarted, proposedDrift("x", { live: "4" }));
     expect(restarted.stack.errors.get("forge")?.message).toMatch(
       /branch lockstep\S+ has commits that Lockstep did not push/,
@@ -86,7 +86,7 @@ describe("forge errors", () => {
       fake.forge.branchTip = { ...branchTip, commit: "foreign-commit", isOurs: false };
     }
     fake.forge.editPullRequest(1, { state: "merged" });
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
     await pass(fake);
     expect(fake.stack.errors.has("forge")).toBe(true);

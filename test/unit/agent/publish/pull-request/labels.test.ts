@@ -31,7 +31,7 @@ test("a failure to label is reported with the pull request's number, and retried
   expect(fake.stack.errors.get("forge")?.message).toMatch(/may not label pull request 1$/);
   expect(fake.stack.pullRequests.pullRequestState.pullRequest?.number).toBe(1);
   fake.forge.onRequest = () => undefined;
-  await fake.clock.pass(REPORT_INTERVAL_MS);
+  await fake.clock.advance(REPORT_INTERVAL_MS);
   await fake.stack.pullRequests.settle();
   expect(fake.forge.labels).toEqual(["drift"]);
   expect(fake.stack.errors.has("forge")).toBe(false);
@@ -41,7 +41,7 @@ test("a lasting failure to label does not change the rate of updates", async () 
   const fake = await openUnlabelled();
   for (let live = 3; live < 20; live += 1) {
     await publishObserved(fake, proposedDrift("x", { live: String(live) }));
-    await fake.clock.pass(RETRY_MS);
+    await fake.clock.advance(RETRY_MS);
     await fake.stack.pullRequests.settle();
   }
   const pushes = fake.forge.writes.filter((each) => each.startsWith("push"));
@@ -52,7 +52,7 @@ test("after a crash before labelling, the labels are added once", async () => {
   const fake = await openUnlabelled();
   const restarted = await restartAgent(fake);
   expect(restarted.forge.labels).toEqual(["drift"]);
-  await restarted.clock.pass(2_000);
+  await restarted.clock.advance(2_000);
   await pass(restarted);
   await restartAgent(restarted);
   expect(restarted.forge.labels).toEqual(["drift"]);
@@ -69,7 +69,7 @@ test("labels are not added again after the state is lost, because a user may hav
       notes: EMPTY_PULL_REQUEST_RECORD,
     }),
   );
-  await fake.clock.pass(2 * REPORT_INTERVAL_MS);
+  await fake.clock.advance(2 * REPORT_INTERVAL_MS);
   await publishReverted(fake, "3");
   expect(fake.forge.writes.at(-1)).toMatch(/^update 1/);
   expect(fake.forge.labels).toEqual([]);

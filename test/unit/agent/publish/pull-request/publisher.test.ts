@@ -36,7 +36,7 @@ describe("the drift pull request", () => {
       await publishObserved(fake, proposedDrift("x", { live: String(live) }));
     }
     expect(fake.forge.writes).toHaveLength(2);
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.writes.slice(2)).toEqual([
       "push a.yaml",
@@ -49,11 +49,11 @@ describe("the drift pull request", () => {
     const fake = await openProposalStack();
     await publishObserved(fake, proposedDrift("x"));
     await publishObserved(fake);
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.writes.slice(2)).toEqual(["close 1", "comment 1"]);
     expect(fake.stack.pullRequests.pullRequestState.pullRequest).toBeUndefined();
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x"));
     expect(fake.forge.writes.slice(4)).toEqual(
       ["push a.yaml", "create 2: Adopt 1 change made in demo into stack shop"].slice(1),
@@ -64,13 +64,13 @@ describe("the drift pull request", () => {
     const fake = await openProposalStack();
     await publishObserved(fake, proposedDrift("x"));
     fake.forge.editPullRequest(1, { state: "closed" });
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     await publishObserved(fake, proposedDrift("x"));
-    await fake.clock.pass(3 * REPORT_INTERVAL_MS);
+    await fake.clock.advance(3 * REPORT_INTERVAL_MS);
     expect(fake.forge.pulls).toHaveLength(1);
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.pulls).toHaveLength(2);
   });
@@ -83,14 +83,14 @@ describe("the drift pull request", () => {
     });
     await fake.stack.pullRequests.settle();
     fake.forge.editPullRequest(1, { state: "closed" });
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
-    await fake.clock.pass(2_000);
+    await fake.clock.advance(2_000);
     await pass(fake);
     // The key `offers` of the state ConfigMap holds the proposals.
     const text = fake.stack.state.current?.content.offers ?? "";
     expect(parseProposals(text).proposals).toMatchObject([{ isDeclined: true, pullRequest: 1 }]);
-    const restarted = openFakeStack({ config: PROPOSAL_CONFIG, like: fake });
+    const restarted = openFakeStack({ config: PROPOSAL_CONFIG, reuseFrom: fake });
     await pass(restarted);
     expect(restarted.stack.pullRequests.pullRequestState.proposals).toMatchObject([
       { isDeclined: true },
@@ -104,7 +104,7 @@ describe("the drift pull request", () => {
     fake.forge.editPullRequest(1, { state: "merged" });
     await pass(fake);
     await publishObserved(fake);
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.writes).toHaveLength(2);
     expect(fake.stack.pullRequests.pullRequestState.proposals).toEqual([]);
@@ -115,7 +115,7 @@ describe("the drift pull request", () => {
     await publishObserved(fake, proposedDrift("x"));
     fake.source.commit({ "a.yaml": configMapText("a", "7") });
     await pass(fake);
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.writes.slice(2)).toEqual(["close 1", "comment 1"]);
   });
@@ -126,7 +126,7 @@ describe("the drift pull request", () => {
     const tip = fake.source.commit({ "a.yaml": configMapText("a", "1"), "b.txt": "new" });
     await pass(fake);
     await publishObserved(fake, proposedDrift("x"));
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.branchTip?.base).toBe(tip);
     expect(fake.forge.writes.slice(2)).toEqual(["push a.yaml"]);
@@ -143,7 +143,7 @@ describe("the drift pull request", () => {
     await publishObserved(fake, proposedDrift("x"));
     expect(fake.forge.writes).toEqual([]);
     await pass(fake);
-    await fake.clock.pass(2_000);
+    await fake.clock.advance(2_000);
     await fake.stack.pullRequests.settle();
     expect([fake.forge.pulls, fake.stack.errors.list().length]).toEqual([[], 0]);
   });
@@ -154,13 +154,13 @@ describe("the drift pull request", () => {
       const fake = await openProposalStack();
       await publishObserved(fake, proposedDrift("x"));
       fake.forge.editPullRequest(1, { title: `${draftPrefix}${fake.forge.pulls[0]?.title ?? ""}` });
-      await fake.clock.pass(REPORT_INTERVAL_MS);
+      await fake.clock.advance(REPORT_INTERVAL_MS);
       await publishObserved(
         fake,
         proposedDrift("x"),
         proposedDrift("y", { path: "/data/y", class: "added", live: "5" }),
       );
-      await fake.clock.pass(REPORT_INTERVAL_MS);
+      await fake.clock.advance(REPORT_INTERVAL_MS);
       await fake.stack.pullRequests.settle();
       expect(fake.forge.pulls.map(({ title }) => title)).toEqual([
         `${draftPrefix}Adopt 2 changes made in demo into stack shop`,
@@ -203,7 +203,7 @@ describe("the drift pull request", () => {
       });
     };
     await publishObserved(fake, proposedDrift("x"));
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "3"));
     expect(fake.forge.pulls).toHaveLength(1);
@@ -214,7 +214,7 @@ describe("the drift pull request", () => {
     const { requestCount } = fake.forge;
     for (let time = 0; time < 5; time += 1) {
       await publishObserved(fake);
-      await fake.clock.pass(REPORT_INTERVAL_MS);
+      await fake.clock.advance(REPORT_INTERVAL_MS);
     }
     expect(fake.forge.requestCount).toBe(requestCount);
   });

@@ -21,11 +21,11 @@ describe("the rate limit of pull requests", () => {
     for (let live = 2; live < 22; live += 1) {
       fake.stack.pullRequests.refresh();
       await publishObserved(fake, proposedDrift("x", { live: String(live) }));
-      await fake.clock.pass(10_000);
+      await fake.clock.advance(10_000);
     }
     await fake.stack.pullRequests.settle();
     expect(fake.forge.writes).toHaveLength(2);
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "21"));
     expect(fake.forge.writes).toHaveLength(4);
@@ -41,7 +41,7 @@ describe("the rate limit of pull requests", () => {
       });
       expect(fake.forge.pulls.length).toBeLessThanOrEqual(10);
       await publishObserved(fake, proposedDrift("x"));
-      await fake.clock.pass(100 * REPORT_INTERVAL_MS);
+      await fake.clock.advance(100 * REPORT_INTERVAL_MS);
       await fake.stack.pullRequests.settle();
       // `offered` is the number of proposed changes.
       expect(fake.stack.pullRequests.pullRequestState.pullRequest).toMatchObject({ offered: 1 });
@@ -53,15 +53,15 @@ test("drift that comes and goes twenty times, with a restart each time, opens at
   let fake = await openProposalStack();
   for (let round = 0; round < 20; round += 1) {
     await publishObserved(fake, proposedDrift("x"));
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     fake = await restartAgent(fake);
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
   }
   expect(fake.forge.pulls.length).toBeLessThanOrEqual(6);
   await publishObserved(fake, proposedDrift("x"));
-  await fake.clock.pass(40 * REPORT_INTERVAL_MS);
+  await fake.clock.advance(40 * REPORT_INTERVAL_MS);
   await fake.stack.pullRequests.settle();
   expect(fake.stack.pullRequests.pullRequestState.pullRequest).toMatchObject({ offered: 1 });
 });
@@ -72,7 +72,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     const declined = proposedDrift("y", { path: "/data/y", class: "added", desired: undefined });
     await publishObserved(fake, declined);
     fake.forge.editPullRequest(1, { state: "closed" });
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.stack.pullRequests.pullRequestState.proposals).toMatchObject([
       { isDeclined: true },
@@ -82,7 +82,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     });
     expect(fake.forge.pulls.length).toBeLessThanOrEqual(1 + 10);
     fake.forge.editPullRequest(1, { state: "open" });
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.stack.pullRequests.pullRequestState.proposals).toMatchObject([
       { isDeclined: false },
@@ -122,7 +122,7 @@ async function simulateFlappingDrift(
 ): Promise<void> {
   for (let round = 0; round < 288; round += 1) {
     await publish(round % 2 === 0 ? [proposedDrift("x")] : []);
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
   }
 }
@@ -150,7 +150,7 @@ test("drift whose Git value has since changed causes no more forge reads, althou
   const { requestCount } = fake.forge;
   for (let round = 0; round < 5; round += 1) {
     await publishObserved(fake, outdatedDrift);
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
   }
   expect(fake.forge.requestCount).toBe(requestCount);
   await publishObserved(
@@ -167,12 +167,12 @@ describe("after another process takes the Lease", () => {
     await publishObserved(fake, proposedDrift("x"));
     const { requestCount } = fake.forge;
     expireLease(fake.stack);
-    await fake.clock.pass(10 * REPORT_INTERVAL_MS);
+    await fake.clock.advance(10 * REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     fake.stack.commitStatuses.publish();
     expect(fake.forge.requestCount).toBe(requestCount);
     setLeader(fake.stack, true);
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.requestCount).toBeGreaterThan(requestCount);
   });
@@ -184,7 +184,7 @@ describe("after another process takes the Lease", () => {
       checkedKeys: new Set(),
     });
     await fake.stack.pullRequests.settle();
-    await fake.clock.pass(2_000);
+    await fake.clock.advance(2_000);
     await pass(fake);
     // The key `offers` of the state ConfigMap holds the proposals.
     await fake.stack.state.write(() => ({ offers: "" }));

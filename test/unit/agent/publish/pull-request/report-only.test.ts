@@ -14,7 +14,7 @@ import { proposedDrift } from "../../../../support/documents/proposal-builder.ts
 const WITH_PASSWORD = "https://anna:hunter2@db.example/";
 
 async function poll(fake: FakeStack): Promise<void> {
-  await fake.clock.pass(REPORT_INTERVAL_MS);
+  await fake.clock.advance(REPORT_INTERVAL_MS);
   await fake.stack.pullRequests.settle();
 }
 

@@ -16,7 +16,7 @@ async function openRetargeted(): Promise<FakeStack> {
   const fake = await openProposalStack();
   await publishObserved(fake, proposedDrift("x"));
   fake.forge.editPullRequest(1, { base: "release" });
-  await fake.clock.pass(REPORT_INTERVAL_MS);
+  await fake.clock.advance(REPORT_INTERVAL_MS);
   await fake.stack.pullRequests.settle();
   return fake;
 }
@@ -25,9 +25,9 @@ describe("a pull request that a user retargeted to another branch", () => {
   test("is left unchanged, no second one is opened, and the status reports it", async () => {
     const fake = await openRetargeted();
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake);
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.writes).toEqual(OPENED);
     await publishObserved(fake, proposedDrift("x"));
@@ -43,7 +43,7 @@ describe("a pull request that a user retargeted to another branch", () => {
     const fake = await openRetargeted();
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
     fake.forge.editPullRequest(1, { base: "main" });
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "3"));
     expect(fake.stack.pullRequests.pullRequestState.pullRequest).toEqual({
@@ -59,16 +59,16 @@ describe("a pull request that a user retargeted to another branch", () => {
     async (state) => {
       const fake = await openRetargeted();
       fake.forge.editPullRequest(1, { state });
-      await fake.clock.pass(REPORT_INTERVAL_MS);
+      await fake.clock.advance(REPORT_INTERVAL_MS);
       await publishObserved(fake, proposedDrift("x"));
-      await fake.clock.pass(REPORT_INTERVAL_MS);
+      await fake.clock.advance(REPORT_INTERVAL_MS);
       await fake.stack.pullRequests.settle();
       expect(fake.forge.writes).toEqual(OPENED);
       expect(fake.stack.pullRequests.pullRequestState.proposals).toMatchObject([
         { isDeclined: true },
       ]);
       await publishObserved(fake, proposedDrift("x", { live: "3" }));
-      await fake.clock.pass(REPORT_INTERVAL_MS);
+      await fake.clock.advance(REPORT_INTERVAL_MS);
       await fake.stack.pullRequests.settle();
       expect(fake.forge.pulls).toMatchObject([{ state }, { state: "open", base: "main" }]);
     },

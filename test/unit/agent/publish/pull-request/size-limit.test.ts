@@ -81,11 +81,11 @@ describe("more drift than fits in one pull request", () => {
     const { offered: count = 0 } = fake.stack.pullRequests.pullRequestState.pullRequest ?? {};
     expect(count).toBeGreaterThan(40);
     fake.forge.editPullRequest(1, { state: "closed" });
-    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
     await pass(fake);
     const restarted = await restartAgent(fake);
-    await restarted.clock.pass(REPORT_INTERVAL_MS);
+    await restarted.clock.advance(REPORT_INTERVAL_MS);
     await publishAllReverted(restarted, drifts);
     const declined = restarted.stack.pullRequests.pullRequestState.proposals.filter(
       ({ isDeclined }) => isDeclined,

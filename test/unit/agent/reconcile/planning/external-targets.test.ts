@@ -12,33 +12,33 @@ describe("polling of external targets", () => {
   test("a target that holds a write is polled once per interval, and its gate opens at the next poll", async () => {
     const fake = openHeld(["cloud"]);
     runFakeStack(fake);
-    await fake.clock.pass(10 * POLL_MS + 1_000);
+    await fake.clock.advance(10 * POLL_MS + 1_000);
     expect(fake.external.queriedSecrets).toHaveLength(11);
     expect(kibanas(fake)).toEqual([]);
     fake.external.setVersion("9.1.0");
-    await fake.clock.pass(POLL_MS);
+    await fake.clock.advance(POLL_MS);
     expect(kibanas(fake)).toEqual(["kb-cloud"]);
   });
 
   test("a pass runs only when a result changes", async () => {
     const fake = openHeld(["cloud"]);
     const running = runFakeStack(fake);
-    await fake.clock.pass(1_000);
-    const before = running.passes();
-    await fake.clock.pass(5 * POLL_MS);
-    expect(running.passes()).toBe(before);
+    await fake.clock.advance(1_000);
+    const before = running.passCount();
+    await fake.clock.advance(5 * POLL_MS);
+    expect(running.passCount()).toBe(before);
     fake.external.setVersion("8.19.2");
-    await fake.clock.pass(POLL_MS);
-    expect(running.passes()).toBeGreaterThan(before);
+    await fake.clock.advance(POLL_MS);
+    expect(running.passCount()).toBeGreaterThan(before);
   });
 
   test("a target that holds nothing is no longer polled", async () => {
     const fake = openHeld(["cloud"]);
     runFakeStack(fake);
     fake.external.setVersion("9.1.0");
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     const reads = fake.cluster.requests.filter((line) => line.endsWith("Secret/shop/cloud")).length;
-    await fake.clock.pass(100 * POLL_MS);
+    await fake.clock.advance(100 * POLL_MS);
     expect(fake.external.queriedSecrets).toHaveLength(1);
     expect(fake.cluster.requests.filter((line) => line.endsWith("Secret/shop/cloud"))).toHaveLength(
       reads,
@@ -48,9 +48,9 @@ describe("polling of external targets", () => {
   test("nothing is polled if external.allow is empty", async () => {
     const fake = openHeld(["cloud"], []);
     runFakeStack(fake);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     const before = fake.external.queriedSecrets.length;
-    await fake.clock.pass(10 * POLL_MS);
+    await fake.clock.advance(10 * POLL_MS);
     expect(fake.external.queriedSecrets).toHaveLength(before);
   });
 
@@ -58,9 +58,9 @@ describe("polling of external targets", () => {
     const fake = openHeld(["cloud"]);
     fake.external.respond = versionSequence(["8.19.2", "9.1.0", "8.19.2"]);
     runFakeStack(fake);
-    await fake.clock.pass(1_000);
+    await fake.clock.advance(1_000);
     expect(fake.external.queriedSecrets).toHaveLength(1);
-    await fake.clock.pass(POLL_MS);
+    await fake.clock.advance(POLL_MS);
     expect([fake.external.queriedSecrets.length, kibanas(fake)]).toEqual([2, ["kb-cloud"]]);
   });
 
@@ -90,10 +90,10 @@ describe("polling of external targets", () => {
       if (line === "read Secret/shop/cloud") throw new ClusterError("forbidden", "no");
     };
     runFakeStack(fake);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect([fake.external.queriedSecrets, kibanas(fake)]).toEqual([[], []]);
     fake.cluster.onRequest = () => undefined;
-    await fake.clock.pass(POLL_MS);
+    await fake.clock.advance(POLL_MS);
     expect(kibanas(fake)).toEqual(["kb-cloud"]);
   });
 
@@ -101,34 +101,34 @@ describe("polling of external targets", () => {
     const fake = openHeld(["cloud"]);
     fake.external.setVersion("8.19.2");
     const running = runFakeStack(fake);
-    await fake.clock.pass(1_000);
+    await fake.clock.advance(1_000);
     const resolvers: ((result: ExternalResult) => void)[] = [];
     fake.external.respond = async () =>
       new Promise((resolve) => {
         resolvers.push(resolve);
       });
-    await fake.clock.pass(POLL_MS);
-    const before = running.passes();
-    running.tick();
-    await fake.clock.pass(1_000);
-    expect(running.passes()).toBeGreaterThan(before);
+    await fake.clock.advance(POLL_MS);
+    const before = running.passCount();
+    running.fireSchedule();
+    await fake.clock.advance(1_000);
+    expect(running.passCount()).toBeGreaterThan(before);
     expect(running.statuses.at(-1)?.objects[0]?.blockers[0]?.have).toBe("8.19.2");
     for (const resolvePoll of resolvers) resolvePoll(version("9.1.0"));
-    await fake.clock.pass(1_000);
+    await fake.clock.advance(1_000);
     expect(kibanas(fake)).toEqual(["kb-cloud"]);
   });
 
   test("stopping the agent aborts a running poll", async () => {
     const fake = openHeld(["cloud"]);
     const running = runFakeStack(fake);
-    await fake.clock.pass(1_000);
+    await fake.clock.advance(1_000);
     fake.external.respond = async ({ signal }) =>
       new Promise((resolve) => {
         signal?.addEventListener("abort", () => {
           resolve({ kind: "unreachable", error: "timed-out" });
         });
       });
-    await fake.clock.pass(POLL_MS);
+    await fake.clock.advance(POLL_MS);
     const queryCount = fake.external.queriedSecrets.length;
     await running.stop();
     expect([queryCount, fake.external.queriedSecrets.length]).toEqual([2, 2]);

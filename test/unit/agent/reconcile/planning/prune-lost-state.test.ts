@@ -28,7 +28,7 @@ function restartWithoutState(before: FakeStack, code: "forbidden" | "unreachable
   before.cluster.unlistableKinds.add("Secret");
   before.cluster.listErrorCode = code;
   before.cluster.catchUp();
-  return openFakeStack({ like: before });
+  return openFakeStack({ reuseFrom: before });
 }
 
 /**
@@ -39,7 +39,7 @@ async function openWithRecoveredGroup(): Promise<FakeStack> {
   const before = await installStack(WITH_BOAT);
   makeBoatApiUnresponsive(before);
   before.cluster.remove(STATE);
-  const fake = openFakeStack({ like: before });
+  const fake = openFakeStack({ reuseFrom: before });
   await commitAndRunPasses(fake, C_ONLY);
   restoreBoatApi(fake);
   fake.cluster.unlistableKinds.add("Boat.sea.example");
@@ -93,14 +93,14 @@ describe("after the state ConfigMap is lost", () => {
     const before = await installStack(WITH_BOAT);
     makeBoatApiUnresponsive(before);
     before.cluster.remove(STATE);
-    const fake = openFakeStack({ like: before });
+    const fake = openFakeStack({ reuseFrom: before });
     await commitAndRunPasses(fake, C_ONLY);
     expect(listDeleteRequests(fake)).toEqual([]);
     expect(describeOrphans(fake)).toEqual([
       expect.stringContaining(`hold ${CONFIG_MAP_A}: *.sea.example cannot be`),
     ]);
     expect(listInventoryKinds(fake)).toEqual(["*.sea.example", "ConfigMap"]);
-    const later = openFakeStack({ like: fake });
+    const later = openFakeStack({ reuseFrom: fake });
     await runPasses(later, 2);
     expect(listDeleteRequests(later)).toEqual([]);
     restoreBoatApi(fake);
@@ -138,7 +138,7 @@ describe("after the state ConfigMap is lost", () => {
     before.cluster.unavailableGroups.add("sea.example");
     before.cluster.put(BOAT_API_SERVICE);
     before.cluster.remove(STATE);
-    const fake = openFakeStack({ like: before });
+    const fake = openFakeStack({ reuseFrom: before });
     await commitAndRunPasses(fake, C_ONLY);
     expect(listInventoryKinds(fake)).toEqual(["*.sea.example", "ConfigMap"]);
     fake.cluster.remove("APIService.apiregistration.k8s.io/v1.sea.example");

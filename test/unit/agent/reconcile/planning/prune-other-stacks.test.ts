@@ -39,7 +39,7 @@ async function installWithOtherStack(files: Readonly<Record<string, string>>): P
   const fake = openFakeStack({ sibling: { name: "billing", source: billing } });
   fake.source.commit(A_AND_C);
   const running = run(fake);
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   return { fake, billing, running };
 }
 
@@ -48,28 +48,28 @@ describe("with another configured stack that does not run in this process", () =
     const { fake, billing, running } = await installWithOtherStack({ "readme.md": "nothing" });
     expect(billing.requests).toEqual([]);
     fake.source.commit(C_ONLY);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
     const requestCount = billing.requests.length;
-    running.tick();
-    await fake.clock.pass(60_000);
+    running.fireSchedule();
+    await fake.clock.advance(60_000);
     expect(billing.requests).toHaveLength(requestCount);
   });
 
   test("an object that moved there is kept, and not checked again before this stack's next commit", async () => {
     const { fake, billing, running } = await installWithOtherStack(A_ONLY);
     fake.source.commit(C_ONLY);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect(describeOrphans(fake)).toEqual([`keep ${CONFIG_MAP_A}: it is moving to stack billing`]);
     const requestCount = billing.requests.length;
     for (let pass = 0; pass < 20; pass += 1) {
-      running.tick();
-      await fake.clock.pass(60_000);
+      running.fireSchedule();
+      await fake.clock.advance(60_000);
     }
     expect(billing.requests).toHaveLength(requestCount);
     billing.commit({ "readme.md": "nothing" });
     fake.source.commit({ ...C_ONLY, "readme.md": "a commit" });
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
   });
 
@@ -98,19 +98,19 @@ describe("with another configured stack that does not run in this process", () =
       const { fake, billing } = await installWithOtherStack({ "readme.md": "nothing" });
       row.breakSource(billing);
       fake.source.commit(C_ONLY);
-      await fake.clock.pass(10_000);
+      await fake.clock.advance(10_000);
       expect(listDeleteRequests(fake)).toEqual([]);
       expect(describeOrphans(fake)).toEqual([
         expect.stringMatching(/^hold .*may be moving to stack billing/),
       ]);
       // "tip" is the request for the newest commit of the branch.
       const requestCount = billing.requests.filter((line) => line === "tip").length;
-      await fake.clock.pass(300_000);
+      await fake.clock.advance(300_000);
       expect(billing.requests.filter((line) => line === "tip").length - requestCount).toBe(10);
       expect(fake.warnings).toEqual([expect.stringContaining(row.warning)]);
       billing.error = undefined;
       billing.commit({ "readme.md": "mended" });
-      await fake.clock.pass(40_000);
+      await fake.clock.advance(40_000);
       expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
     },
   );
@@ -119,16 +119,16 @@ describe("with another configured stack that does not run in this process", () =
     const { fake, running } = await installWithOtherStack({ "readme.md": "nothing" });
     await running.stop();
     const later = openFakeStack({
-      like: fake,
+      reuseFrom: fake,
       sibling: { name: "billing", source: new FakeSource() },
     });
     later.source.commit(C_ONLY);
     expect((await previewStack(later.stack)).orphans).toMatchObject([{ action: "hold" }]);
     const empty = new FakeSource();
     empty.commit({ "readme.md": "nothing" });
-    const last = openFakeStack({ like: fake, sibling: { name: "billing", source: empty } });
+    const last = openFakeStack({ reuseFrom: fake, sibling: { name: "billing", source: empty } });
     expect((await previewStack(last.stack)).orphans).toMatchObject([{ action: "prune" }]);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
   });
 
   test("an object that the other stack removed from Git is taken over", async () => {
@@ -136,19 +136,19 @@ describe("with another configured stack that does not run in this process", () =
     const source = new FakeSource();
     source.commit(A_ONLY);
     const other = openFakeStack({
-      like: { ...fake, source },
+      reuseFrom: { ...fake, source },
       name: "billing",
       sibling: { name: "shop", source: fake.source },
     });
     run(other);
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect(other.stack.status.objects).toMatchObject([
       { blockers: [{ reason: "OwnedByOther", have: "shop" }] },
     ]);
     billing.commit(A_ONLY);
     fake.source.commit(C_ONLY);
     source.commit({ ...A_ONLY, "readme.md": "now" });
-    await fake.clock.pass(20_000);
+    await fake.clock.advance(20_000);
     expect(other.stack.status).toMatchObject({ inSync: true, objects: [{ id: CONFIG_MAP_A }] });
     expect(fake.stack.status).toMatchObject({ inSync: true, orphans: [] });
     expect(listDeleteRequests(fake)).toEqual([]);
@@ -170,20 +170,20 @@ async function installBoth(): Promise<{
   sources.billing.commit({ "u.yaml": DEPENDENT_TEXT });
   const sharedPorts = openFakeStack();
   const shop = openFakeStack({
-    like: { ...sharedPorts, source: sources.shop },
+    reuseFrom: { ...sharedPorts, source: sources.shop },
     sibling: { name: "billing", source: sources.billing },
     registry,
   });
   const billing = openFakeStack({
-    like: { ...sharedPorts, source: sources.billing },
+    reuseFrom: { ...sharedPorts, source: sources.billing },
     name: "billing",
     sibling: { name: "shop", source: sources.shop },
     registry,
   });
   const runs = [run(shop), run(billing)];
-  await shop.clock.pass(20_000);
+  await shop.clock.advance(20_000);
   expect([shop.stack.status.inSync, billing.stack.status.inSync]).toEqual([true, true]);
-  return { shop, billing, passes: () => runs.reduce((sum, each) => sum + each.passes(), 0) };
+  return { shop, billing, passes: () => runs.reduce((sum, each) => sum + each.passCount(), 0) };
 }
 
 describe("with another stack that runs in this process", () => {
@@ -191,7 +191,7 @@ describe("with another stack that runs in this process", () => {
     const { shop, billing } = await installBoth();
     shop.source.commit(C_ONLY);
     billing.source.commit({ "u.yaml": INDEPENDENT_TEXT });
-    await shop.clock.pass(20_000);
+    await shop.clock.advance(20_000);
     const writes = shop.cluster.writes().filter((line) => !line.includes("/agents/"));
     expect(writes.slice(-2)).toEqual([`apply ${DEPENDENT}`, `delete ${CONFIG_MAP_A}`]);
   });
@@ -199,17 +199,17 @@ describe("with another stack that runs in this process", () => {
   test("a held prune names the dependent, and the two stacks do not keep requeueing each other", async () => {
     const { shop, billing, passes } = await installBoth();
     shop.source.commit(C_ONLY);
-    await shop.clock.pass(10_000);
+    await shop.clock.advance(10_000);
     expect(describeOrphans(shop)).toEqual([
       `hold ${CONFIG_MAP_A}: waits for ${DEPENDENT}, which depends on it in Git (annotation:lockstep.dev/after)`,
     ]);
     const before = passes();
     const requestCount = billing.source.requests.length;
-    await shop.clock.pass(300_000);
+    await shop.clock.advance(300_000);
     expect(passes() - before).toBeLessThan(3);
     expect(billing.source.requests).toHaveLength(requestCount);
     billing.source.commit({ "u.yaml": INDEPENDENT_TEXT });
-    await shop.clock.pass(20_000);
+    await shop.clock.advance(20_000);
     expect(listDeleteRequests(shop)).toEqual([`delete ${CONFIG_MAP_A}`]);
   });
 
@@ -223,21 +223,21 @@ describe("with another stack that runs in this process", () => {
       throw new ClusterError("forbidden", "no");
     };
     const shop = openFakeStack({
-      like: sharedPorts,
+      reuseFrom: sharedPorts,
       sibling: { name: "billing", source: broken },
       registry,
     });
     openFakeStack({
-      like: { ...sharedPorts, source: broken },
+      reuseFrom: { ...sharedPorts, source: broken },
       name: "billing",
       sibling: { name: "shop", source: sharedPorts.source },
       registry,
     });
     shop.source.commit(A_AND_C);
     run(shop);
-    await shop.clock.pass(20_000);
+    await shop.clock.advance(20_000);
     shop.source.commit({ "c.yaml": configMapText("c", "2") });
-    await shop.clock.pass(20_000);
+    await shop.clock.advance(20_000);
     expect(describeOrphans(shop)).toEqual([
       expect.stringMatching(/^hold .*may be moving to stack billing/),
     ]);
@@ -251,18 +251,22 @@ describe("with another stack that runs in this process", () => {
   test("two stacks that wait for each other stop requeueing", async () => {
     const { shop, billing, passes } = await installBoth();
     billing.source.commit({ "u.yaml": DEPENDENT_TEXT, "b.yaml": configMapText("b", "1") });
-    const v = configMapText("v", "1", "{ lockstep.dev/after: ConfigMap/shop/b@exists }");
-    shop.source.commit({ ...A_AND_C, "v.yaml": v });
-    await shop.clock.pass(20_000);
-    shop.source.commit({ ...C_ONLY, "v.yaml": v });
+    const dependentOfBText = configMapText(
+      "v",
+      "1",
+      "{ lockstep.dev/after: ConfigMap/shop/b@exists }",
+    );
+    shop.source.commit({ ...A_AND_C, "v.yaml": dependentOfBText });
+    await shop.clock.advance(20_000);
+    shop.source.commit({ ...C_ONLY, "v.yaml": dependentOfBText });
     billing.source.commit({ "u.yaml": DEPENDENT_TEXT });
-    await shop.clock.pass(20_000);
+    await shop.clock.advance(20_000);
     expect([...describeOrphans(shop), ...describeOrphans(billing)]).toEqual([
       expect.stringContaining(`hold ${CONFIG_MAP_A}: waits for ${DEPENDENT}`),
       expect.stringContaining("hold ConfigMap/shop/b: waits for ConfigMap/shop/v"),
     ]);
     const before = passes();
-    await shop.clock.pass(60_000);
+    await shop.clock.advance(60_000);
     expect(passes() - before).toBeLessThan(3);
   });
 });

@@ -21,7 +21,7 @@ const WITH_PRUNE_DISABLED = {
   "a.yaml": configMapText("a", "1", "{ lockstep.dev/prune: disabled }"),
 };
 
-function kinds({ stack }: FakeStack): readonly string[] {
+function inventoryKinds({ stack }: FakeStack): readonly string[] {
   return stack.state.current?.content.scope.kinds ?? [];
 }
 
@@ -30,16 +30,16 @@ async function installStore(files: Readonly<Record<string, string>>): Promise<Fa
   const store = openFakeStack({ name: "store" });
   store.source.commit(files);
   const running = run(store);
-  await store.clock.pass(10_000);
+  await store.clock.advance(10_000);
   await running.stop();
   return store;
 }
 
 /** Runs the stack as `shop`, renamed from `store`. */
 async function rename(store: FakeStack): Promise<FakeStack> {
-  const shop = openFakeStack({ like: store, config: ["renamedFrom: [store]"] });
+  const shop = openFakeStack({ reuseFrom: store, config: ["renamedFrom: [store]"] });
   run(shop);
-  await shop.clock.pass(30_000);
+  await shop.clock.advance(30_000);
   return shop;
 }
 
@@ -54,15 +54,15 @@ describe("a stack that is renamed", () => {
       `delete ${OLD_STATE}`,
     ]);
     expect(shop.stack.status).toMatchObject({ inSync: true, orphans: [] });
-    expect(kinds(shop)).toEqual(["ConfigMap"]);
+    expect(inventoryKinds(shop)).toEqual(["ConfigMap"]);
   });
 
   test("prunes them even if it ran under the new name before renamedFrom was set", async () => {
     const store = await installStore(ALL);
     store.source.commit(C_ONLY);
-    const withoutRenamedFrom = openFakeStack({ like: store });
+    const withoutRenamedFrom = openFakeStack({ reuseFrom: store });
     const running = run(withoutRenamedFrom);
-    await withoutRenamedFrom.clock.pass(10_000);
+    await withoutRenamedFrom.clock.advance(10_000);
     await running.stop();
     expect(listDeleteRequests(withoutRenamedFrom)).toEqual([]);
     expect(listDeleteRequests(await rename(store))).toEqual([
@@ -87,7 +87,7 @@ describe("a stack that is renamed", () => {
     expect(shop.stack.status.orphans).toMatchObject([{ id: A, action: "keep" }]);
     expect(shop.cluster.objects.has(keyFrom(OLD_STATE))).toBe(true);
     shop.cluster.remove(A);
-    await shop.clock.pass(10_000);
+    await shop.clock.advance(10_000);
     expect(shop.cluster.objects.has(keyFrom(OLD_STATE))).toBe(false);
     expect(shop.stack.status).toMatchObject({ inSync: true, orphans: [] });
   });

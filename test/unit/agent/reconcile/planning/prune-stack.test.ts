@@ -22,7 +22,7 @@ const ALL = {
   "b.yaml": configMapText("b", "1", "{ lockstep.dev/after: ConfigMap/shop/a@exists }"),
   "c.yaml": configMapText("c", "1"),
 };
-const { "c.yaml": C_ONLY } = ALL;
+const { "c.yaml": C_TEXT } = ALL;
 
 function orphans({ statuses }: RunningStack): readonly string[] {
   return (statuses.at(-1)?.orphans ?? []).map(({ id, action }) => `${action} ${id}`);
@@ -34,25 +34,25 @@ async function install(
   const fake = openFakeStack();
   fake.source.commit(files);
   const running = run(fake);
-  await fake.clock.pass(10_000);
+  await fake.clock.advance(10_000);
   return { ...fake, running };
 }
 
 describe("an object that was removed from Git", () => {
   test("is deleted after its dependents, and stays in the inventory until then", async () => {
     const fake = await install();
-    fake.source.commit({ "c.yaml": C_ONLY });
-    await fake.clock.pass(60_000);
+    fake.source.commit({ "c.yaml": C_TEXT });
+    await fake.clock.advance(60_000);
     expect(listDeleteRequests(fake)).toEqual([`delete ${B}`, `delete ${A}`]);
     expect(fake.running.statuses.at(-1)).toMatchObject({ inSync: true, orphans: [] });
   });
 
   test("is deleted once, and later passes send nothing", async () => {
     const fake = await install();
-    fake.source.commit({ "c.yaml": C_ONLY });
-    await fake.clock.pass(60_000);
+    fake.source.commit({ "c.yaml": C_TEXT });
+    await fake.clock.advance(60_000);
     const before = fake.cluster.requests.length;
-    await fake.clock.pass(600_000);
+    await fake.clock.advance(600_000);
     expect(fake.cluster.requests.length).toBe(before);
   });
 
@@ -63,15 +63,15 @@ describe("an object that was removed from Git", () => {
       const code = line === `delete ${B}` ? codes.shift() : undefined;
       if (code !== undefined) throw new ClusterError(code, `${code}!`);
     };
-    fake.source.commit({ "c.yaml": C_ONLY });
-    await fake.clock.pass(10_000);
+    fake.source.commit({ "c.yaml": C_TEXT });
+    await fake.clock.advance(10_000);
     expect(listDeleteRequests(fake)).toEqual([`delete ${B}`, `delete ${B}`]);
     expect(fake.running.statuses.at(-1)?.orphans).toContainEqual({
       id: B,
       action: "hold",
       reason: "forbidden!",
     });
-    await fake.clock.pass(120_000);
+    await fake.clock.advance(120_000);
     expect(listDeleteRequests(fake)).toEqual([
       `delete ${B}`,
       `delete ${B}`,
@@ -84,8 +84,8 @@ describe("an object that was removed from Git", () => {
     const fake = await install();
     fake.cluster.unlistableKinds.add("ConfigMap");
     fake.cluster.catchUp();
-    fake.source.commit({ "c.yaml": C_ONLY });
-    await fake.clock.pass(60_000);
+    fake.source.commit({ "c.yaml": C_TEXT });
+    await fake.clock.advance(60_000);
     expect(listDeleteRequests(fake)).toEqual([]);
   });
 });
@@ -94,12 +94,12 @@ describe("the prune limit", () => {
   test("an empty source deletes nothing until the user confirms that commit", async () => {
     const fake = await install();
     fake.source.commit({ "readme.md": "nothing" });
-    await fake.clock.pass(60_000);
+    await fake.clock.advance(60_000);
     expect(listDeleteRequests(fake)).toEqual([]);
     expect(orphans(fake.running)).toEqual([`hold ${A}`, `hold ${B}`, "hold ConfigMap/shop/c"]);
     expect(await confirmPrune(fake.stack, "0".repeat(10))).toBe(false);
     expect(await confirmPrune(fake.stack, fake.stack.source.tip.slice(0, 10))).toBe(true);
-    await fake.clock.pass(60_000);
+    await fake.clock.advance(60_000);
     expect(listDeleteRequests(fake)).toEqual([
       `delete ${B}`,
       "delete ConfigMap/shop/c",
@@ -111,10 +111,10 @@ describe("the prune limit", () => {
   test("a confirmation applies to one commit only", async () => {
     const fake = await install();
     fake.source.commit({ "readme.md": "nothing" });
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     expect(await confirmPrune(fake.stack, fake.stack.source.tip)).toBe(true);
     fake.source.commit({ "readme.md": "nothing at all" });
-    await fake.clock.pass(60_000);
+    await fake.clock.advance(60_000);
     expect(listDeleteRequests(fake)).toEqual([]);
   });
 });
@@ -134,7 +134,7 @@ test("a one-shot sync waits for the retry of a write that was rejected just afte
   };
   await syncTo("new");
   expect([stack.status.orphans, stack.hasFinished]).toEqual([[], false]);
-  await clock.pass(2_000);
+  await clock.advance(2_000);
   await stack.pass();
   expect(stack.hasFinished).toBe(true);
 });

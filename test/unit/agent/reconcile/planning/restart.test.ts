@@ -20,7 +20,7 @@ const ALLOW = ['ownership: { allow: [{ manager: tuner, paths: ["/data/x"] }] }']
 
 async function settle(fake: FakeStack): Promise<void> {
   for (let pass = 0; pass < 3; pass += 1) {
-    await fake.clock.pass(10_000);
+    await fake.clock.advance(10_000);
     await fake.stack.source.fetch();
     await fake.stack.pass();
   }
@@ -46,7 +46,7 @@ async function restart(
   config: string[] = [],
 ): Promise<readonly (string | undefined)[]> {
   previous.cluster.requests.length = 0;
-  await settle(openFakeStack({ like: previous, config }));
+  await settle(openFakeStack({ reuseFrom: previous, config }));
   return previous.cluster.requests
     .filter((line) => line.startsWith("dry-run"))
     .map((line) => line.split("/").at(-1));

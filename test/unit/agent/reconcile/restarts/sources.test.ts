@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
-import { settings, withMetadata } from "../../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, withMetadata } from "../../../../support/manifests/kube-manifests.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   fromSecret,
@@ -50,9 +50,9 @@ describe("references that restart a pod", () => {
     "volumes: [{ csi: { nodePublishSecretRef: { name: db } } }]",
   ])("%s", async (pod) => {
     const stack = await openRestartStack(undefined, []);
-    stack.put(settings("app", { a: "one" }, { labels: WATCH_LABEL }));
+    stack.put(configMapManifest("app", { a: "one" }, { labels: WATCH_LABEL }));
     await stack.commit(workload("web", yaml(pod)));
-    stack.put(settings("app", { a: "two" }, { labels: WATCH_LABEL }));
+    stack.put(configMapManifest("app", { a: "two" }, { labels: WATCH_LABEL }));
     await stack.changeSecret("db", "two");
     expect(stack.rollouts()).toBe(1);
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { textAt } from "../../../../../src/core/model/object/json.ts";
-import { settings, withMetadata } from "../../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, withMetadata } from "../../../../support/manifests/kube-manifests.ts";
 import { fromSecret, podWithEnv } from "../../../../support/plan/restart-fixture.ts";
 import {
   consumer,
@@ -165,8 +165,11 @@ describe("a Secret that keeps changing, with a budget of 3 restarts", () => {
 
   test("a deferred restart does not hold dependents", async () => {
     const after = { annotations: { "lockstep.dev/after": "StatefulSet.apps/web" } };
-    const stack = await exceedBudget([WEB, withMetadata(settings("app", { a: "one" }), after)]);
-    await stack.commit(WEB, withMetadata(settings("app", { a: "two" }), after));
+    const stack = await exceedBudget([
+      WEB,
+      withMetadata(configMapManifest("app", { a: "one" }), after),
+    ]);
+    await stack.commit(WEB, withMetadata(configMapManifest("app", { a: "two" }), after));
     expect(textAt(stack.live("ConfigMap/shop/app"), "data", "a")).toBe("two");
     expect(stack.rollouts()).toBe(3);
     expect(stack.condition("RestartDue")).toContain("rate-limited");

@@ -65,8 +65,8 @@ test.each([
   ["allow: { namespaces: [shop] }", "allow: { namespaces: [bank] }", false],
 ])(
   "a stack with `%s` may read the state of one with `%s`: %s",
-  (viewerKeys, otherStack, isVisible) => {
-    const { stacks } = configOf(viewerKeys, otherStack);
+  (viewerSettings, otherStack, isVisible) => {
+    const { stacks } = configOf(viewerSettings, otherStack);
     expect(mayReadStack(stacks[0], stacks[1])).toBe(isVisible);
   },
 );

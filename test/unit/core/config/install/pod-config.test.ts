@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { findPodProblems, podConfigOf } from "../../../../../src/core/config/install/pod-config.ts";
 import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
 
-function configOf(stacks, connect = "kubeconfig") {
+function textAndConfigOf(stacks, connect = "kubeconfig") {
   const text = JSON.stringify({ cluster: { name: "prod", connect }, stacks });
   return [text, parseConfig(text, "config").value.config];
 }
@@ -12,7 +12,7 @@ const url = "https://git.example/shop.git";
 test("each credential file and variable gets its own Secret key, and chart values are unchanged", () => {
   const helm = { values: { logFile: "a.log", nodeEnv: "production" } };
   const { config, credentials } = podConfigOf(
-    ...configOf([
+    ...textAndConfigOf([
       { name: "a", source: { url, tokenFile: "a/token", caFile: "ca.pem" }, helm },
       { name: "b", source: { url, tokenFile: "a-token", caFile: "ca.pem" } },
       { name: "c", source: { url, tokenEnv: "GIT_TOKEN" } },
@@ -43,6 +43,6 @@ test.each([
   ],
   [{ url: "git@git.example:shop", sshKeyFile: "key", knownHostsFile: "hosts" }, "in-cluster", []],
 ])("%j with connect: %s has the errors %j", (source, connect, problems) => {
-  const [, config] = configOf([{ name: "a", source }], connect);
+  const [, config] = textAndConfigOf([{ name: "a", source }], connect);
   expect(findPodProblems(config).map(({ what }) => what)).toEqual(problems);
 });

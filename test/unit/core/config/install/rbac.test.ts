@@ -36,10 +36,10 @@ test("rules grant every permission, nothing else, and nothing twice", () => {
       for (const [namespace, rules] of rulesByNamespace(wanted)) {
         granted.push(...rules.flatMap((rule) => grantsOf(namespace, rule)));
       }
-      for (const each of wanted) expect(granted.some((one) => includes(one, each))).toBe(true);
+      for (const each of wanted) expect(granted.some((grant) => includes(grant, each))).toBe(true);
       for (const each of granted) {
         expect(wanted).toContainEqual(each);
-        expect(granted.filter((one) => includes(one, each))).toHaveLength(1);
+        expect(granted.filter((grant) => includes(grant, each))).toHaveLength(1);
       }
     }),
   );

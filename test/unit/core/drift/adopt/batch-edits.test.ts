@@ -21,7 +21,7 @@ test("adopts a hundred values in one large file as a single batch", () => {
   }));
   const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts });
   expect(plan.refused).toEqual([]);
-  const changed = (plan.files.get(FILE) ?? "").split('k7: "new"\n');
-  expect(changed).toHaveLength(101);
-  expect(changed.join('k7: "value 7"\n')).toBe(text);
+  const textsBetweenEdits = (plan.files.get(FILE) ?? "").split('k7: "new"\n');
+  expect(textsBetweenEdits).toHaveLength(101);
+  expect(textsBetweenEdits.join('k7: "value 7"\n')).toBe(text);
 }, 60_000);

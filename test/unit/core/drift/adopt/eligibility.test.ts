@@ -27,7 +27,7 @@ interface Row {
 
 const secret = { ...ID, kind: "Secret" };
 const role = { ...ID, group: "rbac.authorization.k8s.io", kind: "Role" };
-const hook = {
+const admissionWebhook = {
   ...ID,
   group: "admissionregistration.k8s.io",
   kind: "ValidatingWebhookConfiguration",
@@ -51,7 +51,7 @@ test.each<Row>([
     reason: undefined,
   },
   { what: "a Role", drift: { id: role }, reason: "rights" },
-  { what: "an admission webhook", drift: { id: hook }, reason: "rights" },
+  { what: "an admission webhook", drift: { id: admissionWebhook }, reason: "rights" },
   {
     what: "a Role, with the opt-in",
     drift: { id: role },

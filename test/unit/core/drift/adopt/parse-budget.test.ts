@@ -14,7 +14,7 @@ type EditRequest = readonly [object: number, name: string | undefined, live: Jso
 interface EditResult extends EditedParts {
   /** The number of characters that were parsed. */
   readonly parsedChars: number;
-  readonly count: number;
+  readonly editedCount: number;
 }
 
 function times<Each>(count: number, create: (index: number) => Each): readonly Each[] {
@@ -41,17 +41,17 @@ function edit(
     };
   });
   const edited = editParts(FILE, { text, manifests }, { edits, budget });
-  const count = edited.outcomes.filter(({ outcome }) => outcome === "edited").length;
-  return { ...edited, parsedChars: budgetMax - budget.remaining, count };
+  const editedCount = edited.outcomes.filter(({ outcome }) => outcome === "edited").length;
+  return { ...edited, parsedChars: budgetMax - budget.remaining, editedCount };
 }
 
-const FILL = "x".repeat(40);
-const ANCHORED = `${MANIFEST_HEADER}m:\n${lines(100, (index) => `a${index}: &a${index} ${FILL}\n  b${index}: *a${index}\n  c${index}: 1`)}`;
+const PADDING = "x".repeat(40);
+const ANCHORED = `${MANIFEST_HEADER}m:\n${lines(100, (index) => `a${index}: &a${index} ${PADDING}\n  b${index}: *a${index}\n  c${index}: 1`)}`;
 const MANY_DOCUMENTS = times(
   500,
   (index) => `---\n${MANIFEST_HEADER.replace("name: a", `name: a${index}`)}m: {a: 1}\n`,
 ).join("");
-const COMMENTED_MAPS = `${MANIFEST_HEADER}m:\n${lines(50, (index) => `k${index}: {v: 1} # why`)}fill:\n${lines(1_000, (index) => `f${index}: ${FILL}`)}`;
+const COMMENTED_MAPS = `${MANIFEST_HEADER}m:\n${lines(50, (index) => `k${index}: {v: 1} # why`)}fill:\n${lines(1_000, (index) => `f${index}: ${PADDING}`)}`;
 
 describe("the parsing cost of editing a large file", () => {
   test.each<{ name: string; text: string; requests: readonly EditRequest[]; maxParses: number }>([
@@ -86,8 +86,8 @@ describe("the parsing cost of editing a large file", () => {
       maxParses: 3,
     },
   ])("$name", ({ text, requests, maxParses }) => {
-    const { parsedChars, count, text: after } = edit(text, requests);
-    expect(count).toBe(requests.length);
+    const { parsedChars, editedCount, text: after } = edit(text, requests);
+    expect(editedCount).toBe(requests.length);
     expect(after.split("# why")).toHaveLength(text.split("# why").length);
     expect(Math.round(parsedChars / text.length)).toBeLessThanOrEqual(maxParses);
   });
@@ -100,12 +100,12 @@ describe("the parsing cost of editing a large file", () => {
 
   test("reports the remaining edits as too large once one-by-one edits exhaust the budget", () => {
     const maxChars = 20 * ANCHORED.length;
-    const { parsedChars, count, outcomes } = edit(
+    const { parsedChars, editedCount, outcomes } = edit(
       ANCHORED,
       times(100, (index) => [0, `b${index}`, index]),
       maxChars,
     );
-    expect(count).toBeGreaterThan(5);
+    expect(editedCount).toBeGreaterThan(5);
     expect(outcomes.at(-1)?.outcome).toBe("too-large");
     expect(parsedChars).toBeLessThanOrEqual(maxChars + 4 * ANCHORED.length);
   });

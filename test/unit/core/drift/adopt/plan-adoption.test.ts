@@ -132,11 +132,11 @@ describe("anchors and merges", () => {
   });
 
   test("changes the anchor once if all its aliases changed to the same value", () => {
-    const both: readonly Change[] = [
+    const sameValueChanges: readonly Change[] = [
       ["/a", "new"],
       ["/b", "new"],
     ];
-    expect(adopt("a: &x old\nb: *x\n", ...both)).toBe("a: &x new\nb: *x\n");
+    expect(adopt("a: &x old\nb: *x\n", ...sameValueChanges)).toBe("a: &x new\nb: *x\n");
   });
 
   test("changes an anchor after its last alias was replaced", () => {

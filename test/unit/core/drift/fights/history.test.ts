@@ -19,12 +19,12 @@ function clockText(ms: number): string {
 }
 
 /** Formats a fight as `<revert times> | <contested periods>`. */
-function formatFight({ reverts, contested }: FightResult): string {
-  const spans = contested.map(([from, to]) => `${clockText(from)}-${clockText(to)}`).join(" ");
-  return `${reverts.map(clockText).join(" ")} | ${spans}`;
+function formatFight({ revertTimesMs, contestedSpans }: FightResult): string {
+  const spans = contestedSpans.map(([from, to]) => `${clockText(from)}-${clockText(to)}`).join(" ");
+  return `${revertTimesMs.map(clockText).join(" ")} | ${spans}`;
 }
 
-const STOP: FightRules = { ...FIGHT_RULES, onBudget: "stop" };
+const STOP_RULES: FightRules = { ...FIGHT_RULES, onBudget: "stop" };
 
 describe("with the default rules, five reverts are immediate and later ones wait 1, 2 and 5 minutes", () => {
   test.each<{
@@ -87,21 +87,21 @@ describe("with the default rules, five reverts are immediate and later ones wait
     {
       title: "with onBudget: stop, continued changes are no longer reverted",
       changes: changesEvery(15_000, HOUR_MS),
-      rules: STOP,
+      rules: STOP_RULES,
       until: HOUR_MS,
       expected: "0:00 0:15 0:30 0:45 1:00 | 1:00-end",
     },
     {
       title: "changes to an image are reverted even with onBudget: stop",
       changes: changesEvery(15_000, 20 * MINUTE_MS, () => ({ isNeverStopped: true })),
-      rules: STOP,
+      rules: STOP_RULES,
       until: 20 * MINUTE_MS,
       expected: "0:00 0:15 0:30 0:45 1:00 2:00 4:00 9:00 14:00 19:00 | 1:00-end",
     },
     {
       title: "with onBudget: stop, the fight does not end while the path stays changed",
       changes: [...changesEvery(15_000, 90_000)],
-      rules: STOP,
+      rules: STOP_RULES,
       until: HOUR_MS,
       expected: "0:00 0:15 0:30 0:45 1:00 | 1:00-end",
     },
@@ -116,20 +116,23 @@ describe("with the default rules, five reverts are immediate and later ones wait
   ])(
     "six hours of changes $name cause five quick reverts, two slower ones, then one every 5 minutes",
     ({ stepMs }) => {
-      const { reverts, fights } = simulateFight(changesEvery(stepMs, 6 * HOUR_MS), 6 * HOUR_MS);
-      expect(reverts.length).toBeGreaterThanOrEqual(7 + 70);
-      expect(reverts.length).toBeLessThanOrEqual(7 + 72);
-      const gaps = reverts.slice(1).map((atMs, index) => atMs - (reverts[index] ?? 0));
+      const { revertTimesMs, fights } = simulateFight(
+        changesEvery(stepMs, 6 * HOUR_MS),
+        6 * HOUR_MS,
+      );
+      expect(revertTimesMs.length).toBeGreaterThanOrEqual(7 + 70);
+      expect(revertTimesMs.length).toBeLessThanOrEqual(7 + 72);
+      const gaps = revertTimesMs.slice(1).map((atMs, index) => atMs - (revertTimesMs[index] ?? 0));
       expect(Math.max(...gaps)).toBeLessThanOrEqual(5 * MINUTE_MS + stepMs);
-      expect(fights.paths.get("/data/x")?.count).toBe(reverts.length);
+      expect(fights.paths.get("/data/x")?.count).toBe(revertTimesMs.length);
     },
   );
 
   test("changing a new path each time uses up the object's budget of 20, and reverts continue", () => {
     const changes = changesEvery(15_000, HOUR_MS, (index) => ({ path: `/data/x${index}` }));
-    const { reverts, fights } = simulateFight(changes, HOUR_MS);
-    expect(reverts.filter((atMs) => atMs <= 5 * MINUTE_MS)).toHaveLength(20);
-    expect(reverts.slice(20).map(clockText)).toEqual(
+    const { revertTimesMs, fights } = simulateFight(changes, HOUR_MS);
+    expect(revertTimesMs.filter((atMs) => atMs <= 5 * MINUTE_MS)).toHaveLength(20);
+    expect(revertTimesMs.slice(20).map(clockText)).toEqual(
       [
         "5:45",
         "7:45",
@@ -153,11 +156,11 @@ describe("with the default rules, five reverts are immediate and later ones wait
       path: `/spec/ports/[port=${index},protocol=TCP]`,
       managers: [`m${index}`],
     }));
-    const { reverts, fights } = simulateFight(changes, HOUR_MS);
-    expect(reverts.length).toBeLessThanOrEqual(20 + 2 + 12);
+    const { revertTimesMs, fights } = simulateFight(changes, HOUR_MS);
+    expect(revertTimesMs.length).toBeLessThanOrEqual(20 + 2 + 12);
     // `whole` is the fight over the object as a whole.
     expect(fights.whole?.managers).toHaveLength(10);
-    expect(simulateFight(changes, HOUR_MS, STOP).reverts).toEqual(reverts);
+    expect(simulateFight(changes, HOUR_MS, STOP_RULES).revertTimesMs).toEqual(revertTimesMs);
   });
 
   test("one write to many paths counts as one revert and is not a fight", () => {
@@ -165,14 +168,14 @@ describe("with the default rules, five reverts are immediate and later ones wait
       atMs: 0,
       path: `/data/x${index}`,
     }));
-    const { reverts, contested } = simulateFight(changes, HOUR_MS);
-    expect([reverts, contested]).toEqual([[0], []]);
+    const { revertTimesMs, contestedSpans } = simulateFight(changes, HOUR_MS);
+    expect([revertTimesMs, contestedSpans]).toEqual([[0], []]);
   });
 
   test("a change to another path is reverted at once, together with the contested path", () => {
     const changes = [...changesEvery(15_000, 4 * MINUTE_MS), { atMs: 95_000, path: "/data/y" }];
-    const { reverts, revertedPaths, fights } = simulateFight(changes, 4 * MINUTE_MS);
-    expect(reverts.map(clockText)).toEqual([
+    const { revertTimesMs, revertedPaths, fights } = simulateFight(changes, 4 * MINUTE_MS);
+    expect(revertTimesMs.map(clockText)).toEqual([
       "0:00",
       "0:15",
       "0:30",
@@ -189,9 +192,9 @@ describe("with the default rules, five reverts are immediate and later ones wait
 
 test("no next revert is reported when every path is stopped, even if the object's budget is spent", () => {
   const changes = changesEvery(5_000, 5 * MINUTE_MS, (index) => ({ path: `/data/x${index % 4}` }));
-  const { reverts, fights } = simulateFight(changes, HOUR_MS, STOP);
-  expect(reverts).toHaveLength(20);
-  const rows = listFights(fights, { rules: STOP, nowMs: HOUR_MS });
+  const { revertTimesMs, fights } = simulateFight(changes, HOUR_MS, STOP_RULES);
+  expect(revertTimesMs).toHaveLength(20);
+  const rows = listFights(fights, { rules: STOP_RULES, nowMs: HOUR_MS });
   expect(
     rows.map(({ path, nextRevertMs, isContested }) => [path, nextRevertMs, isContested]),
   ).toEqual(
@@ -222,6 +225,6 @@ test("a check that finds nothing new returns the same history object", () => {
   expect(recordForeignChanges(history, [], context)).toBe(history);
 });
 
-function delayedBy(byMs: number): (move: TimedChange) => TimedChange {
-  return (move) => ({ ...move, atMs: move.atMs + byMs });
+function delayedBy(byMs: number): (change: TimedChange) => TimedChange {
+  return (change) => ({ ...change, atMs: change.atMs + byMs });
 }

@@ -12,7 +12,7 @@ import {
   simulateFight,
 } from "../../../../support/drift/fight-simulation.ts";
 
-const STOP: FightRules = { ...FIGHT_RULES, onBudget: "stop" };
+const STOP_RULES: FightRules = { ...FIGHT_RULES, onBudget: "stop" };
 const change = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };
 
 test.each<{
@@ -36,7 +36,7 @@ test.each<{
     what: "a spent budget with onBudget: stop",
     times: 5,
     atMinute: 2,
-    rules: STOP,
+    rules: STOP_RULES,
     rows: ["5 stopped, contested now"],
   },
   { what: "contested, then quiet", times: 5, atMinute: 12, rows: ["5 quiet"] },

@@ -16,9 +16,9 @@ import {
 } from "../../../../support/ownership/managed-object.ts";
 
 describe("findRemovedPaths and findCoOwners", () => {
-  const item = 'k:{"name":"cfg"}';
-  const volumes = { [item]: { ".": {}, "f:name": {}, "f:emptyDir": {} } };
-  const applied = rawEntry("lockstep/Apply", {
+  const volumeKey = 'k:{"name":"cfg"}';
+  const volumes = { [volumeKey]: { ".": {}, "f:name": {}, "f:emptyDir": {} } };
+  const lockstepEntry = rawEntry("lockstep/Apply", {
     "f:spec": { "f:volumes": volumes, "f:paused": {} },
   });
   const desired: JsonObject = { spec: { paused: true, volumes: [] } };
@@ -37,17 +37,17 @@ describe("findRemovedPaths and findCoOwners", () => {
 
   test("transfers a removed item from foreign co-owners, and reports allowed ones as remaining", () => {
     const live = withManagedFields({}, [
-      applied,
+      lockstepEntry,
       rawEntry("kubectl-edit", {
         "f:spec": {
-          "f:volumes": { [item]: { "f:emptyDir": { "f:sizeLimit": {} } } },
+          "f:volumes": { [volumeKey]: { "f:emptyDir": { "f:sizeLimit": {} } } },
           "f:paused": {},
         },
       }),
-      rawEntry("operator", { "f:spec": { "f:volumes": { [item]: { ".": {} } } } }),
+      rawEntry("operator", { "f:spec": { "f:volumes": { [volumeKey]: { ".": {} } } } }),
       rawEntry(
         "reporter",
-        { "f:spec": { "f:volumes": { [item]: { ".": {} } } } },
+        { "f:spec": { "f:volumes": { [volumeKey]: { ".": {} } } } },
         { subresource: "status" },
       ),
       rawEntry("bystander", { "f:spec": { "f:paused": {} } }),
@@ -72,9 +72,11 @@ describe("findRemovedPaths and findCoOwners", () => {
 
   test("removes an allowed manager's fields with their item if no allowed manager owns the item", () => {
     const live = withManagedFields({}, [
-      applied,
-      rawEntry("operator", { "f:spec": { "f:volumes": { [item]: { "f:emptyDir": {} } } } }),
-      rawEntry("peer/Apply", { "f:spec": { "f:volumes": { [item]: { ".": {}, "f:name": {} } } } }),
+      lockstepEntry,
+      rawEntry("operator", { "f:spec": { "f:volumes": { [volumeKey]: { "f:emptyDir": {} } } } }),
+      rawEntry("peer/Apply", {
+        "f:spec": { "f:volumes": { [volumeKey]: { ".": {}, "f:name": {} } } },
+      }),
     ]);
     const found = findCoOwners({
       id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
@@ -145,7 +147,7 @@ describe("findRemovedPaths and findCoOwners", () => {
 
   test("removes nothing if the desired object sets every owned path, or none is owned", () => {
     const full: JsonObject = { spec: { paused: true, volumes: [{ name: "cfg", emptyDir: {} }] } };
-    const entry = entryOf(withManagedFields({}, [applied]), "lockstep/Apply");
+    const entry = entryOf(withManagedFields({}, [lockstepEntry]), "lockstep/Apply");
     expect(isEmptySet(findRemovedPaths(entry.fields, full))).toBe(true);
     expect(isEmptySet(findRemovedPaths(EMPTY_SET, {}))).toBe(true);
   });

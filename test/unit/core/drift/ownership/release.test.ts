@@ -6,7 +6,7 @@ import {
   listAt,
   textAt,
 } from "../../../../../src/core/model/object/json.ts";
-import { settings } from "../../../../support/manifests/kube-manifests.ts";
+import { configMapManifest } from "../../../../support/manifests/kube-manifests.ts";
 import { rawEntry, withManagedFields } from "../../../../support/ownership/managed-object.ts";
 
 const TIME = "2030-01-01T00:00:00Z";
@@ -15,8 +15,8 @@ const LOCKSTEP_ENTRY = rawEntry("lockstep/Apply", FIELDS);
 /** An entry under an earlier name of the agent. */
 const OLD_NAME_ENTRY = rawEntry("keel/Apply", FIELDS);
 const USER_ENTRY = rawEntry("kubectl-edit", { "f:data": { "f:b": {} } });
-const UNREADABLE = rawEntry("lockstep/Apply", { "?": {} });
-const SCALE = rawEntry("lockstep/Apply", FIELDS, { subresource: "scale" });
+const UNPARSABLE_ENTRY = rawEntry("lockstep/Apply", { "?": {} });
+const SCALE_ENTRY = rawEntry("lockstep/Apply", FIELDS, { subresource: "scale" });
 const RELEASE_MARKER = rawEntry(
   "lockstep-released/Update",
   { "f:metadata": { "f:annotations": { "f:lockstep.dev/released": {} } } },
@@ -24,7 +24,7 @@ const RELEASE_MARKER = rawEntry(
 );
 const OLDER_RELEASE_MARKER = { ...RELEASE_MARKER, time: "2029-01-01T00:00:00Z" };
 
-const WITH_STACK_LABELS = settings(
+const WITH_STACK_LABELS = configMapManifest(
   "a",
   { a: "1" },
   {
@@ -32,9 +32,9 @@ const WITH_STACK_LABELS = settings(
     annotations: { note: "n", "lockstep.dev/revision": "c0ffee" },
   },
 );
-const WITHOUT_LABELS = settings("a", { a: "1" });
+const WITHOUT_LABELS = configMapManifest("a", { a: "1" });
 /** An object with the labels and annotations that track its Secrets and ConfigMaps. */
-const WITH_SOURCE_LABELS = settings(
+const WITH_SOURCE_LABELS = configMapManifest(
   "a",
   { a: "1" },
   {
@@ -80,11 +80,11 @@ describe("planObjectRelease", () => {
       expected: 'lockstep-released Update | at "7"',
     },
     {
-      live: withManagedFields(WITHOUT_LABELS, [UNREADABLE]),
+      live: withManagedFields(WITHOUT_LABELS, [UNPARSABLE_ENTRY]),
       expected: 'lockstep-released Update | at "7"',
     },
     {
-      live: withManagedFields(WITHOUT_LABELS, [SCALE, LOCKSTEP_ENTRY]),
+      live: withManagedFields(WITHOUT_LABELS, [SCALE_ENTRY, LOCKSTEP_ENTRY]),
       expected: 'lockstep Apply, lockstep-released Update | at "7"',
     },
     {

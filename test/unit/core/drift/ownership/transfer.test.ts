@@ -16,16 +16,20 @@ import {
   withManagedFields,
 } from "../../../../support/ownership/managed-object.ts";
 
-function set(json: Json): FieldSet {
+function fieldSet(json: Json): FieldSet {
   const parsed = parseFieldSet(json);
   if (!parsed.ok) throw new Error(parsed.what);
   return parsed.value;
 }
 
 const lockstepEntry = rawEntry("lockstep/Apply", { "f:data": { "f:a": {} } });
-const edit = rawEntry("kubectl-edit", { "f:data": { ".": {}, "f:b": {}, "f:c": {} } });
-const peer = rawEntry("peer/Apply", { "f:data": { "f:b": {} } });
-const status = rawEntry("kubectl-edit", { "f:data": { "f:b": {} } }, { subresource: "status" });
+const editEntry = rawEntry("kubectl-edit", { "f:data": { ".": {}, "f:b": {}, "f:c": {} } });
+const peerEntry = rawEntry("peer/Apply", { "f:data": { "f:b": {} } });
+const statusEntry = rawEntry(
+  "kubectl-edit",
+  { "f:data": { "f:b": {} } },
+  { subresource: "status" },
+);
 const body: JsonObject = {
   apiVersion: "v1",
   kind: "ConfigMap",
@@ -42,8 +46,8 @@ function brief(plan: TransferPlan, before: JsonObject): readonly string[] {
   const list = plan.patch[0]?.value;
   const after = readManagerEntries({ metadata: { managedFields: list ?? [] } }).entries;
   return after.map((entry) => {
-    const isSame = rawEntries.includes(entry.raw) ? " (unchanged)" : "";
-    return `${entry.manager}/${entry.operation} ${JSON.stringify(formatFieldSet(entry.fields))}${isSame}`;
+    const unchangedMark = rawEntries.includes(entry.raw) ? " (unchanged)" : "";
+    return `${entry.manager}/${entry.operation} ${JSON.stringify(formatFieldSet(entry.fields))}${unchangedMark}`;
   });
 }
 
@@ -52,7 +56,10 @@ function transfer(live: JsonObject, moves: readonly (readonly [string, Json])[])
     live,
     manager: "lockstep",
     apiVersion: "v1",
-    moves: moves.map(([writer, fields]) => ({ entry: entryOf(live, writer), paths: set(fields) })),
+    moves: moves.map(([writer, fields]) => ({
+      entry: entryOf(live, writer),
+      paths: fieldSet(fields),
+    })),
   });
 }
 
@@ -65,7 +72,7 @@ describe("planTransfer", () => {
   }>([
     {
       what: "moves only the given path, and leaves other entries unchanged",
-      entries: [lockstepEntry, peer, edit],
+      entries: [lockstepEntry, peerEntry, editEntry],
       moves: [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]],
       expected: [
         `lockstep/Apply {"f:data":{"f:a":{},"f:b":{}}}`,
@@ -75,7 +82,7 @@ describe("planTransfer", () => {
     },
     {
       what: "drops an entry that has no fields left",
-      entries: [lockstepEntry, edit, peer],
+      entries: [lockstepEntry, editEntry, peerEntry],
       moves: [["peer/Apply", { "f:data": { "f:b": {} } }]],
       expected: [
         `lockstep/Apply {"f:data":{"f:a":{},"f:b":{}}}`,
@@ -84,7 +91,7 @@ describe("planTransfer", () => {
     },
     {
       what: "moves paths from several entries at once",
-      entries: [peer, lockstepEntry, edit],
+      entries: [peerEntry, lockstepEntry, editEntry],
       moves: [
         ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
         ["peer/Apply", { "f:data": { "f:b": {} } }],
@@ -97,19 +104,19 @@ describe("planTransfer", () => {
     },
     {
       what: "creates Lockstep's entry if it is missing",
-      entries: [edit],
+      entries: [editEntry],
       moves: [["kubectl-edit/Update", { "f:data": { ".": {}, "f:b": {}, "f:c": {} } }]],
       expected: [`lockstep/Apply {"f:data":{".":{},"f:b":{},"f:c":{}}}`],
     },
     {
       what: "ignores a path that the entry does not own",
-      entries: [lockstepEntry, edit],
+      entries: [lockstepEntry, editEntry],
       moves: [["kubectl-edit/Update", { "f:data": { "f:nope": {} } }]],
       expected: [],
     },
     {
       what: "returns no patch without moves",
-      entries: [lockstepEntry, edit],
+      entries: [lockstepEntry, editEntry],
       moves: [],
       expected: [],
     },
@@ -119,7 +126,7 @@ describe("planTransfer", () => {
   });
 
   test("is one patch guarded by the resourceVersion that was read", () => {
-    const plan = transfer(withManagedFields(body, [lockstepEntry, edit]), [
+    const plan = transfer(withManagedFields(body, [lockstepEntry, editEntry]), [
       ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
     ]);
     expect(plan.patch.map(({ op, path }) => `${op} ${path}`)).toEqual([
@@ -132,11 +139,11 @@ describe("planTransfer", () => {
   test.each([
     {
       what: "an entry at another version",
-      entries: [lockstepEntry, { ...edit, apiVersion: "v1beta1" }],
+      entries: [lockstepEntry, { ...editEntry, apiVersion: "v1beta1" }],
     },
     {
       what: "an entry of a subresource",
-      entries: [lockstepEntry, { ...edit, subresource: "status" }],
+      entries: [lockstepEntry, { ...editEntry, subresource: "status" }],
     },
   ])("$what is skipped", ({ entries }) => {
     const plan = transfer(withManagedFields(body, entries), [
@@ -146,7 +153,7 @@ describe("planTransfer", () => {
   });
 
   test("transfers a field that was written through scale", () => {
-    const live = withManagedFields(body, [lockstepEntry, { ...edit, subresource: "scale" }]);
+    const live = withManagedFields(body, [lockstepEntry, { ...editEntry, subresource: "scale" }]);
     const plan = transfer(live, [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]]);
     expect(brief(plan, live)).toEqual([
       `lockstep/Apply {"f:data":{"f:a":{},"f:b":{}}}`,
@@ -155,13 +162,13 @@ describe("planTransfer", () => {
   });
 
   test("from another API version, transfers only paths that are equal in both versions", () => {
-    const live = withManagedFields(body, [lockstepEntry, { ...edit, apiVersion: "v1beta1" }]);
+    const live = withManagedFields(body, [lockstepEntry, { ...editEntry, apiVersion: "v1beta1" }]);
     const byVersion = new Map<string, JsonObject>([
       ["v1", live],
       ["v1beta1", { ...live, data: { a: "1", b: "2", c: "another" } }],
     ]);
     const entry = entryOf(live, "kubectl-edit/Update");
-    const moves = [{ entry, paths: set({ "f:data": { ".": {}, "f:b": {}, "f:c": {} } }) }];
+    const moves = [{ entry, paths: fieldSet({ "f:data": { ".": {}, "f:b": {}, "f:c": {} } }) }];
     const input = { live, manager: "lockstep", apiVersion: "v1", moves };
     const plan = planTransfer({ ...input, byVersion });
     expect(brief(plan, live)).toEqual([
@@ -173,15 +180,15 @@ describe("planTransfer", () => {
   });
 
   test("removes disowned paths from Lockstep's entry, even those that were just transferred", () => {
-    const live = withManagedFields(body, [lockstepEntry, edit]);
+    const live = withManagedFields(body, [lockstepEntry, editEntry]);
     const moves = [
       {
         entry: entryOf(live, "kubectl-edit/Update"),
-        paths: set({ "f:data": { ".": {}, "f:b": {} } }),
+        paths: fieldSet({ "f:data": { ".": {}, "f:b": {} } }),
       },
     ];
     // `releases` are the paths whose ownership Lockstep gives up.
-    const releases = set({ "f:data": { ".": {}, "f:a": {} } });
+    const releases = fieldSet({ "f:data": { ".": {}, "f:a": {} } });
     const input = { live, manager: "lockstep", apiVersion: "v1", moves, releases };
     expect(brief(planTransfer(input), live)).toEqual([
       `lockstep/Apply {"f:data":{"f:b":{}}}`,
@@ -191,8 +198,8 @@ describe("planTransfer", () => {
 
   test("skips an entry that no longer exists", () => {
     const move = {
-      entry: entryOf(withManagedFields(body, [edit]), "kubectl-edit/Update"),
-      paths: set({ "f:data": {} }),
+      entry: entryOf(withManagedFields(body, [editEntry]), "kubectl-edit/Update"),
+      paths: fieldSet({ "f:data": {} }),
     };
     const plan = planTransfer({
       live: withManagedFields(body, [lockstepEntry]),
@@ -205,7 +212,7 @@ describe("planTransfer", () => {
 
   test("Lockstep's entry at an older API version keeps that version, and takes only paths of that version", () => {
     const old = { ...lockstepEntry, apiVersion: "v1beta1" };
-    const live = withManagedFields(body, [old, { ...edit, apiVersion: "v1beta1" }, peer]);
+    const live = withManagedFields(body, [old, { ...editEntry, apiVersion: "v1beta1" }, peerEntry]);
     const plan = transfer(live, [
       ["kubectl-edit/Update", { "f:data": { "f:c": {} } }],
       ["peer/Apply", { "f:data": { "f:b": {} } }],
@@ -215,27 +222,27 @@ describe("planTransfer", () => {
   });
 
   test("does not change a subresource entry of the same manager", () => {
-    const live = withManagedFields(body, [lockstepEntry, edit, status]);
+    const live = withManagedFields(body, [lockstepEntry, editEntry, statusEntry]);
     const plan = transfer(live, [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]]);
     expect(brief(plan, live)[2]).toBe(`kubectl-edit/Update {"f:data":{"f:b":{}}} (unchanged)`);
   });
 
   test("keeps unparsable entries, and does not create Lockstep's entry beside one", () => {
     const unparsableEntry = rawEntry("strange", { "v:9007199254740993": {} });
-    const plan = transfer(withManagedFields(body, [lockstepEntry, unparsableEntry, edit]), [
+    const plan = transfer(withManagedFields(body, [lockstepEntry, unparsableEntry, editEntry]), [
       ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
     ]);
     expect(plan.patch[0]?.value).toContain(unparsableEntry);
-    const blocked = transfer(withManagedFields(body, [unparsableEntry, edit]), [
+    const blocked = transfer(withManagedFields(body, [unparsableEntry, editEntry]), [
       ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
     ]);
     expect([blocked.patch.length, blocked.skipped.length]).toEqual([0, 1]);
   });
 
   test("claims unowned paths, except on an object without any entry", () => {
-    const claims = set({ "f:data": { "f:z": {} } });
+    const claims = fieldSet({ "f:data": { "f:z": {} } });
     const input = { manager: "lockstep", apiVersion: "v1", moves: [], claims };
-    const live = withManagedFields(body, [peer]);
+    const live = withManagedFields(body, [peerEntry]);
     expect(brief(planTransfer({ ...input, live }), live)).toEqual([
       `lockstep/Apply {"f:data":{"f:z":{}}}`,
       `peer/Apply {"f:data":{"f:b":{}}} (unchanged)`,

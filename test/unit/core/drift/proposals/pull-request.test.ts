@@ -180,7 +180,7 @@ function render({
     report: {
       path: "drift-reports/demo/shop.md",
       branch: "lockstep/demo/shop",
-      page: reportUrl === "" ? undefined : reportUrl,
+      url: reportUrl === "" ? undefined : reportUrl,
     },
     bodyMax,
   });

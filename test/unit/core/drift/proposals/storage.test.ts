@@ -85,13 +85,13 @@ describe("proposals in the state ConfigMap", () => {
 
   test("declined changes are stored in preference to newer ones", () => {
     const live = "x".repeat(1000);
-    const all = Array.from({ length: 100 }, (_, index) => proposedDrift(`k${index}`, { live }));
+    const drifts = Array.from({ length: 100 }, (_, index) => proposedDrift(`k${index}`, { live }));
     const observed = proposalsAfterPass(
       [],
       0,
-      all.map((drift) => proposalCandidate(drift, "observed")),
+      drifts.map((drift) => proposalCandidate(drift, "observed")),
     );
-    const assigned = assignPullRequest(observed, 3, new Set(all.slice(0, 1).map(driftIdentity)));
+    const assigned = assignPullRequest(observed, 3, new Set(drifts.slice(0, 1).map(driftIdentity)));
     const proposals = applyPullRequestState(
       assigned,
       { number: 3, state: "closed", base: "main" },

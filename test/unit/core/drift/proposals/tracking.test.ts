@@ -14,7 +14,7 @@ import {
   formatProposals,
   proposalCandidate,
   proposalsAfterPass,
-  proposalsWithRules,
+  proposalsAfterPassWithRules,
   proposedDrift,
   RULES,
 } from "../../../../support/documents/proposal-builder.ts";
@@ -85,7 +85,7 @@ describe("which drift is proposed", () => {
     expect(proposalsAfterPass([], 0, [other])).toHaveLength(0);
     const people = [compilePattern(`not-${manager.slice(0, 3)}*`)];
     expect(
-      proposalsWithRules({ ...RULES, people }, { proposals: [], day: 0, drifts: [other] }),
+      proposalsAfterPassWithRules({ ...RULES, people }, { proposals: [], day: 0, drifts: [other] }),
     ).toHaveLength(1);
   });
 
@@ -108,13 +108,13 @@ describe("which drift is proposed", () => {
   });
 
   test("a new value replaces the proposal for its field, and is not declined", () => {
-    const first = declineAll(
+    const declined = declineAll(
       proposalsAfterPass([], 0, [proposalCandidate(proposedDrift("x"), "reverted")]),
     );
-    expect(formatProposals(first)).toEqual(["reverted /data/x=2 in 3 declined"]);
+    expect(formatProposals(declined)).toEqual(["reverted /data/x=2 in 3 declined"]);
     expect(
       formatProposals(
-        proposalsAfterPass(first, 1, [
+        proposalsAfterPass(declined, 1, [
           proposalCandidate(proposedDrift("x", { live: "3" }), "reverted"),
         ]),
       ),
@@ -125,11 +125,11 @@ describe("which drift is proposed", () => {
     const proposals = declineAll(
       proposalsAfterPass([], 0, [proposalCandidate(proposedDrift("x"), "reverted")]),
     );
-    const again = proposalsAfterPass(proposals, 6, [
+    const afterRepeat = proposalsAfterPass(proposals, 6, [
       proposalCandidate(proposedDrift("x"), "reverted"),
     ]);
-    expect(formatProposals(again)).toEqual(["reverted /data/x=2 in 3 declined"]);
-    expect(formatProposals(proposalsAfterPass(again, 12, []))).toEqual([
+    expect(formatProposals(afterRepeat)).toEqual(["reverted /data/x=2 in 3 declined"]);
+    expect(formatProposals(proposalsAfterPass(afterRepeat, 12, []))).toEqual([
       "reverted /data/x=2 in 3 declined",
     ]);
   });
@@ -157,8 +157,8 @@ describe("which drift is proposed", () => {
 
 test("a proposal with a time in the future expires", () => {
   const proposals = proposalsAfterPass([], 0, [proposalCandidate(proposedDrift("x"), "reverted")]);
-  const later = proposals.map((proposal) => ({ ...proposal, foundAtMs: 8.64e15 }));
-  expect(proposalsAfterPass(later, 1, [])).toEqual([]);
+  const futureProposals = proposals.map((proposal) => ({ ...proposal, foundAtMs: 8.64e15 }));
+  expect(proposalsAfterPass(futureProposals, 1, [])).toEqual([]);
 });
 
 describe("the state of the pull request", () => {

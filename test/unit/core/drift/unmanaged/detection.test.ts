@@ -28,27 +28,29 @@ function lines(
   inputs: Partial<UnmanagedPathInputs>,
   entries: readonly ReturnType<typeof rawEntry>[] = [],
 ): readonly string[] {
-  const { paths, atomic } = findUnmanagedPaths(
+  const { paths, atomicAncestors } = findUnmanagedPaths(
     { id: ID, body: BODY, live: withManagedFields(BODY, entries) },
-    { autoscalers: new Map(), listFailed: new Map(), ignore: [], nowMs: 100, ...inputs },
+    { autoscalers: new Map(), autoscalerListErrors: new Map(), ignore: [], nowMs: 100, ...inputs },
   );
   return [
     ...paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`),
-    ...atomic.map(({ rule: path, location }) => `${path} is inside the atomic ${location}`),
+    ...atomicAncestors.map(
+      ({ ignoredPath: path, ancestorPath }) => `${path} is inside the atomic ${ancestorPath}`,
+    ),
   ];
 }
 
-const REPLICAS = ["pattern /spec/replicas by ignore"];
-const SCALED = ["path /spec/replicas by controller"];
+const REPLICAS_IGNORED = ["pattern /spec/replicas by ignore"];
+const REPLICAS_AUTOSCALED = ["path /spec/replicas by controller"];
 
 describe("findUnmanagedPaths", () => {
   test.each([
-    { what: "every kind and name", overrides: {}, expected: REPLICAS },
-    { what: "its kind", overrides: { kinds: ["Deployment.apps"] }, expected: REPLICAS },
+    { what: "every kind and name", overrides: {}, expected: REPLICAS_IGNORED },
+    { what: "its kind", overrides: { kinds: ["Deployment.apps"] }, expected: REPLICAS_IGNORED },
     { what: "another kind", overrides: { kinds: ["StatefulSet.apps"] }, expected: [] },
-    { what: "a name prefix", overrides: { names: ["db", "w*"] }, expected: REPLICAS },
+    { what: "a name prefix", overrides: { names: ["db", "w*"] }, expected: REPLICAS_IGNORED },
     { what: "another name", overrides: { names: ["we"] }, expected: [] },
-    { what: "an expiry in the future", overrides: { untilMs: 101 }, expected: REPLICAS },
+    { what: "an expiry in the future", overrides: { untilMs: 101 }, expected: REPLICAS_IGNORED },
     { what: "an expiry that has passed", overrides: { untilMs: 100 }, expected: [] },
   ])("an ignore rule for $what", ({ overrides, expected }) => {
     expect(lines({ ignore: [rule(overrides)] })).toEqual(expected);
@@ -75,27 +77,32 @@ describe("findUnmanagedPaths", () => {
       "f:spec": { "f:args": {}, "f:replicas": {} },
     });
     expect(lines({ ignore: [rule({ path: "/spec/args/0" }), rule({})] }, [lockstepEntry])).toEqual([
-      ...REPLICAS,
+      ...REPLICAS_IGNORED,
       "/spec/args/0 is inside the atomic /spec/args",
     ]);
   });
 
   test.each([
-    { manager: "kube-controller-manager", overrides: SCALE, expected: SCALED },
+    { manager: "kube-controller-manager", overrides: SCALE, expected: REPLICAS_AUTOSCALED },
     { manager: "kubectl", overrides: SCALE, expected: [] },
     { manager: "kube-controller-manager", overrides: {}, expected: [] },
   ])(
     "if autoscalers cannot be listed, a write by $manager makes these paths unmanaged: $expected",
     ({ manager, overrides, expected }) => {
-      const listFailed = new Map([["shop", "forbidden"]]);
+      const autoscalerListErrors = new Map([["shop", "forbidden"]]);
       const entry = rawEntry(manager, { "f:spec": { "f:replicas": {} } }, overrides);
-      expect([lines({ listFailed }, [entry]), lines({}, [entry])]).toEqual([expected, []]);
+      expect([lines({ autoscalerListErrors }, [entry]), lines({}, [entry])]).toEqual([
+        expected,
+        [],
+      ]);
     },
   );
 
   test("the replicas of an autoscaler's target are unmanaged", () => {
     const autoscaler = objectKey(idFrom("HorizontalPodAutoscaler.autoscaling/shop/web"));
-    expect(lines({ autoscalers: new Map([[objectKey(ID), [autoscaler]]]) })).toEqual(SCALED);
+    expect(lines({ autoscalers: new Map([[objectKey(ID), [autoscaler]]]) })).toEqual(
+      REPLICAS_AUTOSCALED,
+    );
   });
 
   test.each([
@@ -109,7 +116,12 @@ describe("findUnmanagedPaths", () => {
     ({ annotation, expected }) => {
       const id = idFrom("MutatingWebhookConfiguration.admissionregistration.k8s.io/web");
       const body = yaml(`metadata: {annotations: {${annotation}: a/b}}`);
-      const inputs = { autoscalers: new Map(), listFailed: new Map(), ignore: [], nowMs: 0 };
+      const inputs = {
+        autoscalers: new Map(),
+        autoscalerListErrors: new Map(),
+        ignore: [],
+        nowMs: 0,
+      };
       const { paths } = findUnmanagedPaths({ id, body, live: undefined }, inputs);
       expect(paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`)).toEqual(expected);
     },

@@ -6,7 +6,7 @@ import { replaceUnmanaged } from "../../../../../src/core/drift/unmanaged/replac
 import type { UnmanagedPath } from "../../../../../src/core/drift/unmanaged/unmanaged-path.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
-function pattern(path: string, kind: UnmanagedPath["kind"] = "pattern"): UnmanagedPath {
+function unmanagedPath(path: string, kind: UnmanagedPath["kind"] = "pattern"): UnmanagedPath {
   return { kind, path, by: "ignore", controllerOrRule: "" };
 }
 
@@ -37,13 +37,13 @@ test.each<{
   readonly remainingSpec: string;
 }>([
   {
-    paths: [pattern("/spec/replicas")],
+    paths: [unmanagedPath("/spec/replicas")],
     omittedPaths: ["/spec/replicas"],
     remainingSpec:
       '{"ports":[{"port":80,"name":"web"},{"port":80,"protocol":"UDP"}],"containers":[{"name":"web","image":"web:1"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
   },
   {
-    paths: [pattern("/spec/containers/[name=web]/image"), pattern("/spec/ports/*")],
+    paths: [unmanagedPath("/spec/containers/[name=web]/image"), unmanagedPath("/spec/ports/*")],
     omittedPaths: [
       "/spec/ports/[port=80,protocol=TCP]",
       "/spec/ports/[port=80,protocol=UDP]",
@@ -53,7 +53,11 @@ test.each<{
       '{"replicas":2,"containers":[{"name":"web"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
   },
   {
-    paths: [pattern("/spec/containers/*/*"), pattern("/spec/ports"), pattern("/spec/args/0")],
+    paths: [
+      unmanagedPath("/spec/containers/*/*"),
+      unmanagedPath("/spec/ports"),
+      unmanagedPath("/spec/args/0"),
+    ],
     omittedPaths: [
       "/spec/ports",
       "/spec/containers/[name=web]/image",
@@ -63,9 +67,9 @@ test.each<{
   },
   {
     paths: [
-      pattern("/spec/ports/[port=80,protocol=UDP]", "path"),
-      pattern("/spec/containers/[name=web]", "node-only"),
-      pattern("/spec/rep*", "path"),
+      unmanagedPath("/spec/ports/[port=80,protocol=UDP]", "path"),
+      unmanagedPath("/spec/containers/[name=web]", "node-only"),
+      unmanagedPath("/spec/rep*", "path"),
     ],
     omittedPaths: ["/spec/ports/[port=80,protocol=UDP]"],
     remainingSpec:
@@ -83,7 +87,7 @@ test.each<{
 
 test("a list without known merge keys is matched by the keys in the path", () => {
   const { body } = replaceUnmanaged(BODY, {
-    unmanaged: [pattern("/spec/containers/[name=side]")],
+    unmanaged: [unmanagedPath("/spec/containers/[name=side]")],
     shape: undefined,
     choose: () => undefined,
   });
@@ -93,7 +97,7 @@ test("a list without known merge keys is matched by the keys in the path", () =>
 test("replaces an unmanaged value, but never Lockstep's own labels", () => {
   const labelledObject = yaml('metadata: {labels: {lockstep.dev/stack: shop, a: "1"}}');
   const { body } = replaceUnmanaged(labelledObject, {
-    unmanaged: [pattern("/metadata/labels/*")],
+    unmanaged: [unmanagedPath("/metadata/labels/*")],
     shape: undefined,
     choose: () => "live",
   });

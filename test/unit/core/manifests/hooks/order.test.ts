@@ -14,9 +14,9 @@ import {
   hookJob,
   syncWave,
 } from "../../../../support/manifests/hook-manifests.ts";
-import { settings } from "../../../../support/manifests/kube-manifests.ts";
+import { configMapManifest } from "../../../../support/manifests/kube-manifests.ts";
 
-const PRE = argoHook("PreSync");
+const PRE_SYNC_HOOK = argoHook("PreSync");
 
 function assemble(items: readonly JsonObject[]): Assembly {
   const parsed = parseFile({
@@ -39,7 +39,7 @@ function graphOf(items: readonly JsonObject[]): Graph {
 
 it("generated names are unique and fit in a label value", () => {
   const names = ["a-", "a-", "a-pre", `${"x".repeat(70)}-`];
-  const { tiers } = graphOf(names.map((name) => hookJob(name, PRE)));
+  const { tiers } = graphOf(names.map((name) => hookJob(name, PRE_SYNC_HOOK)));
   expect([...tiers.keys()].map((key) => key.replace("Job.batch/shop/", "")).toSorted()).toEqual([
     "a-pre",
     "a-pre-2",
@@ -58,9 +58,9 @@ it("accepts 500 hooks with a linear number of edges, and rejects 501", () => {
   const hooks = Array.from({ length: 500 }, (_, index) =>
     hookJob(`h${index}`, argoHook(index % 2 === 0 ? "PreSync" : "PostSync")),
   );
-  const configMaps = hooks.map((_, index) => settings(`c${index}`, {}));
+  const configMaps = hooks.map((_, index) => configMapManifest(`c${index}`, {}));
   expect(graphOf([...hooks, ...configMaps]).edges).toHaveLength(499 + 2 * 500);
-  expect(assemble([...hooks, hookJob("more", PRE)]).ok).toBe(false);
+  expect(assemble([...hooks, hookJob("more", PRE_SYNC_HOOK)]).ok).toBe(false);
 });
 
 it("adds no cycle, and keeps unreferenced objects between pre and post hooks", () => {
@@ -78,8 +78,10 @@ it("adds no cycle, and keeps unreferenced objects between pre and post hooks", (
       (hooks, waves, appWave) => {
         const { cycles, tiers } = graphOf([
           { apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } },
-          settings("app", {}, { annotations: syncWave(appWave) }),
-          ...waves.map((each, index) => settings(`c${index}`, {}, { annotations: syncWave(each) })),
+          configMapManifest("app", {}, { annotations: syncWave(appWave) }),
+          ...waves.map((each, index) =>
+            configMapManifest(`c${index}`, {}, { annotations: syncWave(each) }),
+          ),
           ...hooks.map((each, index) =>
             hookJob(
               `${each.event}${index}`,

@@ -5,11 +5,11 @@ import {
   keepLiveValues,
   withoutGeneratedValues,
 } from "../../../../../src/core/manifests/inputs/generated/generated-fields.ts";
-import { markRendering } from "../../../../../src/core/manifests/inputs/rendering.ts";
+import { withRenderingInfo } from "../../../../../src/core/manifests/inputs/rendering.ts";
 import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
 
-function keep(first: Json, second: Json, live: Json) {
+function valueToApply(first: Json, second: Json, live: Json) {
   const fields = findGeneratedFields({ x: first }, { x: second });
   const { body, conflicts } = keepLiveValues(
     { body: { x: first }, fields, live: [{ x: live }] },
@@ -82,7 +82,7 @@ test.each<[string, Json, Json, Json, Json]>([
   ],
   ["keys in random order", "a,b,c", "c,a,b", "a,b", "a,b,c"],
 ])("%s", (...[, first, second, live, result]) => {
-  expect(keep(first, second, live)).toEqual(result);
+  expect(valueToApply(first, second, live)).toEqual(result);
 });
 
 test.each(["hex", "base64", "latin1"] as const)(
@@ -112,7 +112,7 @@ function renderTwice(apiVersion: string, kind: string) {
     JSON.stringify({ apiVersion, kind, metadata: { name } }),
   );
   const file = { path: "t.yaml", text, secondText };
-  return markRendering(file, parseFile(file), parseFile({ ...file, text: secondText }));
+  return withRenderingInfo(file, parseFile(file), parseFile({ ...file, text: secondText }));
 }
 
 test("a random name suffix is removed from a Job, and rejected on other kinds", () => {

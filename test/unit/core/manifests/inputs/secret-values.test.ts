@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { SecretValues } from "../../../../../src/core/manifests/inputs/secret-values.ts";
 
-const LONG = "correct-horse-battery-staple";
-const secrets = new SecretValues([LONG, "p@ss/1", "x7", ""]);
+const LONG_SECRET = "correct-horse-battery-staple";
+const secrets = new SecretValues([LONG_SECRET, "p@ss/1", "x7", ""]);
 
 test.each([
   ["URL-encoded", "pg://app:p%40ss%2F1@db", true],
@@ -18,7 +18,7 @@ test.each([
 
 test("messages are masked even where a server truncated the value, but ids are not", () => {
   const masked = secrets.maskMessages([
-    { id: "p@ss/1", message: `bad "${LONG.slice(0, 20)}…" and p@ss/1` },
+    { id: "p@ss/1", message: `bad "${LONG_SECRET.slice(0, 20)}…" and p@ss/1` },
   ]);
   expect(masked).toEqual([{ id: "p@ss/1", message: 'bad "(secret)…" and (secret)' }]);
 });

@@ -5,7 +5,7 @@ import {
   listAt,
   objectAt,
 } from "../../../../../src/core/model/object/json.ts";
-import { applyObject, patchOwners } from "../../../../support/agent/server-side-apply.ts";
+import { applyObject, applyJsonPatch } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
@@ -34,7 +34,7 @@ function dataAfter(object: JsonObject, queryResults: Parameters<typeof decide>[1
   const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
   const [plan] = decide(snapshot, queryResults).plan.objects;
   const transfer = plan?.step?.transfer ?? [];
-  const transferred = transfer.length === 0 ? object : patchOwners(object, transfer);
+  const transferred = transfer.length === 0 ? object : applyJsonPatch(object, transfer);
   return applyObject(transferred, plan?.step?.desired ?? {})["data"];
 }
 

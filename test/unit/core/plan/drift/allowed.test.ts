@@ -14,11 +14,11 @@ import {
 
 const RULES = { allow: [allowRule("tuner", ["/data/depth"])] };
 
-function sea(data: string): Manifest {
+function configMapWith(data: string): Manifest {
   return manifest("ConfigMap/shop/sea", { extraFields: `data: {${data}}` });
 }
 
-const before = sea("depth: '9', sky: blue");
+const before = configMapWith("depth: '9', sky: blue");
 const editedByTuner = editObject(appliedAt(before, OLD), "tuner", yaml("data: {depth: '11'}"));
 
 /** The `data` of the planned apply, or `undefined` if there is no write. */
@@ -50,21 +50,23 @@ test("reverting another field keeps an allowed value", () => {
 });
 
 test("changing another field in Git keeps an allowed value", () => {
-  expect(appliedData(sea("depth: '9', sky: grey"), editedByTuner)).toEqual({ sky: "grey" });
+  expect(appliedData(configMapWith("depth: '9', sky: grey"), editedByTuner)).toEqual({
+    sky: "grey",
+  });
 });
 
 test("the dry run keeps an allowed value, like the apply", () => {
-  const git = [sea("depth: '9', sky: grey")];
+  const git = [configMapWith("depth: '9', sky: grey")];
   const rules = { ...RULES, isPreflighted: true };
   const { snapshot } = decide(snapshotOf({ git, before: [before], live: [editedByTuner], rules }));
-  const queryResults = [...snapshot.dryRuns].flatMap(([key, dryRun]) =>
+  const dryRunData = [...snapshot.dryRuns].flatMap(([key, dryRun]) =>
     key.startsWith("preflight") && dryRun.kind === "accepted" ? [dryRun.object["data"]] : [],
   );
-  expect(queryResults).toEqual([{ depth: "11", sky: "grey" }]);
+  expect(dryRunData).toEqual([{ depth: "11", sky: "grey" }]);
 });
 
 test("an allowed value is overwritten if Git changes that field", () => {
-  expect(appliedData(sea("depth: '10', sky: blue"), editedByTuner)).toEqual({
+  expect(appliedData(configMapWith("depth: '10', sky: blue"), editedByTuner)).toEqual({
     depth: "10",
     sky: "blue",
   });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import {
   applyObject,
   editObject,
-  patchOwners,
+  applyJsonPatch,
 } from "../../../../support/agent/server-side-apply.ts";
 import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { historyAfterPass, planPass } from "../../../../support/plan/full-pass.ts";
@@ -197,7 +197,7 @@ describe("drift of one object", () => {
 test("if the apply after an ownership transfer fails, the next pass removes the field", () => {
   const edited = editWithKubectl(live, "data: {y: '2'}");
   const [first] = decide(snapshotOf({ git: [a], live: [edited] })).plan.objects;
-  const transferred = patchOwners(edited, first?.step?.transfer ?? []);
+  const transferred = applyJsonPatch(edited, first?.step?.transfer ?? []);
   const { lines, plan } = decide(snapshotOf({ git: [a], live: [transferred] }));
   expect(lines).toEqual(["revert ConfigMap/shop/a: added /data/y reverted [Ready]"]);
   const desired = plan.objects[0]?.step?.desired ?? {};

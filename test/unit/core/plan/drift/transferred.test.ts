@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
-import { editObject, patchOwners } from "../../../../support/agent/server-side-apply.ts";
+import { editObject, applyJsonPatch } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
@@ -31,7 +31,7 @@ function linesAfter(
   const { plan, snapshot } = decide(snapshotOf({ git: [a], live: [edited] }));
   const transfer = plan.objects[0]?.step?.transfer ?? [];
   const history = historyAfterPass(plan, new Map([[keyFrom(ID), result]]), snapshot);
-  const live = editBetweenPasses(patchOwners(edited, transfer));
+  const live = editBetweenPasses(applyJsonPatch(edited, transfer));
   const next = snapshotOf({ git: [a], live: [live], history, nowMs: snapshot.nowMs + 120_000 });
   return decide(next).lines;
 }

@@ -8,7 +8,7 @@ import {
   NEW_CONFIG_MAP,
   RUNNING,
   RUNNING_KB,
-  settings,
+  configMapManifest,
   withSecondDowngrade,
   withSecondUpgrade,
 } from "../../../../support/plan/deadlock-snapshots.ts";
@@ -52,9 +52,9 @@ describe("a deadlock is reported on each of its objects", () => {
       snapshot: deadlockSnapshot(
         {
           kb: { after: "ConfigMap/shop/old" },
-          extraManifests: [settings("old", { after: NEW_CONFIG_MAP })],
+          extraManifests: [configMapManifest("old", { after: NEW_CONFIG_MAP })],
         },
-        { live: [...RUNNING, appliedAt(settings("old"))] },
+        { live: [...RUNNING, appliedAt(configMapManifest("old"))] },
       ),
       ids: [...CYCLE_IDS, "ConfigMap/shop/old"],
       message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ConfigMap/shop/old (rolled-out, annotation:lockstep.dev/after) → ${NEW_CONFIG_MAP} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_CONFIG_MAP}, at least until all of them are applied`,
@@ -62,7 +62,7 @@ describe("a deadlock is reported on each of its objects", () => {
     {
       title: "but not on an object that only waits behind the cycle",
       snapshot: deadlockSnapshot(
-        { extraManifests: [settings("behind", { after: NEW_CONFIG_MAP })] },
+        { extraManifests: [configMapManifest("behind", { after: NEW_CONFIG_MAP })] },
         { absent: [NEW_CONFIG_MAP, "ConfigMap/shop/behind"] },
       ),
       message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_CONFIG_MAP} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_CONFIG_MAP}, at least until all of them are applied`,
@@ -72,9 +72,13 @@ describe("a deadlock is reported on each of its objects", () => {
       snapshot: deadlockSnapshot(
         {},
         {
-          git: [es("9.1.0"), settings("user", { after: AFTER_ES_IN_RANGE })],
-          before: [es("9.4.0"), kb("9.4.0"), settings("user", { after: withElasticGroup(KB) })],
-          live: [...RUNNING, appliedAt(settings("user", { after: withElasticGroup(KB) }))],
+          git: [es("9.1.0"), configMapManifest("user", { after: AFTER_ES_IN_RANGE })],
+          before: [
+            es("9.4.0"),
+            kb("9.4.0"),
+            configMapManifest("user", { after: withElasticGroup(KB) }),
+          ],
+          live: [...RUNNING, appliedAt(configMapManifest("user", { after: withElasticGroup(KB) }))],
           absent: [],
         },
       ),

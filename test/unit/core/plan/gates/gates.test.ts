@@ -72,12 +72,12 @@ describe("only a fresh read opens a gate", () => {
 
   test("a target that this pass also writes is read for the version of its pods", () => {
     const bothChanged = snapshotOf({
-      git: [target(2), web(2)],
-      before: [target(1), web(1)],
-      live: [runningAt(target(1), OLD, "9.1.0"), appliedAt(web(1))],
+      git: [elasticsearchWithCount(2), web(2)],
+      before: [elasticsearchWithCount(1), web(1)],
+      live: [runningAt(elasticsearchWithCount(1), OLD, "9.1.0"), appliedAt(web(1))],
     });
     const { queries, lines } = decide(bothChanged, {
-      freshReads: [runningAt(target(1), OLD, "8.19.2")],
+      freshReads: [runningAt(elasticsearchWithCount(1), OLD, "8.19.2")],
     });
     expect(queries).toContain("ask rollout Elasticsearch/shop/es");
     expect(lines).toEqual([
@@ -98,7 +98,7 @@ describe("only a fresh read opens a gate", () => {
   });
 });
 
-function target(count: number): Manifest {
+function elasticsearchWithCount(count: number): Manifest {
   return manifest("Elasticsearch/shop/es", { spec: `{ version: 9.1.0, count: ${count} }` });
 }
 

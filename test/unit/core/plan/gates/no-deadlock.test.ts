@@ -12,7 +12,7 @@ import {
   RUNNING,
   RUNNING_ES,
   RUNNING_KB,
-  settings,
+  configMapManifest,
   withSecondDowngrade,
 } from "../../../../support/plan/deadlock-snapshots.ts";
 import type { QueryResults } from "../../../../support/plan/decide.ts";
@@ -113,10 +113,14 @@ describe("no deadlock is reported", () => {
         {
           git: [
             es("9.1.0"),
-            settings("user", { after: `${AFTER_ES_IN_RANGE}, ${withElasticGroup(KB)}` }),
+            configMapManifest("user", { after: `${AFTER_ES_IN_RANGE}, ${withElasticGroup(KB)}` }),
           ],
-          before: [es("9.4.0"), kb("9.4.0"), settings("user", { after: withElasticGroup(KB) })],
-          live: [...RUNNING, appliedAt(settings("user", { after: withElasticGroup(KB) }))],
+          before: [
+            es("9.4.0"),
+            kb("9.4.0"),
+            configMapManifest("user", { after: withElasticGroup(KB) }),
+          ],
+          live: [...RUNNING, appliedAt(configMapManifest("user", { after: withElasticGroup(KB) }))],
           absent: [],
         },
       ),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { editObject, patchOwners } from "../../../../support/agent/server-side-apply.ts";
+import { editObject, applyJsonPatch } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
@@ -21,7 +21,7 @@ const atOtherCommit = manifest("ConfigMap/shop/a", {
   extraFields: "data: {x: 'from another commit'}",
 });
 const live = appliedAt(a, NEW);
-const withoutManagedFields = patchOwners(live, [
+const withoutManagedFields = applyJsonPatch(live, [
   { op: "replace", path: "/metadata/managedFields", value: [] },
 ]);
 const withForgedRevision = editAsEve(`annotations: {lockstep.dev/revision: "${OLD}"}`);

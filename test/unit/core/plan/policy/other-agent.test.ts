@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { findOtherAgent } from "../../../../../src/core/plan/policy/owner.ts";
-import { settings, withMetadata } from "../../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, withMetadata } from "../../../../support/manifests/kube-manifests.ts";
 import { rawEntry, withManagedFields } from "../../../../support/ownership/managed-object.ts";
 
-const PLAIN = settings("sky", {});
+const PLAIN = configMapManifest("sky", {});
 const FLUX = {
   labels: {
     "kustomize.toolkit.fluxcd.io/name": "apps",

@@ -19,16 +19,16 @@ import {
 
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const b = manifest("ConfigMap/shop/b", { after: "ConfigMap/shop/a@exists" });
-const takingOver = manifest("ConfigMap/shop/a", {
+const withTakeOver = manifest("ConfigMap/shop/a", {
   extraFields: "data: {x: '1'}",
   annotations: { "lockstep.dev/take-over": "other" },
 });
-const takingOverSameName = manifest("ConfigMap/shop/a", {
+const withTakeOverFromSameName = manifest("ConfigMap/shop/a", {
   extraFields: "data: {x: '1'}",
   annotations: { "lockstep.dev/take-over": "shop" },
 });
 const live = appliedAt(a, NEW);
-const ownedBySameName = appliedAt(takingOverSameName, NEW, {
+const ownedBySameName = appliedAt(withTakeOverFromSameName, NEW, {
   rules: { applySetId: "applyset-twin-v1" },
 });
 const ownedByOtherStack = appliedAt(a, NEW, {
@@ -72,14 +72,14 @@ describe("which stack owns an object", () => {
     },
     {
       title: "a take-over annotation that names the owner takes the object over",
-      snapshot: { git: [takingOver], live: [ownedByOtherStack] },
+      snapshot: { git: [withTakeOver], live: [ownedByOtherStack] },
       lines: ["apply ConfigMap/shop/a change [ApplyingChanges]"],
     },
     {
       title: "a take-over annotation works only once",
       snapshot: {
-        git: [takingOver],
-        before: [takingOver],
+        git: [withTakeOver],
+        before: [withTakeOver],
         live: [ownedByOtherStack],
         history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
       },
@@ -88,7 +88,7 @@ describe("which stack owns an object", () => {
     {
       title: "an object that was ours before the annotation is taken over",
       snapshot: {
-        git: [takingOver],
+        git: [withTakeOver],
         before: [a],
         live: [ownedByOtherStack],
         history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
@@ -97,7 +97,7 @@ describe("which stack owns an object", () => {
     },
     {
       title: "another agent's stack with the same name keeps the object if it applied this commit",
-      snapshot: { git: [takingOverSameName], live: [ownedBySameName] },
+      snapshot: { git: [withTakeOverFromSameName], live: [ownedBySameName] },
       lines: [reclaimedLine("shop")],
     },
     {

@@ -12,7 +12,7 @@ import {
 const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
 const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
 
-function live(...manifests: readonly (typeof settings)[]): readonly JsonObject[] {
+function liveObjectsOf(...manifests: readonly (typeof settings)[]): readonly JsonObject[] {
   return manifests.map((each) => appliedAt(each, NEW));
 }
 
@@ -38,7 +38,10 @@ describe("the prune limit", () => {
     "holds the prune only if both limits are exceeded: $title",
     ({ keptCount, removedCount, isHeld }) => {
       const git = keepable.slice(0, keptCount);
-      const lines = orphanLines({ git, live: live(...git, ...removable.slice(0, removedCount)) });
+      const lines = orphanLines({
+        git,
+        live: liveObjectsOf(...git, ...removable.slice(0, removedCount)),
+      });
       expect(lines).toHaveLength(removedCount);
       expect(lines.filter((line) => limitExceeded.test(line))).toHaveLength(
         isHeld ? removedCount : 0,
@@ -47,13 +50,13 @@ describe("the prune limit", () => {
   );
 
   test("an empty source holds even a single prune", () => {
-    expect(orphanLines({ git: [], live: live(settings) })).toEqual([
+    expect(orphanLines({ git: [], live: liveObjectsOf(settings) })).toEqual([
       expect.stringContaining("hold orphan ConfigMap/shop/settings: Git contains no objects: "),
     ]);
   });
 
   test("only a confirmation of the current revision lifts the limit", () => {
-    const snapshot = { git: [], live: live(settings) };
+    const snapshot = { git: [], live: liveObjectsOf(settings) };
     const held = orphanLines({ ...snapshot, confirmedPrune: "1".repeat(40) });
     expect(held).toEqual([expect.stringContaining("hold orphan")]);
     expect(orphanLines({ ...snapshot, confirmedPrune: NEW })).toEqual([
@@ -65,7 +68,7 @@ describe("the prune limit", () => {
     const claims = Array.from({ length: 11 }, (_, index) =>
       manifest(`PersistentVolumeClaim/shop/c${index + 10}`),
     );
-    const lines = orphanLines({ git: [other], live: live(other, settings, ...claims) });
+    const lines = orphanLines({ git: [other], live: liveObjectsOf(other, settings, ...claims) });
     expect(lines).toContain("delete orphan ConfigMap/shop/settings: removed from Git");
   });
 });

@@ -33,7 +33,7 @@ const formerConsumer = manifest("Deployment.apps/shop/user", {
   extraFields: "spec: {template: {spec: {containers: [{name: a, image: 'a:1'}]}}}",
 });
 
-function live(...manifests: readonly (typeof settings)[]): readonly JsonObject[] {
+function liveObjectsOf(...manifests: readonly (typeof settings)[]): readonly JsonObject[] {
   return manifests.map((each) => appliedAt(each, NEW));
 }
 
@@ -62,12 +62,12 @@ describe("an object that is removed from Git", () => {
   }>([
     {
       title: "is deleted",
-      snapshot: { git: [other], live: live(other, settings) },
+      snapshot: { git: [other], live: liveObjectsOf(other, settings) },
       lines: ["delete orphan ConfigMap/shop/settings: removed from Git"],
     },
     {
       title: "is deleted after its dependents",
-      snapshot: { git: [other], live: live(other, db, web) },
+      snapshot: { git: [other], live: liveObjectsOf(other, db, web) },
       lines: [
         "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which must be pruned first",
         "delete orphan ConfigMap/shop/web: removed from Git",
@@ -77,7 +77,7 @@ describe("an object that is removed from Git", () => {
       title: "waits for a terminating dependent, whose finalizers are named",
       snapshot: {
         git: [other],
-        live: [...live(other, db), terminating(appliedAt(web, NEW), ["example.com/hold"])],
+        live: [...liveObjectsOf(other, db), terminating(appliedAt(web, NEW), ["example.com/hold"])],
       },
       lines: [
         "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which must be pruned first",
@@ -86,7 +86,7 @@ describe("an object that is removed from Git", () => {
     },
     {
       title: "is deleted after the orphans of later waves",
-      snapshot: { git: [other], live: live(other, firstWave, secondWave) },
+      snapshot: { git: [other], live: liveObjectsOf(other, firstWave, secondWave) },
       lines: [
         "hold orphan ConfigMap/shop/first: waits for ConfigMap/shop/second, which must be pruned first",
         "delete orphan ConfigMap/shop/second: removed from Git",
@@ -94,19 +94,19 @@ describe("an object that is removed from Git", () => {
     },
     {
       title: "does not wait for a later wave that stays in Git",
-      snapshot: { git: [secondWave], live: live(firstWave, secondWave) },
+      snapshot: { git: [secondWave], live: liveObjectsOf(firstWave, secondWave) },
       lines: ["delete orphan ConfigMap/shop/first: removed from Git"],
     },
     {
       title: "is held by a dependent in Git, which is named",
-      snapshot: { git: [web, other], live: live(db, web, other) },
+      snapshot: { git: [web, other], live: liveObjectsOf(db, web, other) },
       lines: [
         "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which depends on it in Git (annotation:lockstep.dev/after)",
       ],
     },
     {
       title: "is held by a structural reference in Git",
-      snapshot: { git: [consumer], live: live(consumer, settings) },
+      snapshot: { git: [consumer], live: liveObjectsOf(consumer, settings) },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which depends on it in Git (structure:ConfigMap)",
       ],
@@ -134,7 +134,10 @@ describe("an object that is removed from Git", () => {
       title: "is kept with the annotation prune: disabled",
       snapshot: {
         git: [other],
-        live: [...live(other), annotated(settingsLive, { "lockstep.dev/prune": "disabled" })],
+        live: [
+          ...liveObjectsOf(other),
+          annotated(settingsLive, { "lockstep.dev/prune": "disabled" }),
+        ],
       },
       lines: [
         "keep orphan ConfigMap/shop/settings: annotation lockstep.dev/prune protects it from deletion",
@@ -145,7 +148,7 @@ describe("an object that is removed from Git", () => {
       snapshot: {
         git: [other],
         live: [
-          ...live(other),
+          ...liveObjectsOf(other),
           annotated(settingsLive, {
             "argocd.argoproj.io/sync-options": "Replace=true, Prune=false",
           }),
@@ -157,7 +160,7 @@ describe("an object that is removed from Git", () => {
     },
     {
       title: "is kept if its kind is protected",
-      snapshot: { git: [other], live: live(other, claim, namespace) },
+      snapshot: { git: [other], live: liveObjectsOf(other, claim, namespace) },
       lines: [
         "keep orphan Namespace/shop: a Namespace is only pruned when prune.allowKinds lists Namespace",
         "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.allowKinds lists PersistentVolumeClaim",
@@ -167,7 +170,7 @@ describe("an object that is removed from Git", () => {
       title: "is deleted if the configuration allows its protected kind",
       snapshot: {
         git: [other],
-        live: live(other, claim),
+        live: liveObjectsOf(other, claim),
         rules: {
           prune: {
             isEnabled: true,
@@ -183,7 +186,7 @@ describe("an object that is removed from Git", () => {
       title: "is kept if pruning is off",
       snapshot: {
         git: [other],
-        live: live(other, settings),
+        live: liveObjectsOf(other, settings),
         rules: {
           prune: { isEnabled: false, objectsMax: 10, percentMax: 20, unprotected: new Set() },
         },
@@ -192,14 +195,14 @@ describe("an object that is removed from Git", () => {
     },
     {
       title: "is kept in mode observe",
-      snapshot: { git: [other], live: live(other, settings), rules: { mode: "observe" } },
+      snapshot: { git: [other], live: liveObjectsOf(other, settings), rules: { mode: "observe" } },
       lines: ["keep orphan ConfigMap/shop/settings: mode observe disables pruning"],
     },
     {
       title: "is kept if it moves to another stack",
       snapshot: {
         git: [other],
-        live: live(other, settings),
+        live: liveObjectsOf(other, settings),
         otherStacks: [billingStack({ keys: new Set([keyFrom("ConfigMap/shop/settings")]) })],
       },
       lines: ["keep orphan ConfigMap/shop/settings: it is moving to stack billing"],
@@ -208,7 +211,7 @@ describe("an object that is removed from Git", () => {
       title: "is held while another stack's manifests are not loaded",
       snapshot: {
         git: [other],
-        live: live(other, settings),
+        live: liveObjectsOf(other, settings),
         otherStacks: [billingStack({ keys: undefined })],
       },
       lines: [
@@ -219,7 +222,7 @@ describe("an object that is removed from Git", () => {
       title: "is held while any kind cannot be listed",
       snapshot: {
         git: [other],
-        live: live(other, settings),
+        live: liveObjectsOf(other, settings),
         listFailed: { "Deployment.apps": "forbidden" },
       },
       lines: [
@@ -228,7 +231,11 @@ describe("an object that is removed from Git", () => {
     },
     {
       title: "is held while a file does not parse, because that may be its manifest",
-      snapshot: { git: [other], live: live(other, settings), unparsed: ["settings.yaml:1:4"] },
+      snapshot: {
+        git: [other],
+        live: liveObjectsOf(other, settings),
+        unparsed: ["settings.yaml:1:4"],
+      },
       lines: [
         "hold orphan ConfigMap/shop/settings: settings.yaml:1:4 was not read and may still define this object; fix it, or list it in .lockstepignore",
       ],
@@ -237,7 +244,7 @@ describe("an object that is removed from Git", () => {
       title: "is held until the retry time of a rejected delete",
       snapshot: {
         git: [other],
-        live: live(other, settings),
+        live: liveObjectsOf(other, settings),
         history: historyOf({
           "ConfigMap/shop/settings": {
             refused: {

@@ -42,7 +42,7 @@ function contentOf(object: JsonObject): string {
   return typeof object["data"] === "string" ? object["data"] : "";
 }
 
-function sources(content: string): ConfigSourceView {
+function sourceViewOf(content: string): ConfigSourceView {
   const labels = content === "(unlabelled)" ? "" : "labels: { lockstep.dev/watched-by: lockstep },";
   const db = yaml(
     `{ apiVersion: v1, kind: Secret, data: "${content}", metadata: { ${labels} name: db, namespace: shop } }`,
@@ -76,7 +76,7 @@ function runPasses(
   return contents.map((content, index) => {
     const nowMs = NOW_MS + index * 60_000;
     const snapshot = snapshotOf({ git: [WEB], live: [live], rules, history, nowMs });
-    const sourceView = sources(content);
+    const sourceView = sourceViewOf(content);
     const { plan } = decide(
       { ...snapshot, ...flags, sources: sourceView },
       { live: [...sourceView.watched.values()] },
@@ -96,7 +96,7 @@ function runPasses(
 const OBSERVE_MESSAGE = "its pods are not restarted in mode observe: Secret/shop/db changed";
 
 /** The applied workload, with the annotation that records the digest of this Secret content. */
-function liveWithMark(content: string): JsonObject {
+function liveWithContentDigest(content: string): JsonObject {
   // A slot is the suffix that identifies the Secret in the annotation's key.
   const slot = slotOf({ kind: "Secret", name: "db" }, digest);
   const marks = {
@@ -165,17 +165,17 @@ describe("a changed Secret of a workload that is not written", () => {
     {
       what: "in a suspended stack",
       rules: {},
-      flags: { isSuspended: true },
+      otherStatusFields: { isSuspended: true },
       reasonText: "while the stack is suspended",
       action: "restart",
     },
   ])(
     "$what: the restart is reported and not performed",
-    ({ action, flags = {}, rules, reasonText }) => {
+    ({ action, otherStatusFields = {}, rules, reasonText }) => {
       const outcomes = runPasses(["one", "two", "two"], {
         live: appliedAt(WEB, NEW),
         rules,
-        ...flags,
+        ...otherStatusFields,
       });
       expect(outcomes.at(-1)).toMatchObject({
         action,
@@ -197,7 +197,7 @@ describe("a changed Secret of a workload that is not written", () => {
   ])(
     "only a one-shot sync restarts without waiting for further changes (isSinglePass: %s)",
     (isSinglePass, expected) => {
-      const live = liveWithMark("one");
+      const live = liveWithContentDigest("one");
       const [first] = runPasses(["two"], { live, rules: {}, isSinglePass });
       expect(first).toEqual({
         ...expected,

@@ -39,12 +39,15 @@ test.each([
   ["DaemonSet", ON_DELETE, "ready", "ApplyingChanges", "db-0"],
   ["DaemonSet", "", "crashing", "ApplyingChanges", undefined],
 ])("a %s {%s} whose old pods are %s has the phase %s, and the pod to delete is %s", (...row) => {
-  const [kind, spec, states, phase, name] = row;
-  const git = manifest(`${kind}.apps/shop/db`, {
+  const [kind, spec, states, phase, podToDelete] = row;
+  const workloadManifest = manifest(`${kind}.apps/shop/db`, {
     annotations: { "deprecated.daemonset.template.generation": "2" },
     spec: `{replicas: 2, selector: {matchLabels: {app: db}}, ${spec}}`,
   });
-  const live = withStatus(appliedAt(git), { observedGeneration: 1, updateRevision: "new" });
+  const live = withStatus(appliedAt(workloadManifest), {
+    observedGeneration: 1,
+    updateRevision: "new",
+  });
   const pods = states.split(" ").map((state, index) => ({
     apiVersion: "v1",
     kind: "Pod",
@@ -56,12 +59,16 @@ test.each([
     },
     status: STATUSES[state] ?? {},
   }));
-  const snapshot = snapshotOf({ git: [git], before: [git], live: [live] });
+  const snapshot = snapshotOf({
+    git: [workloadManifest],
+    before: [workloadManifest],
+    live: [live],
+  });
   const rollouts = new Map([[keyOf(live), { ...rolloutStatusOf(live, "fresh"), pods }]]);
   const [plan] = decide({ ...snapshot, rollouts }).plan.objects;
   const message = plan?.cause?.message ?? plan?.conditions[0]?.message ?? "";
   expect([plan?.phase, /kubectl delete pod (\S+) -n shop$/.exec(message)?.[1]]).toEqual([
     phase,
-    name,
+    podToDelete,
   ]);
 });

@@ -57,7 +57,7 @@ interface Scenario {
   readonly decision?: Partial<Decision>;
   readonly history?: Partial<ObjectHistory>;
   readonly isPending?: boolean;
-  readonly isUnread?: boolean;
+  readonly isRolloutUnknown?: boolean;
 }
 
 /** The phase of an applied object with this rollout status. */
@@ -70,7 +70,9 @@ function phaseOf(scenario: Scenario): PhaseDecision {
     live: [object],
     history: historyOf({ [key]: { appliedRevision, ...scenario.history } }),
   });
-  const rollouts = new Map(scenario.isUnread === true ? [] : [[key, scenario.rollout] as const]);
+  const rollouts = new Map(
+    scenario.isRolloutUnknown === true ? [] : [[key, scenario.rollout] as const],
+  );
   const context = contextOf({ ...snapshot, rollouts });
   const objectState = context.states.get(key);
   if (objectState === undefined) throw new Error(`no state for ${key}`);
@@ -133,7 +135,7 @@ describe("the phase that follows from the decision", () => {
     },
     {
       title: "its rollout status is unknown",
-      scenario: { rollout: healthy, isUnread: true },
+      scenario: { rollout: healthy, isRolloutUnknown: true },
       phase: "Pending",
     },
   ])("$title: $phase", ({ scenario, phase }) => {

@@ -10,7 +10,7 @@ import {
 import type { WriteStep } from "../../../../../src/core/plan/model/plan.ts";
 import type { DryRunResult } from "../../../../../src/core/plan/model/snapshot.ts";
 import { restartsPods, rollsPods } from "../../../../../src/core/plan/result/pod-replacement.ts";
-import { deployment, settings } from "../../../../support/manifests/kube-manifests.ts";
+import { deployment, configMapManifest } from "../../../../support/manifests/kube-manifests.ts";
 
 const WEB = deployment("web");
 const NEWER = deployment("web", { pod: { containers: [{ name: "web", image: "web:1.0.1" }] } });
@@ -43,8 +43,8 @@ test.each([
   { what: "there was no dry run", live: WEB, dryRun: undefined, restarts: undefined },
   {
     what: "the object runs no pods",
-    live: settings("a", {}),
-    dryRun: accepted(settings("a", {})),
+    live: configMapManifest("a", {}),
+    dryRun: accepted(configMapManifest("a", {})),
     restarts: undefined,
   },
 ])("if $what, the write restarts pods: $restarts", ({ live, dryRun, revertedPath, restarts }) => {

@@ -34,7 +34,7 @@ function noEffectWarnings(overrides: Partial<SnapshotOptions>): readonly string[
     .filter((text) => text.includes("no effect"));
 }
 
-function ignore(...rules: readonly Partial<IgnoreRule>[]): Partial<SnapshotOptions> {
+function withIgnoreRules(...rules: readonly Partial<IgnoreRule>[]): Partial<SnapshotOptions> {
   return { rules: rulesOf({ ignore: rules.map((each) => ({ ...EMPTY_RULE, ...each })) }) };
 }
 
@@ -59,7 +59,7 @@ describe("the warning about a rule that matches no path", () => {
       "ignore /spec/replicas: has no effect: no object in the stack matches its kinds and names",
     ],
   ])("is given for the ignore rule %o", (rule, text) => {
-    expect(noEffectWarnings(ignore(rule))).toEqual([text]);
+    expect(noEffectWarnings(withIgnoreRules(rule))).toEqual([text]);
   });
 
   test.each<[string, Partial<IgnoreRule>]>([
@@ -69,7 +69,7 @@ describe("the warning about a rule that matches no path", () => {
     ["an annotation pattern that may match later", { path: "/metadata/annotations/tuner.io~1*" }],
     ["an expired rule", { path: "/spec/replica", untilMs: NOW_MS }],
   ])("is not given for %s", (_, rule) => {
-    expect(noEffectWarnings(ignore(rule))).toEqual([]);
+    expect(noEffectWarnings(withIgnoreRules(rule))).toEqual([]);
   });
 
   test("names only the unmatched path of an ownership.allow rule", () => {
@@ -96,6 +96,8 @@ describe("the warning about a rule that matches no path", () => {
     ["files cannot be read", { unparsed: ["a.yaml"] }],
     ["a kind cannot be listed", { listForbidden: { Secret: "forbidden" } }],
   ])("is not given while %s", (_, overrides) => {
-    expect(noEffectWarnings({ ...ignore({ path: "/spec/replica" }), ...overrides })).toEqual([]);
+    expect(
+      noEffectWarnings({ ...withIgnoreRules({ path: "/spec/replica" }), ...overrides }),
+    ).toEqual([]);
   });
 });

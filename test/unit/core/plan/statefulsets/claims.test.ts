@@ -46,11 +46,13 @@ function storageClass(allowVolumeExpansion: boolean): JsonObject {
 function planOf(
   before: Manifest,
   after: Manifest,
-  related: readonly JsonObject[] | undefined,
+  claimsAndClasses: readonly JsonObject[] | undefined,
 ): ObjectPlan | undefined {
   const live = appliedAt(before);
   const snapshot = snapshotOf({ git: [after], before: [before], live: [live] });
-  const rollouts = new Map([[keyOf(live), { ...rolloutStatusOf(live, "fresh"), related }]]);
+  const rollouts = new Map([
+    [keyOf(live), { ...rolloutStatusOf(live, "fresh"), related: claimsAndClasses }],
+  ]);
   const rejections = { [`ask preflight ${DB}`]: "immutable" };
   return decide({ ...snapshot, rollouts }, { rejections }).plan.objects[0];
 }
@@ -114,8 +116,8 @@ describe("a change of a StatefulSet's claim templates", () => {
     ["the claims are not bound", statefulSet(LARGE), claims(SMALL, "Pending"), true],
     ["a template is renamed", statefulSet(LARGE, {}, "other"), claims(SMALL), undefined],
     ["the Service changes too", statefulSet(LARGE, { serviceName: "b" }), claims(LARGE), undefined],
-  ])("when %s, it is recreated", (_what, after, related, keepsPods) => {
-    const step = planOf(statefulSet(SMALL), after, related)?.step;
+  ])("when %s, it is recreated", (_what, after, claimsAndClasses, keepsPods) => {
+    const step = planOf(statefulSet(SMALL), after, claimsAndClasses)?.step;
     expect([step?.why, step?.keepsPods]).toEqual(["recreate", keepsPods]);
   });
 });
@@ -131,8 +133,8 @@ test.each<[string, readonly JsonObject[] | undefined, string | undefined]>([
   ["claims that cannot be listed", undefined, undefined],
 ])(
   "an applied StatefulSet with %s is stalled only if they are too small",
-  (_what, related, command) => {
-    const plan = planOf(statefulSet(LARGE), statefulSet(LARGE), related);
+  (_what, claimsAndClasses, command) => {
+    const plan = planOf(statefulSet(LARGE), statefulSet(LARGE), claimsAndClasses);
     expect(plan?.phase === "Stalled").toBe(command !== undefined);
     expect(plan?.cause?.message.split("run: ")[1]).toBe(command);
   },

@@ -26,11 +26,11 @@ function backend(version: string): Manifest {
   });
 }
 
-function rules(resources: string, operations = "UPDATE"): string {
+function rulesYaml(resources: string, operations = "UPDATE"): string {
   return `rules: [{apiGroups: [apps], apiVersions: [v1], operations: [${operations}], resources: [${resources}]}]`;
 }
 
-function selector(field: string, key: string, operator: string, values: string): string {
+function selectorYaml(field: string, key: string, operator: string, values: string): string {
   return `${field}Selector: {matchExpressions: [{key: ${key}, operator: ${operator}, values: [${values}]}]}`;
 }
 
@@ -43,7 +43,7 @@ function configuration(changes: readonly string[], after?: string): Manifest {
     (change): JsonObject => ({
       name: "policy.example.org",
       clientConfig: { service: { namespace: "shop", name: "policy" } },
-      ...parse(`{${rules("deployments, statefulsets")}}`),
+      ...parse(`{${rulesYaml("deployments, statefulsets")}}`),
       ...parse(`{${change}}`),
     }),
   );
@@ -87,7 +87,7 @@ function planOf({ before, after, rejected, attempts = 1, isStarting = false }: S
   return decide(snapshotOf({ git, before: old, live, history })).plan;
 }
 
-function isApplied({ objects }: Plan): boolean {
+function isWebhookApplied({ objects }: Plan): boolean {
   return objects.some(({ ref, step }) => ref.id.kind.startsWith("Valid") && step !== undefined);
 }
 
@@ -98,7 +98,7 @@ function deadlocksOf({ objects }: Plan): readonly string[] {
 }
 
 const NAME_LABEL = "kubernetes.io/metadata.name";
-const EXEMPT = selector("object", "app", "NotIn", "policy");
+const EXEMPT = selectorYaml("object", "app", "NotIn", "policy");
 const CONDITION = 'matchConditions: [{name: a, expression: "false"}]';
 
 describe("a change of a webhook configuration, while its backend is upgraded", () => {
@@ -106,19 +106,24 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
   // `when rejected` means only after the webhook has rejected the backend's write.
   test.each<[string, "always" | "when rejected" | "never", string, readonly string[]]>([
     ["an object selector", "always", "", [EXEMPT]],
-    ["a namespace selector", "always", "", [selector("namespace", NAME_LABEL, "NotIn", "shop")]],
+    [
+      "a namespace selector",
+      "always",
+      "",
+      [selectorYaml("namespace", NAME_LABEL, "NotIn", "shop")],
+    ],
     [
       "more exempt values",
       "always",
-      selector("object", "app", "NotIn", "a"),
-      [selector("object", "app", "NotIn", "a, b")],
+      selectorYaml("object", "app", "NotIn", "a"),
+      [selectorYaml("object", "app", "NotIn", "a, b")],
     ],
-    ["fewer resources", "always", "", [rules("statefulsets")]],
-    ["no wildcards", "always", rules('"*"', '"*"'), [rules("statefulsets")]],
+    ["fewer resources", "always", "", [rulesYaml("statefulsets")]],
+    ["no wildcards", "always", rulesYaml('"*"', '"*"'), [rulesYaml("statefulsets")]],
     ["a match condition", "always", "", [CONDITION]],
     ["failing open", "always", "", ["failurePolicy: Ignore"]],
-    ["other resources", "when rejected", "", [rules("daemonsets")]],
-    ["another operation", "when rejected", "", [rules("deployments", "CREATE")]],
+    ["other resources", "when rejected", "", [rulesYaml("daemonsets")]],
+    ["another operation", "when rejected", "", [rulesYaml("deployments", "CREATE")]],
     [
       "another namespace",
       "when rejected",
@@ -132,16 +137,16 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
       "",
       ["clientConfig: {service: {namespace: shop, name: policy, port: 8443}}"],
     ],
-    ["more resources", "never", "", [rules('"*"')]],
-    ["a subresource", "never", rules('"*"'), [rules('"*", deployments/scale')]],
-    ["an exemption with more resources", "never", "", [`${EXEMPT}, ${rules('"*"')}`]],
+    ["more resources", "never", "", [rulesYaml('"*"')]],
+    ["a subresource", "never", rulesYaml('"*"'), [rulesYaml('"*", deployments/scale')]],
+    ["an exemption with more resources", "never", "", [`${EXEMPT}, ${rulesYaml('"*"')}`]],
     ["an exemption with a new webhook", "never", "", [EXEMPT, "name: new.example.org"]],
     ["a dropped selector", "never", "objectSelector: {matchLabels: {app: policy}}", [""]],
     ["failing closed", "never", "failurePolicy: Ignore", [""]],
   ])("a change to %s is applied before the backend: %s", (_what, goesFirst, before, after) => {
     const scenario = { before: [configuration([before])], after: [configuration(after)] };
     const plans = [planOf(scenario), planOf({ ...scenario, rejected: backend("2") })];
-    expect(plans.map(isApplied)).toEqual([goesFirst === "always", goesFirst !== "never"]);
+    expect(plans.map(isWebhookApplied)).toEqual([goesFirst === "always", goesFirst !== "never"]);
     expect(plans.map((each) => deadlocksOf(each).length)).toEqual([
       0,
       goesFirst === "never" ? 1 : 0,
@@ -150,8 +155,8 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
 
   test("an order from an annotation holds an exemption unless the webhook rejects its target", () => {
     const scenario = { before: [configuration([""])], after: [configuration([EXEMPT], BACKEND)] };
-    expect(isApplied(planOf(scenario))).toBe(false);
-    expect(isApplied(planOf({ ...scenario, rejected: backend("2") }))).toBe(true);
+    expect(isWebhookApplied(planOf(scenario))).toBe(false);
+    expect(isWebhookApplied(planOf({ ...scenario, rejected: backend("2") }))).toBe(true);
   });
 });
 

@@ -6,7 +6,7 @@ import { diffLines } from "../../../../../src/core/report/diff/lines.ts";
 
 const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "a" };
 
-function linesOf(before: JsonObject | undefined, after: JsonObject, options = {}): string {
+function diffText(before: JsonObject | undefined, after: JsonObject, options = {}): string {
   return diffLines(
     diffFields(before, after, { id: ID, serverObjects: [], isSensitive: false, ...options }),
     20,
@@ -15,17 +15,17 @@ function linesOf(before: JsonObject | undefined, after: JsonObject, options = {}
 
 test("one changed line of a long text is shown with its context", () => {
   const text = Array.from({ length: 900 }, (_, index) => `line ${index}`).join("\n");
-  expect(linesOf({ data: { text } }, { data: { text: text.replace("line 700", "new") } })).toBe(
+  expect(diffText({ data: { text } }, { data: { text: text.replace("line 700", "new") } })).toBe(
     "  data.text:\n    line 698\n    line 699\n-   line 700\n+   new\n    line 701\n    line 702",
   );
 });
 
 test("a change of type is visible", () => {
-  expect(linesOf({ spec: { a: 1 } }, { spec: { a: "1" } })).toBe('  spec.a:\n-   1\n+   "1"');
+  expect(diffText({ spec: { a: 1 } }, { spec: { a: "1" } })).toBe('  spec.a:\n-   1\n+   "1"');
 });
 
 test("the labels of a new object are one block", () => {
-  expect(linesOf(undefined, { metadata: { name: "a", labels: { a: "b", c: "d" } } })).toBe(
+  expect(diffText(undefined, { metadata: { name: "a", labels: { a: "b", c: "d" } } })).toBe(
     "  metadata.labels:\n+   a: b\n+   c: d",
   );
 });
@@ -36,7 +36,7 @@ test("a Secret shows its keys, but neither data nor annotations", () => {
     stringData: { a: "hidden" },
     type: "Opaque",
   };
-  expect(linesOf(undefined, secret, { id: { ...ID, kind: "Secret" } })).toBe(
+  expect(diffText(undefined, secret, { id: { ...ID, kind: "Secret" } })).toBe(
     "  metadata.annotations:\n+   (secret)\n  stringData:\n+   a: (secret)\n  type:\n+   Opaque",
   );
 });
@@ -52,7 +52,7 @@ test("an object with decrypted values shows none, not even in the key of a list 
       },
     },
   ];
-  const text = linesOf(
+  const text = diffText(
     { spec: { hosts: [{ ip: "hidden/1" }] } },
     { spec: { hosts: [] } },
     { isSensitive: true, serverObjects },

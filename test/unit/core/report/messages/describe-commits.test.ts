@@ -24,22 +24,22 @@ const held = objectStatus("Deployment.apps/shop/web", {
 });
 
 /** The commit statuses of a stack, each as `commit state description`. */
-function lines(status: Partial<StackStatus>, max = 500): readonly string[] {
+function commitStatusLines(status: Partial<StackStatus>, maxLength = 500): readonly string[] {
   const stack = stackStatus({ revision: REVISION, tip: REVISION, objects: [ready], ...status });
-  return describeCommits(stack, max).map(
+  return describeCommits(stack, maxLength).map(
     ({ commit, state, description }) => `${commit.slice(0, 4)} ${state} ${description}`,
   );
 }
 
 describe("commit statuses", () => {
   test("a stack in sync is a success", () => {
-    expect(lines({ inSync: true })).toEqual([
+    expect(commitStatusLines({ inSync: true })).toEqual([
       expect.stringMatching(/^c0ff success in sync at c0ffee\w* \(1 object\)$/),
     ]);
   });
 
   test("a held stack is pending, with the tier, the object, its target and the reason", () => {
-    const [line] = lines({ inSync: false, objects: [ready, held] });
+    const [line] = commitStatusLines({ inSync: false, objects: [ready, held] });
     expect(line).toMatch(/^c0ff pending c0ffee\w* is rolling out, 1 of 2 objects ready, 1 held; /);
     expect(line).toContain(
       "tier 1 held: Deployment/shop/web waits for Deployment/shop/db: it runs 8.19.2, 9.1.0 wanted",
@@ -52,25 +52,27 @@ describe("commit statuses", () => {
       what: "https://u:hunter2@h is no id",
       expected: "an id",
     };
-    const [, line] = lines({ tip: TIP, problems: [problem] });
+    const [, line] = commitStatusLines({ tip: TIP, problems: [problem] });
     expect(line).toBe("beef failure not applied: a.yaml:1:1: https://(credentials)@h is no id");
   });
 
   test("a stalled or rejected object is a failure", () => {
     const stalled = { ...ready, phase: "Stalled" as const };
-    expect(lines({ inSync: false, objects: [stalled] })[0]).toMatch(/^c0ff failure stalled at/);
+    expect(commitStatusLines({ inSync: false, objects: [stalled] })[0]).toMatch(
+      /^c0ff failure stalled at/,
+    );
     // `refusals` are the stack's API errors.
     const refusals = [{ id: ready.id, code: "forbidden", message: "no" }];
-    expect(lines({ inSync: false, refusals })[0]).toMatch(/^c0ff failure .* 1 error$/);
+    expect(commitStatusLines({ inSync: false, refusals })[0]).toMatch(/^c0ff failure .* 1 error$/);
   });
 
   test("drift and an unreachable report branch do not fail the commit", () => {
     const drift = [driftStatus(ready.id, { action: "observed" })];
-    expect(lines({ inSync: false, drift })[0]).toMatch(
+    expect(commitStatusLines({ inSync: false, drift })[0]).toMatch(
       /^c0ff success out of sync at c0ffee\w* with 1 unresolved difference/,
     );
     const refusals = [{ id: "", code: "unreachable", message: "the drift report is queued" }];
-    expect(lines({ inSync: false, refusals })[0]).not.toMatch(/failed|error/);
+    expect(commitStatusLines({ inSync: false, refusals })[0]).not.toMatch(/failed|error/);
   });
 
   test("an invalid newer commit fails with its first error, and the active commit keeps its status", () => {
@@ -78,16 +80,16 @@ describe("commit statuses", () => {
       { where: "web.yaml:3:1", what: "no such field", expected: "" },
       { where: "db.yaml:1:1", what: "no kind", expected: "" },
     ];
-    expect(lines({ tip: TIP, problems })).toEqual([
+    expect(commitStatusLines({ tip: TIP, problems })).toEqual([
       expect.stringContaining("c0ff success"),
       "beef failure not applied: web.yaml:3:1: no such field, and 1 more error",
     ]);
-    expect(lines({ revision: "", tip: TIP, problems, objects: [] })).toHaveLength(1);
+    expect(commitStatusLines({ revision: "", tip: TIP, problems, objects: [] })).toHaveLength(1);
   });
 
   test("a description is one line within the forge's length limit", () => {
     const problems = [{ where: "web.yaml", what: `a\nb ${"x".repeat(300)}`, expected: "" }];
-    const [, line = ""] = lines({ tip: TIP, problems }, 140);
+    const [, line = ""] = commitStatusLines({ tip: TIP, problems }, 140);
     expect(line).toHaveLength("beef failure ".length + 140);
     expect(line).toMatch(/not applied: web.yaml: a b x+…$/);
   });
@@ -95,7 +97,7 @@ describe("commit statuses", () => {
 
 test("replaces characters above U+FFFF, which GitHub refuses", () => {
   const problems = [{ where: "a.yaml", what: "bad name é🚀" }];
-  expect(lines({ revision: "", tip: TIP, problems })).toEqual([
+  expect(commitStatusLines({ revision: "", tip: TIP, problems })).toEqual([
     "beef failure not applied: a.yaml: bad name é\uFFFD",
   ]);
 });

@@ -5,7 +5,11 @@ import {
 } from "../../../../../src/core/report/messages/blockers.ts";
 import { idFrom } from "../../../../support/plan/graph-builders.ts";
 
-function wait(from: string, to: string, overrides: Partial<PermanentWait> = {}): PermanentWait {
+function permanentWait(
+  from: string,
+  to: string,
+  overrides: Partial<PermanentWait> = {},
+): PermanentWait {
   return {
     dependent: idFrom(`ConfigMap/shop/${from}`),
     target: idFrom(`ConfigMap/shop/${to}`),
@@ -24,32 +28,36 @@ const AFTER = "annotation:lockstep.dev/after";
 
 test.each<{ readonly cycle: readonly PermanentWait[]; readonly advice: string }>([
   {
-    cycle: [wait("a", "b"), wait("b", "a", DOWNGRADE_WAIT)],
+    cycle: [permanentWait("a", "b"), permanentWait("b", "a", DOWNGRADE_WAIT)],
     advice: "add ConfigMap/shop/b@none to lockstep.dev/after of ConfigMap/shop/a",
   },
   {
-    cycle: [wait("a", "b"), wait("b", "c", { origin: WAVE }), wait("c", "a", DOWNGRADE_WAIT)],
+    cycle: [
+      permanentWait("a", "b"),
+      permanentWait("b", "c", { origin: WAVE }),
+      permanentWait("c", "a", DOWNGRADE_WAIT),
+    ],
     advice:
       "change argocd.argoproj.io/sync-wave of ConfigMap/shop/b, so that it no longer comes after ConfigMap/shop/c",
   },
   {
     cycle: [
-      wait("a", "b", { origin: WAVE }),
-      wait("b", "c", { origin: AFTER }),
-      wait("c", "a", DOWNGRADE_WAIT),
+      permanentWait("a", "b", { origin: WAVE }),
+      permanentWait("b", "c", { origin: AFTER }),
+      permanentWait("c", "a", DOWNGRADE_WAIT),
     ],
     advice: "remove or relax ConfigMap/shop/c in lockstep.dev/after of ConfigMap/shop/b",
   },
 ])("advises: $advice", ({ cycle, advice }) => {
-  const end = `; in Git, ${advice}, at least until all of them are applied`;
-  expect(explainDeadlock(cycle).slice(-end.length)).toBe(end);
+  const expectedSuffix = `; in Git, ${advice}, at least until all of them are applied`;
+  expect(explainDeadlock(cycle).slice(-expectedSuffix.length)).toBe(expectedSuffix);
 });
 
 test("a long cycle and a long range are truncated", () => {
   const names = Array.from({ length: 200 }, (_, index) => `n${index}`);
   const range = ">=1.0.0 <2.0.0 || ".repeat(100);
   const cycle = names.map((name, index) =>
-    wait(name, names[index + 1] ?? "n0", { gate: range, origin: AFTER }),
+    permanentWait(name, names[index + 1] ?? "n0", { gate: range, origin: AFTER }),
   );
   expect(explainDeadlock(cycle).length).toBeLessThan(2_000);
 });

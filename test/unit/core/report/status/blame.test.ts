@@ -8,7 +8,7 @@ import { rulesOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "c" };
 
-function fields(...keys: readonly string[]): JsonObject {
+function dataFieldSet(...keys: readonly string[]): JsonObject {
   return { "f:data": Object.fromEntries(keys.map((key) => [`f:${key}`, {}])) };
 }
 
@@ -24,7 +24,7 @@ function gitOf(
  * Among the categories (`standing`), `own` is Lockstep, `legacy` predates Lockstep, `left` is
  * ignored unless Git sets the field, and `released` is a path that Lockstep does not manage.
  */
-function lines(
+function blameLines(
   live: JsonObject,
   desiredObject: JsonObject | undefined,
   { id = ID, unmanaged = [] }: { id?: typeof ID; unmanaged?: readonly UnmanagedPath[] } = {},
@@ -52,18 +52,18 @@ const live = withManagedFields(
     metadata: { finalizers: ["f"] },
   },
   [
-    rawEntry("lockstep/Apply", fields("a", "old")),
-    rawEntry("peer/Apply", fields("a")),
-    rawEntry("op", fields("b", "tuned")),
-    rawEntry("ancient-changes", fields("x")),
-    rawEntry("kubectl-client-side-apply", fields("inherited")),
+    rawEntry("lockstep/Apply", dataFieldSet("a", "old")),
+    rawEntry("peer/Apply", dataFieldSet("a")),
+    rawEntry("op", dataFieldSet("b", "tuned")),
+    rawEntry("ancient-changes", dataFieldSet("x")),
+    rawEntry("kubectl-client-side-apply", dataFieldSet("inherited")),
     rawEntry("someone", { "f:metadata": { "f:finalizers": { 'v:"f"': {} } } }),
     rawEntry("kubelet", { "f:status": { "f:a": {}, "f:b": {} } }, { subresource: "status" }),
   ],
 );
 
 test("lists the owners of each field, Lockstep first, and why each owns it", () => {
-  expect(lines(live, { data: { a: "1", b: "1" } })).toEqual([
+  expect(blameLines(live, { data: { a: "1", b: "1" } })).toEqual([
     `data.a = "1": lockstep own: from Git`,
     `data.a = "1": peer foreign: foreign, with the same value as Git`,
     `data.b = "9" (Git: "1"): op foreign: foreign: Git sets it`,
@@ -89,7 +89,7 @@ test("an unmanaged path names its rule or controller, for every owner", () => {
     controllerOrRule: "HPA/x",
   } as const;
   const desired = { data: { a: "1", b: "1" } };
-  const explanation = lines(live, desired, { unmanaged: [rule, scaler] });
+  const explanation = blameLines(live, desired, { unmanaged: [rule, scaler] });
   expect(explanation.slice(0, 3)).toEqual([
     `data.a = "1": lockstep released: released: HPA/x sets it; the next sync gives up ownership`,
     `data.a = "1": peer released: released: HPA/x sets it`,
@@ -129,9 +129,9 @@ test("fields written through a subresource are counted", () => {
 
 test("the live and desired values of a Secret are masked", () => {
   const secret = withManagedFields({ data: { pin: "aHVudGVyMg==" } }, [
-    rawEntry("someone", fields("pin")),
+    rawEntry("someone", dataFieldSet("pin")),
   ]);
-  const explanation = lines(
+  const explanation = blameLines(
     secret,
     { data: { pin: "aHVudGVyMQ==" } },
     {

@@ -19,7 +19,7 @@ const revertPlan = objectPlan(ID, {
 });
 
 /** Formats a status as `<class> <action>, …: in sync` or `…: out of sync`. */
-function brief({ drift, inSync }: StackStatus): string {
+function formatStatus({ drift, inSync }: StackStatus): string {
   const driftList = drift.map((each) => `${each.class} ${each.action}`).join(", ") || "nothing";
   return `${driftList}: ${inSync ? "in sync" : "out of sync"}`;
 }
@@ -32,19 +32,19 @@ describe("the history of reverted drift", () => {
 
   test("a later pass without drift still lists it, and is in sync", () => {
     const { status, drift } = summarizePass(passResultOf(planOf(objectPlan(ID)), { previous }));
-    expect([brief(status), drift]).toEqual(["changed reverted: in sync", []]);
+    expect([formatStatus(status), drift]).toEqual(["changed reverted: in sync", []]);
   });
 
   test("drift that recurs is listed once", () => {
-    const again = passResultOf(planOf(revertPlan), { previous, results: writeResults });
-    expect(summarizePass(again).status.drift).toHaveLength(1);
+    const recurringPass = passResultOf(planOf(revertPlan), { previous, results: writeResults });
+    expect(summarizePass(recurringPass).status.drift).toHaveLength(1);
   });
 
   test("drift that ends without a revert is not kept", () => {
     const open = objectPlan(ID, { drifts: [{ drift: driftOf(ID), action: "open" }] });
     const { status: before } = summarizePass(passResultOf(planOf(open)));
     const { status } = summarizePass(passResultOf(planOf(objectPlan(ID)), { previous: before }));
-    expect(brief(status)).toBe("nothing: in sync");
+    expect(formatStatus(status)).toBe("nothing: in sync");
   });
 
   test("present drift comes first, then at most a hundred reverts, newest first", () => {
@@ -52,12 +52,12 @@ describe("the history of reverted drift", () => {
       drift: driftOf(ID, { path: `/data/k${index}` }),
       action: "reverted" as const,
     }));
-    const last = reverts.reduce<StackStatus>((before, each) => {
+    const lastStatus = reverts.reduce<StackStatus>((before, each) => {
       const plan = planOf({ ...revertPlan, drifts: [each] });
       return summarizePass(passResultOf(plan, { previous: before, results: writeResults })).status;
     }, previous);
     const open = objectPlan(ID, { drifts: [{ drift: driftOf(ID), action: "observed" }] });
-    const { drift } = summarizePass(passResultOf(planOf(open), { previous: last })).status;
+    const { drift } = summarizePass(passResultOf(planOf(open), { previous: lastStatus })).status;
     expect([drift.length, ...[0, 1, 2, 100].map((index) => drift[index]?.path)]).toEqual([
       101,
       "/data/x",

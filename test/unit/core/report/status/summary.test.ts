@@ -16,9 +16,9 @@ import {
 import { OLD } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
-const refusal = { code: "invalid", message: "no", retry: "after-change" } as const;
-const refused: StepResult = { kind: "refused", error: refusal };
-const held = objectPlan(ID, {
+const apiError = { code: "invalid", message: "no", retry: "after-change" } as const;
+const rejectedResult: StepResult = { kind: "refused", error: apiError };
+const heldPlan = objectPlan(ID, {
   phase: "DelayingChanges",
   action: "hold",
   blockers: [blockerOf("ConfigMap/shop/b")],
@@ -39,7 +39,7 @@ const changePlan = objectPlan(ID, {
  * Formats each object's action and phase, each drift's class and action, the codes of the API
  * errors (`refusals`), and whether the stack is in sync.
  */
-function brief({ objects, drift, refusals, inSync }: StackStatus): string {
+function formatStatus({ objects, drift, refusals, inSync }: StackStatus): string {
   const parts = [
     ...objects.map((each) => `${each.action} ${each.phase}`),
     ...drift.map((each) => `${each.class} ${each.action}`),
@@ -51,12 +51,12 @@ function brief({ objects, drift, refusals, inSync }: StackStatus): string {
 describe("the status of one object", () => {
   test.each<{
     readonly title: string;
-    readonly plan: typeof held;
+    readonly plan: typeof heldPlan;
     readonly result?: StepResult;
     readonly status: string;
   }>([
     { title: "unchanged", plan: objectPlan(ID), status: "keep Ready: in sync" },
-    { title: "held", plan: held, status: "hold DelayingChanges: out of sync" },
+    { title: "held", plan: heldPlan, status: "hold DelayingChanges: out of sync" },
     {
       title: "stalled",
       plan: objectPlan(ID, { phase: "Stalled" }),
@@ -98,12 +98,12 @@ describe("the status of one object", () => {
     {
       title: "a rejected revert has failed",
       plan: revertPlan,
-      result: refused,
+      result: rejectedResult,
       status: "revert Ready, changed failed, error invalid: out of sync",
     },
     {
       title: "a rejected dry run",
-      plan: objectPlan(ID, { action: "hold", phase: "Stalled", error: refusal }),
+      plan: objectPlan(ID, { action: "hold", phase: "Stalled", error: apiError }),
       status: "hold Stalled, error invalid: out of sync",
     },
     {
@@ -125,7 +125,9 @@ describe("the status of one object", () => {
     },
   ])("$title: $status", ({ plan, result, status }) => {
     const results = resultsOf(result === undefined ? {} : { [ID]: result });
-    expect(brief(summarizePass(passResultOf(planOf(plan), { results })).status)).toBe(status);
+    expect(formatStatus(summarizePass(passResultOf(planOf(plan), { results })).status)).toBe(
+      status,
+    );
   });
 
   test.each<{ readonly title: string; readonly overrides: Partial<PassResult> }>([
@@ -187,39 +189,39 @@ describe("the since time of blockers and conditions", () => {
   const early = "2026-01-01T00:00:00.000Z";
   const late = "2026-01-02T00:00:00.000Z";
 
-  function sinceOf(before: typeof held, now: typeof held): readonly string[] {
+  function sinceOf(before: typeof heldPlan, now: typeof heldPlan): readonly string[] {
     const { status: previous } = summarizePass(passResultOf(planOf(before), { now: early }));
     const { status } = summarizePass(passResultOf(planOf(now), { previous, now: late }));
     const [object] = status.objects;
     return [...(object?.blockers ?? []), ...(object?.conditions ?? [])].map(({ since }) => since);
   }
 
-  const unknown = { type: "HealthUnknown", message: "m" } as const;
+  const healthUnknown = { type: "HealthUnknown", message: "m" } as const;
 
   test.each([
-    { title: "is kept for the same blocker", before: held, now: held, since: [early] },
+    { title: "is kept for the same blocker", before: heldPlan, now: heldPlan, since: [early] },
     {
       title: "is kept when the observed value changes",
-      before: held,
-      now: { ...held, blockers: [blockerOf("ConfigMap/shop/b", { have: "2 of 3" })] },
+      before: heldPlan,
+      now: { ...heldPlan, blockers: [blockerOf("ConfigMap/shop/b", { have: "2 of 3" })] },
       since: [early],
     },
     {
       title: "is reset for another reason",
-      before: held,
-      now: { ...held, blockers: [blockerOf("ConfigMap/shop/b", { reason: "NotReady" })] },
+      before: heldPlan,
+      now: { ...heldPlan, blockers: [blockerOf("ConfigMap/shop/b", { reason: "NotReady" })] },
       since: [late],
     },
     {
       title: "is reset for another target",
-      before: held,
-      now: { ...held, blockers: [blockerOf("ConfigMap/shop/c")] },
+      before: heldPlan,
+      now: { ...heldPlan, blockers: [blockerOf("ConfigMap/shop/c")] },
       since: [late],
     },
     {
       title: "is kept when a condition's message changes",
-      before: objectPlan(ID, { conditions: [unknown] }),
-      now: objectPlan(ID, { conditions: [{ ...unknown, message: "n" }] }),
+      before: objectPlan(ID, { conditions: [healthUnknown] }),
+      now: objectPlan(ID, { conditions: [{ ...healthUnknown, message: "n" }] }),
       since: [early],
     },
   ])("$title", ({ before, now, since }) => {
@@ -227,8 +229,10 @@ describe("the since time of blockers and conditions", () => {
   });
 
   test("a second pass with the same facts gives an equal status", () => {
-    const first = summarizePass(passResultOf(planOf(held), { now: early })).status;
-    const second = summarizePass(passResultOf(planOf(held), { previous: first, now: late })).status;
+    const first = summarizePass(passResultOf(planOf(heldPlan), { now: early })).status;
+    const second = summarizePass(
+      passResultOf(planOf(heldPlan), { previous: first, now: late }),
+    ).status;
     expect(second).toEqual(first);
   });
 });
@@ -248,7 +252,7 @@ test.each<{ readonly action: OrphanPlan["action"]; readonly inSync: boolean }>([
 ])(
   "an orphan with the action $action is listed with its reason; in sync: $inSync",
   ({ action, inSync }) => {
-    const ref = { id: held.ref.id, apiVersion: "v1" };
+    const ref = { id: heldPlan.ref.id, apiVersion: "v1" };
     const defaults = { blockingStacks: [], requeueAtMs: undefined, step: undefined };
     const orphans = [{ ref, action, reason: "gone from Git", ...defaults }];
     const { status } = summarizePass(passResultOf({ ...planOf(), orphans }));

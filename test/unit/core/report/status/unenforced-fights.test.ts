@@ -20,10 +20,10 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
-const a = manifest(ID, { extraFields: "data: {x: '1'}" });
-const live = appliedAt(a, NEW);
+const configMap = manifest(ID, { extraFields: "data: {x: '1'}" });
+const live = appliedAt(configMap, NEW);
 const editedByRival = editObject(live, "rival", yaml("data: {x: '9'}"));
-const skipped = editObject(
+const skippedObject = editObject(
   editedByRival,
   "anna",
   yaml("metadata: {labels: {lockstep.dev/skip-reconciliation: 'true'}}"),
@@ -32,7 +32,7 @@ const skipped = editObject(
 /** Five reverts of `/data/x`, the last one at minute 1. */
 const { fights } = simulateFight(changesEvery(15_000, 75_000), 2 * MINUTE_MS);
 
-const IGNORED: IgnoreRule = {
+const IGNORE_RULE: IgnoreRule = {
   kinds: [],
   names: [],
   path: "/data/*",
@@ -42,7 +42,7 @@ const IGNORED: IgnoreRule = {
 
 function contestedSnapshot(overrides: Partial<SnapshotOptions>): ReturnType<typeof snapshotOf> {
   return snapshotOf({
-    git: [a],
+    git: [configMap],
     live: [editedByRival],
     history: historyOf({ [ID]: { fights, appliedRevision: NEW } }),
     nowMs: 2 * MINUTE_MS - 1_000,
@@ -59,12 +59,12 @@ test.each<{
   { what: "an enforced field stays contested", overrides: {}, unenforced: [], isContested: true },
   {
     what: "an ignored path is no longer reverted",
-    overrides: { rules: { ignore: [IGNORED] } },
+    overrides: { rules: { ignore: [IGNORE_RULE] } },
     unenforced: [["/data/x", "ignored by a rule (ignore /data/*)"]],
   },
   {
     what: "an ignore rule of another path changes nothing",
-    overrides: { rules: { ignore: [{ ...IGNORED, path: "/data/y" }] } },
+    overrides: { rules: { ignore: [{ ...IGNORE_RULE, path: "/data/y" }] } },
     unenforced: [],
     isContested: true,
   },
@@ -85,7 +85,7 @@ test.each<{
   },
   {
     what: "a skipped object is not reverted",
-    overrides: { live: [skipped] },
+    overrides: { live: [skippedObject] },
     unenforced: [
       ["", "no changes are applied (label lockstep.dev/skip-reconciliation, set by anna)"],
     ],
@@ -110,10 +110,10 @@ test.each<{
 test("an orphan's fights are kept while it is held, its delete fails or it is terminating", () => {
   const { plan, snapshot } = decide(contestedSnapshot({ git: [], live: [live] }));
   const key = keyFrom(ID);
-  const refusal = { code: "forbidden", message: "no", retry: "after-change" } as const;
+  const apiError = { code: "forbidden", message: "no", retry: "after-change" } as const;
   const keptFights = [
     new Map(),
-    new Map([[key, { kind: "refused", error: refusal } as const]]),
+    new Map([[key, { kind: "refused", error: apiError } as const]]),
     new Map([[key, { kind: "deleted" } as const]]),
   ].map((outcomes) => historyAfterPass(plan, outcomes, snapshot).get(key)?.fights);
   expect(keptFights).toEqual([fights, fights, fights]);

@@ -5,23 +5,23 @@ import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
-const other = manifest("ConfigMap/shop/other");
+const unmanagedConfigMap = manifest("ConfigMap/shop/other");
 
 test("only unmanaged blockers are watched, each once, and each manifest's id is read once", () => {
   const count = 100;
-  const first = Array.from({ length: count }, (_, index) =>
+  const firstTier = Array.from({ length: count }, (_, index) =>
     manifest(`ConfigMap/shop/first-${index}`, { after: "ConfigMap/shop/other@exists" }),
   );
-  const after = first.map(({ id }) => objectKey(id)).join(", ");
-  const second = Array.from({ length: count }, (_, index) =>
+  const after = firstTier.map(({ id }) => objectKey(id)).join(", ");
+  const secondTier = Array.from({ length: count }, (_, index) =>
     manifest(`ConfigMap/shop/second-${index}`, { after }),
   );
-  const git = [...first, ...second];
+  const git = [...firstTier, ...secondTier];
   const snapshot = snapshotOf({
     git,
     live: [
       {
-        ...appliedAt(other),
+        ...appliedAt(unmanagedConfigMap),
         metadata: { name: "other", namespace: "shop", deletionTimestamp: "2026-01-01T00:00:00Z" },
       },
     ],

@@ -14,7 +14,7 @@ import {
   KB,
   PENDING_UPGRADE,
   RED,
-  targetWrite,
+  checkTargetWrite,
 } from "../../../../support/rollout/skew-cases.ts";
 
 describe("downgrade rule: a target is downgraded only after its live dependents", () => {
@@ -38,7 +38,7 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
     [
       "a downgraded dependent that has not rolled out holds it",
       downgradingTarget,
-      endpoint(KB, { spec: "8.19.2", flags: RED }),
+      endpoint(KB, { spec: "8.19.2", otherStatusFields: RED }),
       "RollingOut, wants 8.19.2, has not rolled out, so its highest version is not known",
     ],
     [
@@ -141,8 +141,8 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
       endpoint(KB, { spec: "9.1.0" }),
       "VersionUnknown, wants a version, has it runs 9.1.0, but latest, this object's value in Git, is not a valid version to compare with",
     ],
-  ])("%s", (_name, ...[self, dependent, expected]) => {
-    expect(targetWrite(self, dependent)).toBe(expected);
+  ])("%s", (_name, ...[target, dependent, expected]) => {
+    expect(checkTargetWrite(target, dependent)).toBe(expected);
   });
 
   test("reverting a manual upgrade of the target is checked too", () => {
@@ -153,14 +153,14 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
     );
     const body = elasticRollout(ES, "8.19.2").object;
     expect(
-      targetWrite(upgradedByHand, endpoint(KB, { spec: "9.1.0" }), { kind: "revert", body }),
+      checkTargetWrite(upgradedByHand, endpoint(KB, { spec: "9.1.0" }), { kind: "revert", body }),
     ).toBe("VersionAhead, wants 8.19.2, has 9.1.0");
   });
 
   test("a dependent's pod without a version makes its highest version unknown", () => {
     const pods = [{ version: "8.19.2" }, { version: "" }];
     const dependent = endpointOf(workload("StatefulSet", "8.19.2", { pods }));
-    expect(targetWrite(downgradingTarget, dependent)).toBe(
+    expect(checkTargetWrite(downgradingTarget, dependent)).toBe(
       "VersionUnknown, wants 8.19.2, has x-1 reports no version",
     );
   });

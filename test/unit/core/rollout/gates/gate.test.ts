@@ -15,7 +15,7 @@ import {
 } from "../../../../support/rollout/builders.ts";
 
 const CONFIG = "ConfigMap/n/c";
-const config = endpointOf(rolloutStatusOf(liveObject(CONFIG)));
+const configMap = endpointOf(rolloutStatusOf(liveObject(CONFIG)));
 const dependent = absentEndpoint("Deployment.apps/n/web");
 
 interface GateOptions {
@@ -35,13 +35,13 @@ function formatGateResult(
   );
 }
 
-function es(version: string | undefined): EdgeEndpoint {
+function esReporting(version: string | undefined): EdgeEndpoint {
   return endpointOf(
     elasticRollout("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "9.1.0", { version }),
   );
 }
 
-const rolling = endpointOf(
+const rollingDeployment = endpointOf(
   workload("Deployment", "9.1.0", {
     pods: [{ version: "9.1.0" }, { version: "9.1.0" }, { version: "8.19.2", revision: "old" }],
   }),
@@ -53,19 +53,23 @@ const rolling = endpointOf(
 const upgradingEs = endpointOf(
   elasticRollout("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "9.1.0", {
     version: "9.1.0",
-    more: "{observedGeneration: 2, phase: ApplyingChanges}",
+    otherFields: "{observedGeneration: 2, phase: ApplyingChanges}",
   }),
 );
 
-const downgradeHeld: EdgeEndpoint = { ...es("9.1.0"), change: "pending", isDowngradeHeld: true };
+const downgradeHeld: EdgeEndpoint = {
+  ...esReporting("9.1.0"),
+  change: "pending",
+  isDowngradeHeld: true,
+};
 
 describe("evaluateGate", () => {
   // Columns: the state of the target, the gate, the target, and the gate's result: `open` or
   // `<reason>, wants <value>, has <value or explanation>`. `change: "sent"` means applied earlier
   // in this pass.
   test.each<[string, string, EdgeEndpoint, string]>([
-    ["an existing target", "exists", config, "open"],
-    ["applied by this pass", "exists", { ...config, change: "sent" }, "open"],
+    ["an existing target", "exists", configMap, "open"],
+    ["applied by this pass", "exists", { ...configMap, change: "sent" }, "open"],
     ["created by this pass", "exists", absentEndpoint(CONFIG, { change: "sent" }), "open"],
     [
       "neither in the cluster nor in Git",
@@ -76,7 +80,7 @@ describe("evaluateGate", () => {
     [
       "a target with a pending change",
       "exists",
-      { ...config, change: "pending" },
+      { ...configMap, change: "pending" },
       "TargetNotApplied, wants exists, has its own change is not applied yet",
     ],
     [
@@ -88,7 +92,7 @@ describe("evaluateGate", () => {
     [
       "a target whose write was rejected",
       "exists",
-      { ...config, error: "denied by policy" },
+      { ...configMap, error: "denied by policy" },
       "Refused, wants applied, has denied by policy",
     ],
     [
@@ -97,31 +101,31 @@ describe("evaluateGate", () => {
       absentEndpoint(CONFIG, { observation: "not-served" }),
       "NotServed, wants ready, has the cluster does not serve this kind yet",
     ],
-    ["a ready target", "ready", es("8.19.2"), "open"],
+    ["a ready target", "ready", esReporting("8.19.2"), "open"],
     [
       "rolling out",
       "ready",
-      rolling,
+      rollingDeployment,
       "RollingOut, wants ready, has 2 of 3 pods updated, 1 old pod remaining",
     ],
     [
       "rolling out",
       "rolled-out",
-      rolling,
+      rollingDeployment,
       "RollingOut, wants 9.1.0, has 2 of 3 pods updated, 1 old pod remaining",
     ],
-    ["rolled out", "rolled-out", es("9.1.0"), "open"],
-    ["old version", "rolled-out", es("8.19.2"), "VersionBehind, wants 9.1.0, has 8.19.2"],
+    ["rolled out", "rolled-out", esReporting("9.1.0"), "open"],
+    ["old version", "rolled-out", esReporting("8.19.2"), "VersionBehind, wants 9.1.0, has 8.19.2"],
     [
       "a stalled target is reported with its version",
       "rolled-out",
-      { ...es("8.19.2"), stall: "pod es-0: ErrImagePull" },
+      { ...esReporting("8.19.2"), stall: "pod es-0: ErrImagePull" },
       "Stalled, wants 9.1.0, has 8.19.2; pod es-0: ErrImagePull",
     ],
     [
       "a past stall does not hold the gate",
       "rolled-out",
-      { ...es("9.1.0"), stall: "pod es-0: ErrImagePull" },
+      { ...esReporting("9.1.0"), stall: "pod es-0: ErrImagePull" },
       "open",
     ],
     [
@@ -130,9 +134,19 @@ describe("evaluateGate", () => {
       endpointOf(rolloutStatusOf(liveObject("Pod/n/x", "{status: {phase: Failed}}"))),
       "Stalled, wants ready, has phase Failed: no reason given",
     ],
-    ["running versions and spec are in range", ">=8 <10", rolling, "open"],
-    ["an old pod out of range", ">=9", rolling, "VersionOutOfRange, wants >=9, has 8.19.2"],
-    ["the spec out of range", "<9", es("8.19.2"), "VersionOutOfRange, wants <9, has 9.1.0"],
+    ["running versions and spec are in range", ">=8 <10", rollingDeployment, "open"],
+    [
+      "an old pod out of range",
+      ">=9",
+      rollingDeployment,
+      "VersionOutOfRange, wants >=9, has 8.19.2",
+    ],
+    [
+      "the spec out of range",
+      "<9",
+      esReporting("8.19.2"),
+      "VersionOutOfRange, wants <9, has 9.1.0",
+    ],
     [
       "the lowest version is in range, but the highest is unknown",
       ">=8 <10",
@@ -163,13 +177,13 @@ describe("evaluateGate", () => {
     [
       "no version to compare",
       ">=8",
-      es(undefined),
+      esReporting(undefined),
       "VersionUnknown, wants >=8, has status reports no version",
     ],
     [
       "no declared version to compare",
       ">=8",
-      config,
+      configMap,
       "VersionUnknown, wants >=8, has it declares no version",
     ],
     [
@@ -187,16 +201,16 @@ describe("evaluateGate", () => {
       "Elasticsearch.elasticsearch.k8s.elastic.co/n/es",
       "10.0.0",
     ).object;
-    expect(formatGateResult(">=8 <10", { ...es("9.1.0"), change: "sent", planned })).toBe(
+    expect(formatGateResult(">=8 <10", { ...esReporting("9.1.0"), change: "sent", planned })).toBe(
       "VersionOutOfRange, wants >=8 <10, has 10.0.0",
     );
   });
 
   test.each([
-    ["rolled-out", es(undefined), "allowed: status reports no version"],
-    [">=8", es(undefined), "allowed: status reports no version"],
-    [">=8", config, "allowed: it declares no version"],
-    ["rolled-out", es("8.19.2"), "VersionBehind, wants 9.1.0, has 8.19.2"],
+    ["rolled-out", esReporting(undefined), "allowed: status reports no version"],
+    [">=8", esReporting(undefined), "allowed: status reports no version"],
+    [">=8", configMap, "allowed: it declares no version"],
+    ["rolled-out", esReporting("8.19.2"), "VersionBehind, wants 9.1.0, has 8.19.2"],
   ])("unknownVersion: allow on %s overrides only unknown versions", (gate, target, expected) => {
     expect(formatGateResult(gate, target, { edgeOverrides: { unknownVersion: "allow" } })).toBe(
       expected,

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { elasticRollout } from "../../../../support/rollout/builders.ts";
 import {
-  dependentWrite,
+  checkDependentWrite,
   ES,
   endpoint,
   KB,
-  NEW_KB,
+  UNCREATED_KIBANA,
   PENDING_UPGRADE,
 } from "../../../../support/rollout/skew-cases.ts";
 
@@ -15,24 +15,30 @@ import {
  * A target that was downgraded by hand and upgraded again by Lockstep. Its status predates both
  * changes.
  */
-const outdated = endpoint(ES, { spec: "9.1.0", status: "9.1.0", flags: "{observedGeneration: 1}" });
+const outdatedTarget = endpoint(ES, {
+  spec: "9.1.0",
+  status: "9.1.0",
+  otherStatusFields: "{observedGeneration: 1}",
+});
 const body = elasticRollout(KB, "9.1.0").object;
 const NOT_OBSERVED = "NotObserved, wants 9.1.0, has generation 2 of the Elasticsearch, observed 1";
 
 test("a target's outdated status holds the dependent's upgrade", () => {
-  expect(dependentWrite(NEW_KB, outdated)).toBe(NOT_OBSERVED);
-  expect(dependentWrite(endpoint(KB, PENDING_UPGRADE), outdated, { kind: "revert", body })).toBe(
-    NOT_OBSERVED,
-  );
+  expect(checkDependentWrite(UNCREATED_KIBANA, outdatedTarget)).toBe(NOT_OBSERVED);
+  expect(
+    checkDependentWrite(endpoint(KB, PENDING_UPGRADE), outdatedTarget, { kind: "revert", body }),
+  ).toBe(NOT_OBSERVED);
 });
 
 test("reverting a manual downgrade counts as an upgrade, even if the status still shows the higher version", () => {
   const dependent = endpoint(KB, { spec: "8.19.2", status: "9.1.0" });
-  expect(dependentWrite(dependent, outdated, { kind: "revert", body })).toBe(NOT_OBSERVED);
+  expect(checkDependentWrite(dependent, outdatedTarget, { kind: "revert", body })).toBe(
+    NOT_OBSERVED,
+  );
   const oldTarget = endpoint(ES, { spec: "8.19.2", status: "8.19.2" });
-  expect(dependentWrite(dependent, oldTarget, { kind: "revert", body })).toBe(
+  expect(checkDependentWrite(dependent, oldTarget, { kind: "revert", body })).toBe(
     "VersionBehind, wants 9.1.0, has 8.19.2",
   );
   const rolledOut = endpoint(ES, { spec: "9.1.0" });
-  expect(dependentWrite(dependent, rolledOut, { kind: "revert", body })).toBe("open");
+  expect(checkDependentWrite(dependent, rolledOut, { kind: "revert", body })).toBe("open");
 });

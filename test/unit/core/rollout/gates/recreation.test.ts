@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import {
-  dependentWrite,
+  checkDependentWrite,
   ES,
   endpoint,
   KB,
   RED,
-  targetWrite,
+  checkTargetWrite,
 } from "../../../../support/rollout/skew-cases.ts";
 
 const RECREATE = { isRecreate: true };
@@ -44,15 +44,15 @@ describe("an object that is recreated", () => {
     },
   ])("downgrade rule: $title", (row) => {
     const [target, dependent] = [endpoint(ES, row.target), endpoint(KB, row.dependent)];
-    expect(targetWrite(target, dependent)).toBe(row.onUpdate);
-    expect(targetWrite(target, dependent, RECREATE)).toBe(row.onRecreate);
+    expect(checkTargetWrite(target, dependent)).toBe(row.onUpdate);
+    expect(checkTargetWrite(target, dependent, RECREATE)).toBe(row.onRecreate);
   });
 
   test.each([
     {
       title: "a stuck target holds the recreate of a downgraded dependent, but not its update",
       dependent: { spec: "9.0.0", git: "8.19.2" },
-      target: { spec: "9.1.0", status: "9.0.0", flags: RED },
+      target: { spec: "9.1.0", status: "9.0.0", otherStatusFields: RED },
       onUpdate: "open",
       onRecreate: "NotReady, wants 9.1.0, has health red",
     },
@@ -79,7 +79,7 @@ describe("an object that is recreated", () => {
     },
   ])("upgrade and rollout rules: $title", (row) => {
     const [target, dependent] = [endpoint(ES, row.target), endpoint(KB, row.dependent)];
-    expect(dependentWrite(dependent, target)).toBe(row.onUpdate);
-    expect(dependentWrite(dependent, target, RECREATE)).toBe(row.onRecreate);
+    expect(checkDependentWrite(dependent, target)).toBe(row.onUpdate);
+    expect(checkDependentWrite(dependent, target, RECREATE)).toBe(row.onRecreate);
   });
 });

@@ -22,17 +22,17 @@ function formatRolledOut(endpoint: EdgeEndpoint, trust: "status" | "pods" = "sta
 function esReporting(version: string | undefined, statusYaml?: string): RolloutStatus {
   return elasticRollout(ES, "9.1.0", {
     version,
-    ...(statusYaml === undefined ? {} : { more: statusYaml }),
+    ...(statusYaml === undefined ? {} : { otherFields: statusYaml }),
   });
 }
 
 describe("assessRolledOut by the target's state", () => {
-  const settled = esReporting("9.1.0");
+  const rolledOutEs = esReporting("9.1.0");
   test.each<[string, EdgeEndpoint, string]>([
-    ["applied and rolled out", endpointOf(settled), "ok"],
+    ["applied and rolled out", endpointOf(rolledOutEs), "ok"],
     [
       "an unmanaged target is assessed by its status",
-      endpointOf(settled, { desired: undefined }),
+      endpointOf(rolledOutEs, { desired: undefined }),
       "ok",
     ],
     [
@@ -42,12 +42,12 @@ describe("assessRolledOut by the target's state", () => {
     ],
     [
       "in Git, but not in the cluster yet",
-      absentEndpoint(ES, { desired: settled.object, change: "pending" }),
+      absentEndpoint(ES, { desired: rolledOutEs.object, change: "pending" }),
       "TargetNotApplied: it is in Git and not in the cluster yet",
     ],
     [
       "created by this pass",
-      absentEndpoint(ES, { desired: settled.object, change: "sent" }),
+      absentEndpoint(ES, { desired: rolledOutEs.object, change: "sent" }),
       "RollingOut: applied just now; not observed yet",
     ],
     [
@@ -62,17 +62,17 @@ describe("assessRolledOut by the target's state", () => {
     ],
     [
       "its own change pending",
-      endpointOf(settled, { change: "pending" }),
+      endpointOf(rolledOutEs, { change: "pending" }),
       "TargetNotApplied: its own change is not applied yet",
     ],
     [
       "its own change applied by this pass",
-      endpointOf(settled, { change: "sent" }),
+      endpointOf(rolledOutEs, { change: "sent" }),
       "RollingOut: applied just now; not observed yet",
     ],
     [
       "drifted",
-      endpointOf(settled, { isDrifted: true }),
+      endpointOf(rolledOutEs, { isDrifted: true }),
       "TargetNotApplied: its live spec differs from what was applied",
     ],
     [
@@ -85,7 +85,7 @@ describe("assessRolledOut by the target's state", () => {
       endpointOf(esReporting(undefined, "{}"), { isRecreated: true }),
       "NotObserved: generation 2 of the Elasticsearch, observed none (recreated since it was applied)",
     ],
-    ["recreated, and it has reported since", endpointOf(settled, { isRecreated: true }), "ok"],
+    ["recreated, and it has reported since", endpointOf(rolledOutEs, { isRecreated: true }), "ok"],
   ])("%s", (_name, endpoint, expected) => {
     expect(formatRolledOut(endpoint)).toBe(expected);
   });

@@ -11,7 +11,7 @@ import {
 } from "../../../../support/rollout/builders.ts";
 import {
   checkWriteSkew,
-  dependentWrite,
+  checkDependentWrite,
   ES,
   endpoint,
   KB,
@@ -46,18 +46,20 @@ describe("unknownVersion: allow", () => {
     ],
     [
       "does not allow a target that is not ready",
-      endpoint(ES, { spec: "9.1.0", status: "none", flags: RED }),
+      endpoint(ES, { spec: "9.1.0", status: "none", otherStatusFields: RED }),
       "NotReady, wants 9.1.0, has health red",
     ],
   ])("%s", (_name, target, expected) => {
-    expect(dependentWrite(endpoint(KB, PENDING_UPGRADE), target, { edgeOverrides })).toBe(expected);
+    expect(checkDependentWrite(endpoint(KB, PENDING_UPGRADE), target, { edgeOverrides })).toBe(
+      expected,
+    );
   });
 });
 
 describe("checkSkew checks every edge", () => {
   const dependent = endpoint(KB, PENDING_UPGRADE);
-  function edgeTo(target: EdgeEndpoint, choices: Partial<Edge> = {}): ResolvedEdge {
-    const edge = edgeBetween({ dependent, target, gate: { kind: "lockstep" } }, choices);
+  function edgeTo(target: EdgeEndpoint, overrides: Partial<Edge> = {}): ResolvedEdge {
+    const edge = edgeBetween({ dependent, target, gate: { kind: "lockstep" } }, overrides);
     return { edge, endpoint: target };
   }
   const serverless: ResolvedEdge = {

@@ -9,11 +9,11 @@ import {
   workload,
 } from "../../../../support/rollout/builders.ts";
 import {
-  dependentWrite,
+  checkDependentWrite,
   ES,
   endpoint,
   KB,
-  NEW_KB,
+  UNCREATED_KIBANA,
   PENDING_UPGRADE,
   RED,
 } from "../../../../support/rollout/skew-cases.ts";
@@ -55,38 +55,42 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
     ],
     [
       "a new dependent is created once its target reports the version",
-      NEW_KB,
+      UNCREATED_KIBANA,
       endpoint(ES, { spec: "9.1.0" }),
       "open",
     ],
     [
       "a new dependent is held while its target reports no version",
-      NEW_KB,
+      UNCREATED_KIBANA,
       endpoint(ES, { spec: "9.1.0", status: "none" }),
       "VersionUnknown, wants 9.1.0, has status reports no version",
     ],
     [
       "a new dependent is held if this pass creates its target",
-      NEW_KB,
+      UNCREATED_KIBANA,
       absentEndpoint(ES, { desired: elasticRollout(ES, "9.1.0").object, change: "sent" }),
       "RollingOut, wants 9.1.0, has applied just now",
     ],
     [
       "a missing target holds the dependent",
-      NEW_KB,
+      UNCREATED_KIBANA,
       absentEndpoint(ES),
       "TargetNotFound, wants 9.1.0, has it is neither in the cluster nor in Git",
     ],
     [
       "an unmanaged target with a lower version holds the dependent",
-      NEW_KB,
+      UNCREATED_KIBANA,
       endpoint(ES, { spec: "9.0.0" }, { desired: undefined }),
       "VersionBehind, wants 9.1.0, has 9.0.0",
     ],
     [
       "a recreated target without a status holds the dependent",
       endpoint(KB, PENDING_UPGRADE),
-      endpoint(ES, { spec: "9.1.0", status: "none", flags: "{}" }, { isRecreated: true }),
+      endpoint(
+        ES,
+        { spec: "9.1.0", status: "none", otherStatusFields: "{}" },
+        { isRecreated: true },
+      ),
       "VersionUnknown, wants 9.1.0, has status reports no version",
     ],
     [
@@ -134,20 +138,20 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
     // The dependent's highest running version is unknown, so the write may be an upgrade.
     [
       "a dependent in the middle of its own rollout is held",
-      endpoint(KB, { git: "9.1.0", spec: "9.0.0", status: "8.19.2", flags: RED }),
+      endpoint(KB, { git: "9.1.0", spec: "9.0.0", status: "8.19.2", otherStatusFields: RED }),
       endpoint(ES, { spec: "9.0.0", git: "9.1.0" }),
       "VersionBehind, wants 9.1.0, has 9.0.0",
     ],
   ])("%s", (_name, ...[dependent, target, expected]) => {
-    expect(dependentWrite(dependent, target)).toBe(expected);
+    expect(checkDependentWrite(dependent, target)).toBe(expected);
   });
 
   test("compare: minor lets the dependent be a patch release ahead", () => {
     const dependent = endpoint(KB, { git: "9.1.5", spec: "9.1.0" });
     const target = endpoint(ES, { spec: "9.1.0" });
     expect([
-      dependentWrite(dependent, target, { edgeOverrides: { compare: "minor" } }),
-      dependentWrite(dependent, target),
+      checkDependentWrite(dependent, target, { edgeOverrides: { compare: "minor" } }),
+      checkDependentWrite(dependent, target),
     ]).toEqual(["open", "VersionUnsatisfiable, wants 9.1.5, has 9.1.0"]);
   });
 
@@ -158,21 +162,23 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
       { version: "8.19.2", revision: "old", isTerminating: true },
     ] as const;
     const target = endpointOf(workload("Deployment", "9.1.0", { pods }));
-    expect(dependentWrite(NEW_KB, target)).toBe("VersionBehind, wants 9.1.0, has 8.19.2");
+    expect(checkDependentWrite(UNCREATED_KIBANA, target)).toBe(
+      "VersionBehind, wants 9.1.0, has 8.19.2",
+    );
   });
 
   test("a revert that raises no version does not wait for the target's rollout", () => {
     const drifted = endpoint(KB, { git: "9.1.0", spec: "8.0.0", status: "8.19.2" });
     const body = elasticRollout(KB, "8.19.2").object;
-    expect(dependentWrite(drifted, endpoint(ES, PENDING_UPGRADE), { kind: "revert", body })).toBe(
-      "open",
-    );
+    expect(
+      checkDependentWrite(drifted, endpoint(ES, PENDING_UPGRADE), { kind: "revert", body }),
+    ).toBe("open");
   });
 
   test("restoring a deleted dependent above its target's version is held like an upgrade", () => {
     const deletedDependent = absentEndpoint(KB, { desired: elasticRollout(KB, "9.1.0").object });
     const target = endpoint(ES, { spec: "8.19.2" });
-    expect(dependentWrite(deletedDependent, target, { kind: "revert" })).toBe(
+    expect(checkDependentWrite(deletedDependent, target, { kind: "revert" })).toBe(
       "VersionBehind, wants 9.1.0, has 8.19.2",
     );
   });
@@ -202,13 +208,13 @@ describe("rollout rule: a dependent's change waits for its target's change", () 
     [
       "a target that reports the version for an old generation holds the change",
       endpoint(KB, PENDING_UPGRADE),
-      endpoint(ES, { spec: "9.1.0", flags: "{observedGeneration: 1, health: green}" }),
+      endpoint(ES, { spec: "9.1.0", otherStatusFields: "{observedGeneration: 1, health: green}" }),
       "NotObserved, wants 9.1.0, has generation 2 of the Elasticsearch, observed 1",
     ],
     [
       "a target with red health holds the change",
       endpoint(KB, PENDING_UPGRADE),
-      endpoint(ES, { spec: "9.1.0", flags: RED }),
+      endpoint(ES, { spec: "9.1.0", otherStatusFields: RED }),
       "NotReady, wants 9.1.0, has health red",
     ],
     [
@@ -232,7 +238,7 @@ describe("rollout rule: a dependent's change waits for its target's change", () 
     [
       "a downgrade proceeds while the target's upgrade is stuck",
       endpoint(KB, { git: "8.18.0", spec: "8.19.2" }),
-      endpoint(ES, { spec: "9.1.0", status: "8.19.2", flags: RED }),
+      endpoint(ES, { spec: "9.1.0", status: "8.19.2", otherStatusFields: RED }),
       "open",
     ],
     [
@@ -243,7 +249,11 @@ describe("rollout rule: a dependent's change waits for its target's change", () 
     ],
     [
       "an unhealthy dependent's change proceeds if the target's downgrade waits for it",
-      endpoint(KB, { spec: "8.19.2", status: "8.19.2", flags: RED }, { change: "pending" }),
+      endpoint(
+        KB,
+        { spec: "8.19.2", status: "8.19.2", otherStatusFields: RED },
+        { change: "pending" },
+      ),
       endpoint(ES, { git: "8.19.2", spec: "9.1.0" }),
       "open",
     ],
@@ -260,12 +270,12 @@ describe("rollout rule: a dependent's change waits for its target's change", () 
       "VersionBehind, wants 9.1.0, has 8.19.2",
     ],
   ])("%s", (_name, ...[dependent, target, expected]) => {
-    expect(dependentWrite(dependent, target)).toBe(expected);
+    expect(checkDependentWrite(dependent, target)).toBe(expected);
   });
 
   test("a revert of a dependent without a version is never held", () => {
     const dependent = endpointOf(rolloutStatusOf(liveObject("ConfigMap/n/c")));
-    expect(dependentWrite(dependent, endpoint(ES, PENDING_UPGRADE), { kind: "revert" })).toBe(
+    expect(checkDependentWrite(dependent, endpoint(ES, PENDING_UPGRADE), { kind: "revert" })).toBe(
       "open",
     );
   });

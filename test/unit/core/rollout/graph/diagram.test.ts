@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { pathFromKeys } from "../../../../../src/core/catalogue/expression/expression.ts";
-import type { VersionPath } from "../../../../../src/core/rollout/graph/declared-version.ts";
+import type { VersionRule } from "../../../../../src/core/rollout/graph/declared-version.ts";
 import { renderGraph } from "../../../../../src/core/rollout/graph/diagram.ts";
 import { describeGraph } from "../../../../../src/core/rollout/graph/document.ts";
 import { graphOf, manifest } from "../../../../support/plan/graph-builders.ts";
@@ -151,17 +151,17 @@ describe("describeGraph", () => {
 
 describe("a gate on a target without a declared version", () => {
   const db = "Deployment.apps/n/db";
-  const image = "{template: {spec: {containers: [{name: db, image: 'db:1.0.0'}]}}}";
-  const untagged = "{template: {spec: {containers: [{name: db, image: db}]}}}";
+  const taggedSpec = "{template: {spec: {containers: [{name: db, image: 'db:1.0.0'}]}}}";
+  const untaggedSpec = "{template: {spec: {containers: [{name: db, image: db}]}}}";
   const readyLabel = "rolled-out: no version is declared, ready is enough";
 
   test.each([
-    { target: manifest(db, { spec: image }), gate: "", gateLabel: "rolled-out" },
-    { target: manifest(db, { spec: untagged }), gate: "", gateLabel: readyLabel },
-    { target: manifest(db, { spec: untagged }), gate: "@ready", gateLabel: "ready" },
-    { target: manifest(db, { spec: untagged }), gate: "@exists", gateLabel: "exists" },
+    { target: manifest(db, { spec: taggedSpec }), gate: "", gateLabel: "rolled-out" },
+    { target: manifest(db, { spec: untaggedSpec }), gate: "", gateLabel: readyLabel },
+    { target: manifest(db, { spec: untaggedSpec }), gate: "@ready", gateLabel: "ready" },
+    { target: manifest(db, { spec: untaggedSpec }), gate: "@exists", gateLabel: "exists" },
     {
-      target: manifest(db, { spec: untagged }),
+      target: manifest(db, { spec: untaggedSpec }),
       gate: "@lockstep",
       gateLabel: "lockstep: no version is declared",
     },
@@ -202,7 +202,7 @@ describe("a gate on a target without a declared version", () => {
   });
 });
 
-function databasePath(): VersionPath {
+function databasePath(): VersionRule {
   const declared = pathFromKeys(["spec", "release"]);
   return { declared, running: pathFromKeys(["status", "release"]) };
 }

@@ -12,8 +12,8 @@ import {
  * Builds ConfigMaps from a text such as `a: b c@ready; b; c`. Semicolons separate objects, and the
  * items after a colon go into `lockstep.dev/after`.
  */
-function parseConfigMaps(lines: string): readonly Manifest[] {
-  return lines.split(";").map((line) => {
+function parseConfigMaps(graphText: string): readonly Manifest[] {
+  return graphText.split(";").map((line) => {
     const [name = "", after = ""] = line.split(":").map((part) => part.trim());
     const items = after.split(" ").filter((item) => item !== "");
     const value = items.map((item) => `ConfigMap/${item}`).join(",");
@@ -46,8 +46,8 @@ describe("buildGraph, tiers", () => {
     ["a: a", "a=0"],
     ["a: b; b: a; c: a; d", "a=0 b=0 c=1 d=0"],
     ["a: b; b: a z; c: b; z", "a=1 b=1 c=2 z=0"],
-  ])("the graph %j has the tiers %s", (lines, tiers) => {
-    expect(tiersOf(graphOf(parseConfigMaps(lines)))).toBe(tiers);
+  ])("the graph %j has the tiers %s", (graphText, tiers) => {
+    expect(tiersOf(graphOf(parseConfigMaps(graphText)))).toBe(tiers);
   });
 
   test("informational references affect neither tiers nor cycles", () => {
@@ -101,8 +101,8 @@ describe("cycles are reported with their origins, and only their members are rej
       ["a → c (after) → a (after)", "a → b (after) → c (after) → a (after)"],
       "a b c",
     ],
-  ])("in the graph %j", (lines, cycles, refused) => {
-    const graph = graphOf(parseConfigMaps(lines));
+  ])("in the graph %j", (graphText, cycles, refused) => {
+    const graph = graphOf(parseConfigMaps(graphText));
     expect(cyclesOf(graph)).toEqual(cycles);
     expect([...graph.refused.keys()].map(abbreviate).join(" ")).toBe(refused);
   });
@@ -130,8 +130,8 @@ describe("cycles are reported with their origins, and only their members are rej
 
   test("a long cycle's text is shortened, but its ids are complete", () => {
     const names = Array.from({ length: 40 }, (_, index) => `c${index + 10}`);
-    const lines = names.map((name, index) => `${name}: ${names[(index + 1) % 40]}`).join(";");
-    const [cycle] = graphOf(parseConfigMaps(lines)).cycles;
+    const graphText = names.map((name, index) => `${name}: ${names[(index + 1) % 40]}`).join(";");
+    const [cycle] = graphOf(parseConfigMaps(graphText)).cycles;
     expect(cycle?.ids).toHaveLength(40);
     expect(abbreviate(cycle?.text ?? "")).toContain("→ c21 (after) → … 28 more … → c10 (after)");
   });
@@ -145,7 +145,7 @@ describe("cycles are reported with their origins, and only their members are rej
 });
 
 describe("lockstep.dev/after combined with other edges", () => {
-  const kibana = "{elasticsearchRef: {name: es}}";
+  const kibanaSpec = "{elasticsearchRef: {name: es}}";
   const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/es";
   const KB = "Kibana.kibana.k8s.elastic.co/kb";
   const AFTER = "annotation:lockstep.dev/after";
@@ -169,10 +169,16 @@ describe("lockstep.dev/after combined with other edges", () => {
       `${KB}@none`,
       ["Kibana/n/kb → Elasticsearch/n/es [lockstep] association:spec.elasticsearchRef"],
     ],
-  ])("%s", (_, onKibana, ...[onElasticsearch, edges]) => {
+  ])("%s", (_, kibanaAfter, ...[elasticsearchAfter, edges]) => {
     const graph = graphOf([
-      manifest("Kibana/n/kb", { spec: kibana, ...(onKibana === "" ? {} : { after: onKibana }) }),
-      manifest("Elasticsearch/n/es", onElasticsearch === "" ? {} : { after: onElasticsearch }),
+      manifest("Kibana/n/kb", {
+        spec: kibanaSpec,
+        ...(kibanaAfter === "" ? {} : { after: kibanaAfter }),
+      }),
+      manifest(
+        "Elasticsearch/n/es",
+        elasticsearchAfter === "" ? {} : { after: elasticsearchAfter },
+      ),
     ]);
     expect(graph.edges.map(formatEdge)).toEqual(edges);
     expect(graph.cycles).toEqual([]);
@@ -180,7 +186,7 @@ describe("lockstep.dev/after combined with other edges", () => {
 
   test("two annotations that contradict each other form a cycle", () => {
     const graph = graphOf([
-      manifest("Kibana/n/kb", { spec: kibana, after: ES }),
+      manifest("Kibana/n/kb", { spec: kibanaSpec, after: ES }),
       manifest("Elasticsearch/n/es", { after: KB }),
     ]);
     expect(cyclesOf(graph)).toEqual([
@@ -191,7 +197,7 @@ describe("lockstep.dev/after combined with other edges", () => {
   test("an annotation can put Logstash before Kibana", () => {
     const graph = graphOf([
       manifest("Elasticsearch/n/es"),
-      manifest("Kibana/n/kb", { spec: kibana, after: "Logstash.logstash.k8s.elastic.co/ls" }),
+      manifest("Kibana/n/kb", { spec: kibanaSpec, after: "Logstash.logstash.k8s.elastic.co/ls" }),
       manifest("Logstash/n/ls", { spec: "{elasticsearchRefs: [{name: es}]}" }),
     ]);
     expect(tiersOf(graph)).toBe("Elasticsearch/n/es=0 Kibana/n/kb=2 Logstash/n/ls=1");

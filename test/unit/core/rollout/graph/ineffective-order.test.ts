@@ -16,20 +16,20 @@ describe("an ordering annotation without effect gives a warning", () => {
     ],
     [
       "depends-on the object itself",
-      [config("a", { [DEPENDS_ON]: "/namespaces/n/ConfigMap/a" })],
+      [configMap("a", { [DEPENDS_ON]: "/namespaces/n/ConfigMap/a" })],
       `ConfigMap/n/a: ${DEPENDS_ON} refers to the object itself, which has no effect`,
     ],
     [
       "a change rule whose group contains only the object itself",
-      [config("a", { [GROUP]: "alone", [RULE]: "upsert after upserting alone" })],
+      [configMap("a", { [GROUP]: "alone", [RULE]: "upsert after upserting alone" })],
       `ConfigMap/n/a: ${RULE} refers to the group alone, which contains no other object`,
     ],
     [
       "a Namespace in a later wave than its objects",
       [
         manifest("Namespace/n", { annotations: { [WAVE]: "2" } }),
-        config("a", { [WAVE]: "-1" }),
-        config("b"),
+        configMap("a", { [WAVE]: "-1" }),
+        configMap("b"),
       ],
       `Namespace/n: ${WAVE} has no effect: an object that needs it is in wave -1`,
     ],
@@ -45,8 +45,8 @@ describe("an ordering annotation without effect gives a warning", () => {
       "but not a Namespace in the wave of its first object",
       [
         manifest("Namespace/n", { annotations: { [WAVE]: "-1" } }),
-        config("a", { [WAVE]: "-1" }),
-        config("b"),
+        configMap("a", { [WAVE]: "-1" }),
+        configMap("b"),
       ],
       "",
     ],
@@ -56,7 +56,7 @@ describe("an ordering annotation without effect gives a warning", () => {
   });
 });
 
-function config(name: string, annotations: Readonly<Record<string, string>> = {}): Manifest {
+function configMap(name: string, annotations: Readonly<Record<string, string>> = {}): Manifest {
   return manifest(`ConfigMap/n/${name}`, { annotations });
 }
 

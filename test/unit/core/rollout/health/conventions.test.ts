@@ -18,7 +18,7 @@ test.each(
     .flatMap(readStates)
     .map((state) => [state.title, state] as const),
 )("the conventions assess the fixture %s as labelled", (_title, state) => {
-  expect(assessState(state)).toBe(state.label);
+  expect(assessState(state)).toBe(state.expectedVerdict);
 });
 
 // These counts are the figures in docs/concepts/health.md: wrongly ready, unhealthy, wrongly held,
@@ -31,17 +31,19 @@ test.each([
   "in the %s sample, under 5 in 100 unhealthy states open a gate and under 15 in 100 healthy ones hold it",
   (_name, states, counts) => {
     expect(states.filter(({ object }) => findCatalogueRule(object) !== undefined)).toEqual([]);
-    const healthy = states.filter(({ label }) => label === "ready");
-    const unhealthy = states.filter(({ label }) => label !== "ready");
+    const healthy = states.filter(({ expectedVerdict }) => expectedVerdict === "ready");
+    const unhealthy = states.filter(({ expectedVerdict }) => expectedVerdict !== "ready");
     const wronglyReady = unhealthy.filter((state) => assessState(state) === "ready");
     const wronglyHeld = healthy.filter((state) => assessState(state) !== "ready");
     const reportedFailures = states.filter((state) => assessState(state) === "failed");
-    const failures = states.filter(({ label }) => label === "failed");
+    const failures = states.filter(({ expectedVerdict }) => expectedVerdict === "failed");
     const groups = [wronglyReady, unhealthy, wronglyHeld, healthy, reportedFailures, failures];
     expect(groups.map(({ length }) => length)).toEqual(counts);
     expect(wronglyReady.length / unhealthy.length).toBeLessThan(0.05);
     expect(wronglyHeld.length / healthy.length).toBeLessThan(0.15);
-    expect(reportedFailures.filter(({ label }) => label !== "failed")).toEqual([]);
+    expect(reportedFailures.filter(({ expectedVerdict }) => expectedVerdict !== "failed")).toEqual(
+      [],
+    );
   },
 );
 
@@ -65,7 +67,7 @@ test.each([
   "with a running or ready status, only an unfinished run or component holds the gate: %s",
   (line) => {
     const state = parseState(KIND, line);
-    expect(assessState(state)).toBe(state.label);
+    expect(assessState(state)).toBe(state.expectedVerdict);
   },
 );
 
@@ -171,5 +173,5 @@ test.each([
   [KIND, "waiting | Ready=True | observedGeneration: 7c9f"],
 ])("a %s is assessed as %s", (kind, line) => {
   const state = parseState(kind, line);
-  expect(assessState(state)).toBe(state.label);
+  expect(assessState(state)).toBe(state.expectedVerdict);
 });

@@ -6,40 +6,45 @@ import { elasticRollout, type PodOptions, workload } from "../../../../support/r
 const OLD: PodOptions = { version: "8.19.2", revision: "old" };
 const NEW: PodOptions = { version: "9.1.0" };
 
-function rolling(pods: readonly PodOptions[], status = "{}"): RolloutStatus {
+function deploymentWith(pods: readonly PodOptions[], status = "{}"): RolloutStatus {
   return workload("Deployment", "9.1.0", { pods, status });
 }
 
 function kibana(statusYaml: string): RolloutStatus {
   return elasticRollout("Kibana.kibana.k8s.elastic.co/n/kb", "9.1.0", {
     version: "8.19.2",
-    more: statusYaml,
+    otherFields: statusYaml,
   });
 }
 
 function withCondition(fields: string): RolloutStatus {
-  return rolling([OLD], `{conditions: [{type: Progressing, ${fields}}]}`);
+  return deploymentWith([OLD], `{conditions: [{type: Progressing, ${fields}}]}`);
 }
 
 describe("fingerprintProgress", () => {
-  const midRollout = rolling([OLD, NEW]);
+  const midRollout = deploymentWith([OLD, NEW]);
   const withRestarts = {
     ...midRollout,
     pods: midRollout.pods.map((pod) => ({ ...pod, status: { phase: "Running", restarts: 7 } })),
   };
   test.each<[string, RolloutStatus, RolloutStatus, "changed" | "unchanged"]>([
-    ["a new pod replaces an old one", rolling([OLD, OLD]), rolling([OLD, NEW]), "changed"],
     [
-      "an old pod begins to terminate",
-      rolling([OLD]),
-      rolling([{ ...OLD, isTerminating: true }]),
+      "a new pod replaces an old one",
+      deploymentWith([OLD, OLD]),
+      deploymentWith([OLD, NEW]),
       "changed",
     ],
-    ["the old pod is gone", rolling([OLD, NEW]), rolling([NEW]), "changed"],
+    [
+      "an old pod begins to terminate",
+      deploymentWith([OLD]),
+      deploymentWith([{ ...OLD, isTerminating: true }]),
+      "changed",
+    ],
+    ["the old pod is gone", deploymentWith([OLD, NEW]), deploymentWith([NEW]), "changed"],
     [
       "one more pod is available",
-      rolling([NEW], "{availableReplicas: 1}"),
-      rolling([NEW], "{availableReplicas: 2}"),
+      deploymentWith([NEW], "{availableReplicas: 1}"),
+      deploymentWith([NEW], "{availableReplicas: 2}"),
       "changed",
     ],
     [

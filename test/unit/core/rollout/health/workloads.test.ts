@@ -111,8 +111,8 @@ describe("Deployment health", () => {
       },
       "failed: Progressing is False: ProgressDeadlineExceeded: timed out",
     ],
-  ])("%s", (_name, pods, expected) => {
-    expect(healthOf(workload("Deployment", "9.1.0", pods))).toBe(expected);
+  ])("%s", (_name, workloadOptions, expected) => {
+    expect(healthOf(workload("Deployment", "9.1.0", workloadOptions))).toBe(expected);
   });
 
   test("an empty status counts as not observed", () => {
@@ -198,8 +198,8 @@ describe("StatefulSet health", () => {
       { pods: threeNewPods, status: "{updateRevision: null}" },
       "NotObserved: its status has no update revision",
     ],
-  ])("%s", (_name, pods, expected) => {
-    expect(healthOf(workload("StatefulSet", "9.1.0", pods))).toBe(expected);
+  ])("%s", (_name, workloadOptions, expected) => {
+    expect(healthOf(workload("StatefulSet", "9.1.0", workloadOptions))).toBe(expected);
   });
 });
 
@@ -254,7 +254,7 @@ describe("DaemonSet health", () => {
       { pods: threeNewPods, status: "{numberAvailable: 1}" },
       "NotReady: 1 of 3 pods available",
     ],
-  ])("%s", (_name, pods, expected) => {
-    expect(healthOf(workload("DaemonSet", "9.1.0", pods))).toBe(expected);
+  ])("%s", (_name, workloadOptions, expected) => {
+    expect(healthOf(workload("DaemonSet", "9.1.0", workloadOptions))).toBe(expected);
   });
 });

@@ -131,10 +131,10 @@ describe("a custom resource whose operator reports ready", () => {
   });
 
   test("does not fail for a crashing pod of a ReplicaSet that is scaled down", () => {
-    const [old = {}, lastPod = {}] = replicaSet("a", { replicas: 0 });
-    const status = { ...objectAt(old, "status"), replicas: 1 };
+    const [oldReplicaSet = {}, lastPod = {}] = replicaSet("a", { replicas: 0 });
+    const status = { ...objectAt(oldReplicaSet, "status"), replicas: 1 };
     const rollout = rolloutOwning(ROLLOUT, [
-      { ...old, status },
+      { ...oldReplicaSet, status },
       { ...lastPod, status: yaml(CRASHING) },
     ]);
     expect(healthOf(rollout)).toBe("RollingOut: ReplicaSet a: 1 old pod remaining");
@@ -142,10 +142,12 @@ describe("a custom resource whose operator reports ready", () => {
   });
 
   test("may keep a ReplicaSet for a rollback", () => {
-    const kept = replicaSet("a", { metadata: "{annotations: {scale-down-deadline: soon}}" });
-    const rollout = rolloutOwning(ROLLOUT, [...kept, ...replicaSet("b")]);
+    const rollbackObjects = replicaSet("a", {
+      metadata: "{annotations: {scale-down-deadline: soon}}",
+    });
+    const rollout = rolloutOwning(ROLLOUT, [...rollbackObjects, ...replicaSet("b")]);
     expect(healthOf(rollout)).toBe("ok");
-    expect(findRollbackPods(rollout)).toEqual([kept[1]]);
+    expect(findRollbackPods(rollout)).toEqual([rollbackObjects[1]]);
   });
 
   test("waits while its workloads cannot be read, unless a permission is missing", () => {
@@ -243,7 +245,7 @@ function failedResource(kind: string, status: string, statusSecond: number): Jso
   return liveObject(`${kind}/shop/x`, JSON.stringify(fields));
 }
 
-function rabbit(reason: string): JsonObject {
+function failedRabbitmq(reason: string): JsonObject {
   const conditions = `conditions: [{type: ReconcileSuccess, status: "False", reason: ${reason}}]`;
   return failedResource("RabbitmqCluster.rabbitmq.com", conditions, 1);
 }
@@ -267,11 +269,11 @@ describe("a failure in a status with an old generation", () => {
   test.each(["FailedReconcilePVC", "UnsupportedOperation", "TLSError"])(
     "counts for RabbitMQ's %s, unless its pods are being replaced",
     (reason) => {
-      expect(healthOf(rolloutStatusOf(rabbit(reason)))).toBe(
+      expect(healthOf(rolloutStatusOf(failedRabbitmq(reason)))).toBe(
         `failed: ReconcileSuccess is False: ${reason}`,
       );
       expect(
-        healthOf(rolloutOwning(rabbit(reason), workloadObjects("StatefulSet", NEW, OLD))),
+        healthOf(rolloutOwning(failedRabbitmq(reason), workloadObjects("StatefulSet", NEW, OLD))),
       ).toMatch(/^NotObserved/);
     },
   );

@@ -133,9 +133,9 @@ test.each<Row>([
     expected: "restart: secrets.watch is all",
   },
 ])("$what: $expected", ({ kind, body, annotations = {}, labels = {}, restarts, expected }) => {
-  const [apiVersion = "", name = ""] = kind.split(" ");
+  const [apiVersion = "", kindName = ""] = kind.split(" ");
   const metadata = { name: "web", namespace: "shop", annotations };
-  const object = { apiVersion, kind: name, metadata, ...body };
+  const object = { apiVersion, kind: kindName, metadata, ...body };
   const location = { file: "web.yaml", line: 1, column: 1 };
   const manifest = { id: idOf(object), apiVersion, body: object, location };
   const rules = rulesOf();

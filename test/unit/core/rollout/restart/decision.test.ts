@@ -44,7 +44,7 @@ function marksWith(mark: RestartMark | undefined, uids: readonly string[] = []):
   return { bySlot: new Map(mark === undefined ? [] : [[SLOT, mark]]), uids: new Set(uids) };
 }
 
-function text(marks: RestartMarks): string {
+function marksText(marks: RestartMarks): string {
   return formatMarks(marks).replaceAll(`${SLOT} `, "");
 }
 
@@ -173,7 +173,10 @@ describe("the mark of a live workload for one source", () => {
       keys: KEYS,
       isTemplateChanging: false,
     });
-    expect([text(decision.recorded), text(decision.restarted)]).toEqual([recorded, restarted]);
+    expect([marksText(decision.recorded), marksText(decision.restarted)]).toEqual([
+      recorded,
+      restarted,
+    ]);
     expect(decision.changed).toHaveLength(restarted === recorded ? 0 : 1);
   });
 });
@@ -186,7 +189,7 @@ describe("the marks of a whole workload", () => {
       ...inputs,
       liveMarks: undefined,
     });
-    expect([text(recorded), text(restarted), changed]).toEqual([
+    expect([marksText(recorded), marksText(restarted), changed]).toEqual([
       "k2.one k2.one\nu1",
       "k2.one k2.one\nu1",
       [],
@@ -204,7 +207,7 @@ describe("the marks of a whole workload", () => {
         isTemplateChanging,
         liveMarks: marksWith(MARK_WITH_CONTENT),
       });
-      expect(text(decision.recorded)).toBe(expected);
+      expect(marksText(decision.recorded)).toBe(expected);
     },
   );
 
@@ -214,7 +217,7 @@ describe("the marks of a whole workload", () => {
       keys: undefined,
       liveMarks: marksWith(MARK_WITH_CONTENT),
     });
-    expect([text(recorded), changed]).toEqual(["k2.one k2.one", []]);
+    expect([marksText(recorded), changed]).toEqual(["k2.one k2.one", []]);
   });
 
   test("uid labels follow the existing sources, but none is removed while a source is unreadable", () => {

@@ -85,9 +85,9 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
 
   test("a rate-limited source is listed with its count until a window passes without restarts", () => {
     const rateLimit = restartedAt(0, 1, 2);
-    const slowedSource = { source: DB, count: 3, firstMs: 0, endsMs: 12 * MINUTE_MS };
+    const rateLimitedSource = { source: DB, count: 3, firstMs: 0, endsMs: 12 * MINUTE_MS };
     expect(listRateLimitedSources(rateLimit, { rules: RULES, nowMs: 11 * MINUTE_MS })).toEqual([
-      slowedSource,
+      rateLimitedSource,
     ]);
     const later = { rules: RULES, nowMs: 12 * MINUTE_MS };
     expect(listRateLimitedSources(rateLimit, later)).toEqual([]);

@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
-import { findWaveOwners, planDisown } from "../../../../../src/core/rollout/restart/wave-owners.ts";
+import {
+  findWaveOwners,
+  planOwnerRemoval,
+} from "../../../../../src/core/rollout/restart/wave-owners.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 const WAVE_OWNER =
@@ -28,7 +31,7 @@ test("removes only the given owners, keeps the order of the rest, and guards by 
     WAVE_OWNER.replace("controller: false", "controller: true"),
   ];
   const source = objectOwnedBy(otherOwner, WAVE_OWNER, controllerOwner);
-  expect(planDisown(source, new Set(["u1"]))).toEqual([
+  expect(planOwnerRemoval(source, new Set(["u1"]))).toEqual([
     {
       op: "replace",
       path: "/metadata/ownerReferences",
@@ -39,7 +42,7 @@ test("removes only the given owners, keeps the order of the rest, and guards by 
 });
 
 test("removes the list with its last owner", () => {
-  expect(planDisown(objectOwnedBy(WAVE_OWNER), new Set(["u1"]))[0]).toEqual({
+  expect(planOwnerRemoval(objectOwnedBy(WAVE_OWNER), new Set(["u1"]))[0]).toEqual({
     op: "remove",
     path: "/metadata/ownerReferences",
   });

@@ -72,20 +72,20 @@ describe("a workload's versions are those of all its live pods", () => {
   test.each([
     ["a pod that the selector does not match", { metadata: { labels: {} } }, newOnly],
     ["a pod without owner", { metadata: { ownerReferences: [] } }, newOnly],
-    ["a pod of a DaemonSet with the same labels", owner("DaemonSet", "x"), newOnly],
-    ["a pod of another Deployment's ReplicaSet", owner("ReplicaSet", "other"), newOnly],
-    ["a pod whose ReplicaSet is deleted is matched by name", owner("ReplicaSet", "x-gone"), all],
+    ["a pod of a DaemonSet with the same labels", ownedBy("DaemonSet", "x"), newOnly],
+    ["a pod of another Deployment's ReplicaSet", ownedBy("ReplicaSet", "other"), newOnly],
+    ["a pod whose ReplicaSet is deleted is matched by name", ownedBy("ReplicaSet", "x-gone"), all],
   ])("%s", (_name, change, expected) => {
-    const other = {
+    const otherReplicaSet = {
       ...liveObject("ReplicaSet.apps/shop/other"),
       metadata: { name: "other", uid: "uid-other", ...ownerReferences("Deployment", "y") },
     };
-    const rollout = { ...midRollout, replicaSets: [...midRollout.replicaSets, other] };
+    const rollout = { ...midRollout, replicaSets: [...midRollout.replicaSets, otherReplicaSet] };
     expect(formatVersions(withPod(rollout, 0, change))).toBe(expected);
   });
 });
 
-function owner(kind: string, name: string): JsonObject {
+function ownedBy(kind: string, name: string): JsonObject {
   return { metadata: ownerReferences(kind, name) };
 }
 
@@ -192,7 +192,7 @@ describe("an object scaled to zero", () => {
 function kibanaWithCount(count: number, statusYaml: string): RolloutStatus {
   const rollout = elasticRollout("Kibana.kibana.k8s.elastic.co/n/kb", "9.1.0", {
     version: "8.19.2",
-    more: statusYaml,
+    otherFields: statusYaml,
   });
   return { ...rollout, object: { ...rollout.object, spec: { version: "9.1.0", count } } };
 }

@@ -22,14 +22,14 @@ function formatGraph(graph: Graph): string {
   ].join(", ");
 }
 
-function problems(graph: Graph): string {
+function formatErrors(graph: Graph): string {
   return [...graph.refused.values()]
     .flat()
     .map(({ what }) => what)
     .join(", ");
 }
 
-function config(name: string, annotations: Readonly<Record<string, Json>> = {}): Manifest {
+function configMap(name: string, annotations: Readonly<Record<string, Json>> = {}): Manifest {
   return manifest(`ConfigMap/n/${name}`, { annotations });
 }
 
@@ -49,7 +49,7 @@ describe("config.kubernetes.io/depends-on, on ConfigMap/n/a", () => {
     /Namespace/n,                                    | Namespace/n [rolled-out], ! has the item "", which is not a valid reference
   `);
   test.each(rows)("%s → %s", (value, expected) => {
-    const graph = graphOf([config("a", { [DEPENDS_ON]: value ?? "" })]);
+    const graph = graphOf([configMap("a", { [DEPENDS_ON]: value ?? "" })]);
     const edges = graph.edges.map((edge) =>
       formatEdge(edge).replace(/^.* → | annotation:.*$/g, ""),
     );
@@ -68,33 +68,36 @@ describe("config.kubernetes.io/depends-on, on ConfigMap/n/a", () => {
   });
 
   test("an empty value and a number are errors", () => {
-    const graph = graphOf([config("a", { [DEPENDS_ON]: "" }), config("b", { [DEPENDS_ON]: 1 })]);
+    const graph = graphOf([
+      configMap("a", { [DEPENDS_ON]: "" }),
+      configMap("b", { [DEPENDS_ON]: 1 }),
+    ]);
     expect(formatGraph(graph)).toBe("! a, ! b");
   });
 });
 
 describe("argocd.argoproj.io/sync-wave", () => {
   function wave(name: string, value: Json): Manifest {
-    return config(name, { [WAVE]: value });
+    return configMap(name, { [WAVE]: value });
   }
   test.each<[string, Manifest[], string]>([
     [
       "each wave waits for the previous one",
-      [wave("a", "-1"), config("b"), wave("c", "5"), wave("d", "5")],
+      [wave("a", "-1"), configMap("b"), wave("c", "5"), wave("d", "5")],
       "b → a, c → b, d → b",
     ],
     [
       "a wave waits for every object of the previous one",
-      [wave("a", "-1"), wave("b", "-1"), config("c")],
+      [wave("a", "-1"), wave("b", "-1"), configMap("c")],
       "c → a b",
     ],
-    ["objects without the annotation get no edge", [config("a"), config("b")], ""],
-    ["objects in a single wave get no edge", [wave("a", "0"), config("b")], ""],
-    ["a non-numeric wave rejects its object", [wave("a", "first"), config("b")], "! a"],
-    ["an unquoted number is rejected", [wave("a", 1), config("b")], "! a"],
+    ["objects without the annotation get no edge", [configMap("a"), configMap("b")], ""],
+    ["objects in a single wave get no edge", [wave("a", "0"), configMap("b")], ""],
+    ["a non-numeric wave rejects its object", [wave("a", "first"), configMap("b")], "! a"],
+    ["an unquoted number is rejected", [wave("a", 1), configMap("b")], "! a"],
     [
       "a Namespace moves to the earliest wave of its objects",
-      [manifest("Namespace/n"), wave("a", "-1"), config("b")],
+      [manifest("Namespace/n"), wave("a", "-1"), configMap("b")],
       "a → n, b → a n",
     ],
   ])("%s", (_, manifests, expected) => {
@@ -102,7 +105,7 @@ describe("argocd.argoproj.io/sync-wave", () => {
   });
 
   test("the edges wait for a rollout and name the annotation", () => {
-    expect(graphOf([wave("a", "-1"), config("b")]).edges.map(formatEdge)).toEqual([
+    expect(graphOf([wave("a", "-1"), configMap("b")]).edges.map(formatEdge)).toEqual([
       `ConfigMap/n/b → ConfigMap/n/a [rolled-out] annotation:${WAVE}`,
     ]);
   });
@@ -112,7 +115,7 @@ describe("argocd.argoproj.io/sync-wave", () => {
       spec: "{group: example.org, names: {kind: Widget}}",
     });
     const early = manifest("Widget.example.org/n/w", { annotations: { [WAVE]: "-2" } });
-    expect(formatGraph(graphOf([crd, early, config("b")]))).toBe("b → widgets w, w → widgets");
+    expect(formatGraph(graphOf([crd, early, configMap("b")]))).toBe("b → widgets w, w → widgets");
   });
 
   test("waves override an opposite built-in edge, even with another wave in between", () => {
@@ -141,18 +144,18 @@ describe("argocd.argoproj.io/sync-wave", () => {
   });
 
   test("with too many wave edges, all objects after the first wave are rejected", () => {
-    const first = Array.from({ length: 320 }, (_, index) => config(`f${index}`));
+    const first = Array.from({ length: 320 }, (_, index) => configMap(`f${index}`));
     const second = Array.from({ length: 320 }, (_, index) => wave(`s${index}`, "1"));
     const graph = graphOf([...first, ...second]);
     expect([graph.edges.length, graph.refused.size]).toEqual([0, 320]);
-    expect(problems(graph)).toContain(
+    expect(formatErrors(graph)).toContain(
       `metadata.annotations["${WAVE}"] creates more than 100000 dependencies in this stack`,
     );
   });
 });
 
 describe("kapp.k14s.io/change-group and change-rule", () => {
-  const database = config("db", { [GROUP]: "apps.example.org/db", [`${GROUP}.more`]: "data" });
+  const database = configMap("db", { [GROUP]: "apps.example.org/db", [`${GROUP}.more`]: "data" });
   const rows = parseTable(`
     upsert after upserting apps.example.org/db  | a → db
     upsert after upserting data                 | a → db
@@ -169,7 +172,10 @@ describe("kapp.k14s.io/change-group and change-rule", () => {
     upsert after upserting {}                   | ! a
   `);
   test.each(rows)("%s → %s", (rule, expected) => {
-    const graph = graphOf([database, config("a", { [RULE]: rule ?? "", [GROUP]: "self-{name}" })]);
+    const graph = graphOf([
+      database,
+      configMap("a", { [RULE]: rule ?? "", [GROUP]: "self-{name}" }),
+    ]);
     expect(formatGraph(graph)).toBe(expected);
   });
 
@@ -178,7 +184,7 @@ describe("kapp.k14s.io/change-group and change-rule", () => {
       [`${RULE}.x`]: "upsert after upserting data",
       [`${RULE}.y`]: "upsert after upserting none",
     };
-    const graph = graphOf([database, config("a", rules)]);
+    const graph = graphOf([database, configMap("a", rules)]);
     expect(graph.edges.map(formatEdge)).toEqual([
       `ConfigMap/n/a → ConfigMap/n/db [rolled-out] annotation:${RULE}.x`,
     ]);
@@ -188,14 +194,14 @@ describe("kapp.k14s.io/change-group and change-rule", () => {
   });
 
   test("an invalid group name rejects its object", () => {
-    expect(formatGraph(graphOf([config("a", { [GROUP]: "my group" })]))).toBe("! a");
+    expect(formatGraph(graphOf([configMap("a", { [GROUP]: "my group" })]))).toBe("! a");
   });
 
   test("rules that contradict each other are a cycle", () => {
     const rule = "upsert after upserting data";
     const graph = graphOf([
-      config("a", { [GROUP]: "data", [RULE]: rule }),
-      config("b", { [GROUP]: "data", [RULE]: rule }),
+      configMap("a", { [GROUP]: "data", [RULE]: rule }),
+      configMap("b", { [GROUP]: "data", [RULE]: rule }),
     ]);
     expect(formatGraph(graph)).toBe("a → b, b → a, ! a, ! b");
   });

@@ -39,11 +39,11 @@ describe("each ECK association creates exactly one edge", () => {
     AutoOpsAgentPolicy      | {resourceSelector: {matchLabels: {app: t}}, namespaceSelector: {}} | Elasticsearch | lockstep informational | spec.resourceSelector
   `);
   test.each(rows)("a %s with %s depends on the %s [%s] through %s", (...row) => {
-    const [kind, spec, target, flags, field] = row;
+    const [kind, spec, target, gateAndOptions, field] = row;
     const dependent = manifest(`${kind}/shop/d`, { spec: spec ?? "" });
     const graph = graphOf([dependent, manifest(`${target}/shop/t`, { labels: { app: "t" } })]);
     expect(graph.edges.map(formatEdge)).toEqual([
-      `${kind}/shop/d → ${target}/shop/t [${flags}] association:${field}`,
+      `${kind}/shop/d → ${target}/shop/t [${gateAndOptions}] association:${field}`,
     ]);
     expect([...graph.refused]).toEqual([]);
   });
@@ -66,13 +66,13 @@ describe("configured associations on a Kibana", () => {
     trust: "status",
     enabled: true,
   };
-  const choices = { compare: "minor", unknownVersion: "allow", trust: "pods" } as const;
+  const edgeOptions = { compare: "minor", unknownVersion: "allow", trust: "pods" } as const;
   const logs = "spec.monitoring.logs.elasticsearchRefs[]";
   const database = { field: "spec.db", target: "Database.example.org" };
   test.each<[string, Partial<Association>, string, string]>([
     [
       "replaces the built-in one",
-      choices,
+      edgeOptions,
       "{elasticsearchRef: {name: t}}",
       // The gate is followed by the values of `compare`, `unknownVersion` and `trust`.
       "Elasticsearch/shop/t [lockstep minor allow pods]",

@@ -145,8 +145,8 @@ describe("findAssociationEdges, label selectors", () => {
       ...objects,
       manifest("AutoOpsAgentPolicy/ops/p", { spec: spec ?? "" }),
     ]);
-    const policy = edges.filter(({ dependent }) => dependent.name === "p");
-    const targets = policy.map(({ target }) => `${target.namespace}/${target.name}`);
+    const policyEdges = edges.filter(({ dependent }) => dependent.name === "p");
+    const targets = policyEdges.map(({ target }) => `${target.namespace}/${target.name}`);
     expect([...targets, ...(refused.size > 0 ? ["rejected"] : [])].join(", ")).toBe(expected);
   });
 });

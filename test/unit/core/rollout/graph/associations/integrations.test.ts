@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Manifest } from "../../../../../../src/core/manifests/manifest.ts";
 import { objectKey } from "../../../../../../src/core/model/object/object-id.ts";
 import { buildGraph } from "../../../../../../src/core/rollout/graph/graph.ts";
-import { readConfig, stackWith } from "../../../../../support/cli/config-text.ts";
+import { readConfig, configWithStackLines } from "../../../../../support/cli/config-text.ts";
 import { graphOf, manifest } from "../../../../../support/plan/graph-builders.ts";
 import { parseTable } from "../../../../../support/runner/parse-table.ts";
 
@@ -156,7 +156,7 @@ function configuredTargets(
   config: string,
   manifests: readonly Manifest[],
 ): readonly string[] | "invalid" {
-  const parsed = readConfig(stackWith(config));
+  const parsed = readConfig(configWithStackLines(config));
   if (!parsed.ok) return "invalid";
   const associations = parsed.value.config.stacks.flatMap((stack) => stack.associations);
   return buildGraph({ manifests, associations }).edges.map(({ target }) => objectKey(target));
