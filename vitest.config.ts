@@ -54,6 +54,8 @@ export default defineConfig({
         include: ["test/e2e/**/*.test.ts"],
         // Each worker starts its own control plane, which takes 1 GiB.
         maxWorkers: 3,
+        // The Go servers share busy cores, where spare threads only add scheduling work.
+        env: { GOMAXPROCS: "1" },
         setupFiles: ["test/support/runner/property-seed.ts", "test/support/real/worker-setup.ts"],
       }),
       project(4, {

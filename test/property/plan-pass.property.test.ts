@@ -4,7 +4,7 @@ import type { Manifest } from "../../src/core/manifests/manifest.ts";
 import type { JsonObject } from "../../src/core/model/object/json.ts";
 import { objectKey } from "../../src/core/model/object/object-id.ts";
 import type { WriteStep } from "../../src/core/plan/model/plan.ts";
-import { applyObject, editObject, applyJsonPatch } from "../support/agent/server-side-apply.ts";
+import { applyJsonPatch, applyObject, editObject } from "../support/agent/server-side-apply.ts";
 import { decide } from "../support/plan/decide.ts";
 import { historyAfterPass, planPass } from "../support/plan/full-pass.ts";
 import { manifest, yaml } from "../support/plan/graph-builders.ts";

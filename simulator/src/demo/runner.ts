@@ -103,8 +103,9 @@ async function runActs(demo: DemoContext, signal: AbortSignal): Promise<string |
       demo.agent.waitForFailure(),
       actTimeout(demo),
     ]);
-    if (failure !== undefined)
+    if (failure !== undefined) {
       return failure === STOPPED_MESSAGE ? failure : `${title}: ${failure}`;
+    }
   }
   await Promise.race([demo.narrator.printParagraphs(CLOSING_TEXT), stopped]);
   return undefined;

@@ -1,6 +1,6 @@
 import { ForgeError, type ForgeErrorCode } from "../../core/model/base/errors.ts";
 import { maskCredentials as maskShapes } from "../../core/model/base/masking.ts";
-import { truncate, escapeInvisibleCharacters } from "../../core/model/base/text.ts";
+import { escapeInvisibleCharacters, truncate } from "../../core/model/base/text.ts";
 import { type Json, listAt, objectAt, textAt, textsAt } from "../../core/model/object/json.ts";
 import { maskCredentials } from "../http/credential-mask.ts";
 

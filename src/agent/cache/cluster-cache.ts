@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { WatchedHistory } from "../../core/drift/watched-edits.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
-import { setOrDelete, setMembership } from "../../core/model/base/collections.ts";
+import { setMembership, setOrDelete } from "../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { haveSameItems, Memos } from "../../core/model/base/memoize.ts";

@@ -107,8 +107,9 @@ export class MemberKinds {
   /** Finds out which of the unserved kinds were removed from the cluster. */
   async detectRemovedKinds(): Promise<void> {
     for (const [kind, reason] of this.findListFailures().listFailed) {
-      if (reason !== NOT_SERVED || this.#kindsInGit.includes(kind) || !this.#isLookupDue(kind))
+      if (reason !== NOT_SERVED || this.#kindsInGit.includes(kind) || !this.#isLookupDue(kind)) {
         continue;
+      }
       if (await isKindRemoved(this.#ports.agentCluster, kind)) {
         this.#removedKinds.add(kind);
         continue;

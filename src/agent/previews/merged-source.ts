@@ -123,13 +123,15 @@ function mergeLines(versions: readonly (readonly string[])[]): readonly string[]
     return versions.every((each) => each.at(index) === first.at(index));
   }
   let [commonPrefixLength, commonSuffixLength] = [0, 0];
-  while (commonPrefixLength < shortestLength && isCommon(commonPrefixLength))
+  while (commonPrefixLength < shortestLength && isCommon(commonPrefixLength)) {
     commonPrefixLength += 1;
+  }
   while (
     commonPrefixLength + commonSuffixLength < shortestLength &&
     isCommon(-1 - commonSuffixLength)
-  )
+  ) {
     commonSuffixLength += 1;
+  }
   const [ours = [], base = [], theirs = []] = versions.map((each) =>
     each.slice(commonPrefixLength, each.length - commonSuffixLength),
   );

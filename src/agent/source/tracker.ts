@@ -247,8 +247,9 @@ export class SourceTracker {
       // The recorded commit may have been signed with a key that has since been removed.
       const mayLag =
         this.#setup.config.source.mirror === true && error.code !== "unverified-commit";
-      if (this.#hasCaughtUpWithCluster || (error.retry !== "after-wait" && !mayLag))
+      if (this.#hasCaughtUpWithCluster || (error.retry !== "after-wait" && !mayLag)) {
         return undefined;
+      }
       return new SourceError(
         error.code,
         `nothing is applied until commit ${shortCommit(recordedRevision)}, which the cluster records, can be read: ${error.message}`,
@@ -289,8 +290,9 @@ export class SourceTracker {
     }
     if (await this.#isUnknownKindServed()) {
       const lastGoodInputs = await inputs.readLastGood();
-      if (this.desired !== undefined)
+      if (this.desired !== undefined) {
         await this.#tryActivate(this.desired.revision, lastGoodInputs);
+      }
     }
     if (this.#tip === this.desired?.revision && inputs.areActive) {
       // The branch may have been reset from a rejected commit.

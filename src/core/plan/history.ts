@@ -191,8 +191,9 @@ function recordResult(
   const historyAfterStep = recordStep(plan, outcome, snapshot);
   // A pass can have both a rejected change and a successful revert, so both results are kept.
   const dryRunError = findNewDryRunError(plan, snapshot);
-  if (dryRunError !== undefined)
+  if (dryRunError !== undefined) {
     return { ...historyAfterStep, ...backOff(plan.ref, dryRunError, snapshot) };
+  }
   const isRefused = outcome?.kind === "refused" && plan.step !== undefined;
   if (!isRefused) return historyAfterStep;
   const { desiredHash } = plan.step;

@@ -11,8 +11,8 @@ import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/aud
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
-  manifestFiles,
   configMapManifest,
+  manifestFiles,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 

@@ -13,9 +13,9 @@ import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
+  configMapManifest,
   deployment,
   manifestFiles,
-  configMapManifest,
   withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
 

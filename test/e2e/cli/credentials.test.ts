@@ -6,7 +6,7 @@ import { openWorkspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { git } from "../../support/git/git-repository.ts";
 import { runKubectl } from "../../support/kubectl/user-command.ts";
-import { deployment, configMapManifest } from "../../support/manifests/kube-manifests.ts";
+import { configMapManifest, deployment } from "../../support/manifests/kube-manifests.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { chart, folderWith, runTool } from "../../support/stack/render-stack.ts";
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
-import { manifestFiles, configMapManifest } from "../../support/manifests/kube-manifests.ts";
+import { configMapManifest, manifestFiles } from "../../support/manifests/kube-manifests.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { gitlabHeaders, sendWebhook } from "../../support/web/webhook-request.ts";

@@ -8,9 +8,9 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
 import { hostRepository } from "../../support/git/hosted-repository.ts";
 import {
+  configMapManifest,
   idIn,
   manifestFiles,
-  configMapManifest,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { startReceiver } from "../../support/network/webhook-receiver.ts";

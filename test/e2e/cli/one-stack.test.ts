@@ -5,7 +5,7 @@ import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { manifestFiles, configMapManifest } from "../../support/manifests/kube-manifests.ts";
+import { configMapManifest, manifestFiles } from "../../support/manifests/kube-manifests.ts";
 
 const [KEPT, DELETED, MOVED] = ["kept", "deleted", "moved"].map((name) =>
   manifestFiles(configMapManifest(name, {})),

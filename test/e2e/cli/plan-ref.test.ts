@@ -14,9 +14,9 @@ import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles, type Files, git } from "../../support/git/git-repository.ts";
 import {
+  configMapManifest,
   deployment,
   manifestFiles,
-  configMapManifest,
   withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
 import { suiteSize } from "../../support/runner/soak.ts";

@@ -7,7 +7,7 @@ import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/aud
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { openPreviewedStack } from "../../support/forge/preview-stack.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
-import { deployment, service, configMapManifest } from "../../support/manifests/kube-manifests.ts";
+import { configMapManifest, deployment, service } from "../../support/manifests/kube-manifests.ts";
 import { manifestText } from "../../support/manifests/manifest-text.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 import { runTool } from "../../support/stack/render-stack.ts";

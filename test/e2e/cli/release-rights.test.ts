@@ -8,10 +8,10 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { grantShippedRoles } from "../../support/cluster/shipped-roles.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  configMapManifest,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { entriesOf } from "../../support/ownership/managed-fields.ts";

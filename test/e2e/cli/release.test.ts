@@ -11,10 +11,10 @@ import { checkSchema } from "../../support/documents/check-schema.ts";
 import type { Files } from "../../support/git/git-repository.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../support/manifests/kube-manifests.ts";

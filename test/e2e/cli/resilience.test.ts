@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, type TestContext, test } from "vitest";
 import { textAt } from "../../../src/core/model/object/json.ts";
-import { openReplicaWorkspace, type Replica } from "../../support/cli/replica-set.ts";
+import { openReplicaWorkspace, type Replica } from "../../support/cli/replica-workspace.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
 import {
   type AuditEntry,

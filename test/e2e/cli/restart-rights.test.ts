@@ -14,10 +14,10 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { grantShippedRoles } from "../../support/cluster/shipped-roles.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../support/manifests/kube-manifests.ts";

@@ -10,10 +10,10 @@ import { commitFiles } from "../../support/git/git-repository.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
+  configMapManifest,
   deployment,
   manifestFiles,
   service,
-  configMapManifest,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../support/runner/eventually.ts";

@@ -13,9 +13,9 @@ import {
 } from "../../support/cluster/real-cluster.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
 import {
+  configMapManifest,
   deployment,
   manifestFiles,
-  configMapManifest,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { secret, secretConsumer } from "../../support/plan/restart-fixture.ts";

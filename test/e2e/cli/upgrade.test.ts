@@ -15,9 +15,9 @@ import type { Files } from "../../support/git/git-repository.ts";
 import { readBranch, summarizeEntries } from "../../support/git/report-branch-content.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
+  configMapManifest,
   deployment,
   manifestFiles,
-  configMapManifest,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { workload } from "../../support/manifests/workload-manifests.ts";

@@ -8,9 +8,9 @@ import { admin, describeReal, realCluster } from "../../support/cluster/real-clu
 import { git } from "../../support/git/git-repository.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import {
+  configMapManifest,
   deployment,
   manifestFiles,
-  configMapManifest,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";

@@ -6,7 +6,7 @@ import { delimiter, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
-import { manifestFiles, configMapManifest } from "../../support/manifests/kube-manifests.ts";
+import { configMapManifest, manifestFiles } from "../../support/manifests/kube-manifests.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { IS_SOAK } from "../../support/runner/soak.ts";
 

@@ -30,8 +30,9 @@ async function openPacks() {
 test("files that are stored as deltas are read whole", async () => {
   const { store, blobs } = await openPacks();
   const actualTexts: string[] = [];
-  for (const { oid } of blobs)
+  for (const { oid } of blobs) {
     actualTexts.push(Buffer.from(await store.read(oid, "blob")).toString());
+  }
   expect(actualTexts).toEqual(blobs.map(({ text }) => text));
 });
 

@@ -29,8 +29,9 @@ export interface SimEnvironment {
 /** Runs a few operator steps on random objects. */
 export function runRandomOperatorSteps(environment: SimEnvironment, timesMax: number): void {
   const times = 1 + environment.random.int(timesMax);
-  for (let time = 0; time < times; time += 1)
+  for (let time = 0; time < times; time += 1) {
     runOperatorStep(environment, randomObject(environment));
+  }
 }
 
 function runOperatorStep({ random, server, trace }: SimEnvironment, object: SimObject): void {

@@ -10,26 +10,26 @@ import {
   editExternally,
   isAllWritten,
   matchesGit,
+  randomObject,
+  rollBackPair,
   runAllOperators,
   runRandomOperatorSteps,
-  rollBackPair,
   type SimEnvironment,
-  randomObject,
   toggleWatchLag,
 } from "./environment.ts";
 import { FaultInjector } from "./fault-injector.ts";
 import { type Random, seededRandom } from "./random.ts";
 import {
+  fetchCommits,
   isSyncedAndIdle,
   isTriggered,
   passOnce,
   type SimAgent,
   startAgent,
-  fetchCommits,
 } from "./sim-agent.ts";
 import { SimClock } from "./sim-clock.ts";
 import type { SimObject } from "./sim-object.ts";
-import { type SimRequest, SimPort, WRITE_VERBS } from "./sim-port.ts";
+import { SimPort, type SimRequest, WRITE_VERBS } from "./sim-port.ts";
 import { SimServer } from "./sim-server.ts";
 import { WriteMonitor } from "./write-monitor.ts";
 

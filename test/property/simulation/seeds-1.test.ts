@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { seedRangesOfShard, runSeeds } from "./seeds.ts";
+import { runSeeds, seedRangesOfShard } from "./seeds.ts";
 
 describe("no write raises a dependent's version above its target's, and every satisfiable stack gets in sync", () => {
   test.each(seedRangesOfShard(1))("seeds $from to $to", { timeout: 300_000 }, async (range) => {

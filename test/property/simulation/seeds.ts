@@ -46,8 +46,9 @@ export async function runSeeds({ from, to }: SeedRange): Promise<readonly string
       throw new Error(`seed ${seed} threw`, { cause });
     });
     for (const violation of result.violations) violations.push(`seed ${seed}: ${violation}`);
-    if (result.violations.length > 0)
+    if (result.violations.length > 0) {
       violations.push(...(await traceIfFirstFailure(seed, violations.length)));
+    }
   }
   if (numberFrom("SIM_SEED") !== undefined && from < to) await printTrace(from);
   return violations;

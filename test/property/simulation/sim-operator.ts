@@ -72,8 +72,9 @@ function choosePodToTerminate(podSets: {
   readonly slotCount: number;
 }): SimPod | undefined {
   const unreadyOldPod = podSets.old.find((pod) => !pod.isReady);
-  if (unreadyOldPod !== undefined || podSets.activePods.length <= podSets.slotCount)
+  if (unreadyOldPod !== undefined || podSets.activePods.length <= podSets.slotCount) {
     return unreadyOldPod;
+  }
   return podSets.old[0] ?? podSets.activePods[0];
 }
 

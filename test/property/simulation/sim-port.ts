@@ -20,8 +20,8 @@ import type {
   WatchHandler,
   WatchState,
 } from "../../../src/ports/cluster-port.ts";
+import { mirrorMap } from "../../support/agent/mirror-map.ts";
 import { applyJsonPatch } from "../../support/agent/server-side-apply.ts";
-import { mirrorMap } from "../../support/agent/sync-map.ts";
 import type { SimServer } from "./sim-server.ts";
 
 /** Thrown when the agent's process is killed during a request. */

@@ -25,8 +25,8 @@ import type {
 import { withoutElasticGroups } from "../plan/graph-builders.ts";
 import { createObject } from "./fake-create.ts";
 import { findFakeKind, findFakeKinds, isSelected } from "./fake-kinds.ts";
-import { applyObject, isOutdated, applyJsonPatch } from "./server-side-apply.ts";
-import { mirrorMap } from "./sync-map.ts";
+import { mirrorMap } from "./mirror-map.ts";
+import { applyJsonPatch, applyObject, isOutdated } from "./server-side-apply.ts";
 
 /**
  * An in-memory cluster. Each request is recorded as a line (`apply ConfigMap/shop/a`, `dry-run …`,

@@ -10,7 +10,7 @@ import {
 import { uidOf } from "../../../src/core/model/object/live-object.ts";
 import { type Target, targetOf } from "../cluster/kube-client.ts";
 import { admin, realCluster } from "../cluster/real-cluster.ts";
-import { deployment, service, configMapManifest } from "../manifests/kube-manifests.ts";
+import { configMapManifest, deployment, service } from "../manifests/kube-manifests.ts";
 import { mutatingWebhook } from "../manifests/webhook-manifests.ts";
 import { elasticObject } from "../rollout/elastic-objects.ts";
 import { rollOut } from "../rollout/elastic-operator.ts";

@@ -1,5 +1,5 @@
 import type { Json, JsonObject } from "../../../src/core/model/object/json.ts";
-import { deployment, service, configMapManifest } from "../manifests/kube-manifests.ts";
+import { configMapManifest, deployment, service } from "../manifests/kube-manifests.ts";
 
 /** One random write by a foreign manager. */
 export type RandomWrite =

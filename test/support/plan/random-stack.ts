@@ -13,7 +13,7 @@ import { manifestAtKey } from "../../../src/core/plan/model/snapshot.ts";
 import type { StepResult } from "../../../src/core/report/status/summary.ts";
 import type { RolloutStatus } from "../../../src/core/rollout/rollout-status.ts";
 import type { Random } from "../../property/simulation/random.ts";
-import { applyObject, editObject, applyJsonPatch, withStatus } from "../agent/server-side-apply.ts";
+import { applyJsonPatch, applyObject, editObject, withStatus } from "../agent/server-side-apply.ts";
 import { historyAfterPass } from "./full-pass.ts";
 import { manifest } from "./graph-builders.ts";
 import { billingStack } from "./other-stack-builder.ts";

@@ -3,7 +3,7 @@ import type { ObjectStatus } from "../../../src/core/report/documents/status-doc
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { label } from "../kubectl/metadata-commands.ts";
-import { idIn, manifestFiles, configMapManifest, targetIn } from "../manifests/kube-manifests.ts";
+import { configMapManifest, idIn, manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
 import { patchAsForeignManager } from "../ownership/protected-fields.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 import { untilSeen } from "../stack/until-seen.ts";

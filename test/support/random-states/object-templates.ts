@@ -1,5 +1,5 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import { deployment, service, configMapManifest } from "../manifests/kube-manifests.ts";
+import { configMapManifest, deployment, service } from "../manifests/kube-manifests.ts";
 import { template } from "../manifests/workload-manifests.ts";
 import { elasticObject } from "../rollout/elastic-objects.ts";
 

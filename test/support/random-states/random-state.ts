@@ -1,5 +1,5 @@
 import { type Random, seededRandom } from "../../property/simulation/random.ts";
-import { idIn, configMapManifest } from "../manifests/kube-manifests.ts";
+import { configMapManifest, idIn } from "../manifests/kube-manifests.ts";
 import { type ExpectedEdge, edgesOf, randomAfter } from "../plan/random-edges.ts";
 import {
   OBJECT_TEMPLATES,

@@ -4,7 +4,7 @@ import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import type { Files } from "../git/git-repository.ts";
-import { manifestFiles, configMapManifest } from "../manifests/kube-manifests.ts";
+import { configMapManifest, manifestFiles } from "../manifests/kube-manifests.ts";
 import { elasticObject, elasticTarget } from "./elastic-objects.ts";
 
 /**

@@ -77,8 +77,9 @@ export function generateScenario(seed: number): Scenario {
     steps.push({ what: "commit", ...generateTiming(random), desiredStates });
     if (index === killCommitIndex) steps.push(...generateKill(random));
     // This edit happens during the commit's rollout.
-    if (random.chance(0.4))
+    if (random.chance(0.4)) {
       steps.push({ ...generateEdit(random, scenarioObjects), isAfterConvergence: false });
+    }
   }
   return { scenarioObjects, steps };
 }

@@ -115,8 +115,9 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     siblings: siblingsOf(options.agentStacks, identity),
     registry: options.agentStacks?.registry ?? new StackRegistry(),
     wrapCluster(cluster) {
-      if (options.name === undefined && options.reuseFrom === undefined)
+      if (options.name === undefined && options.reuseFrom === undefined) {
         skipFirstMemberSearch(cluster);
+      }
       return options.wrapCluster?.(cluster) ?? cluster;
     },
     log: recordingLog(logLines),

@@ -11,7 +11,7 @@ import { withMetadata } from "../manifests/kube-manifests.ts";
 import { entryOf } from "../ownership/managed-fields.ts";
 import type { FuzzKind } from "./kinds.ts";
 import { mergeParts } from "./merge-parts.ts";
-import type { ForeignWrite, FuzzCase, Creation } from "./random-case.ts";
+import type { Creation, ForeignWrite, FuzzCase } from "./random-case.ts";
 
 /** The manager that the stacks' configuration allows. */
 export const ALLOWED_MANAGER = "tuner";

@@ -10,8 +10,8 @@ import {
   HISTORY,
   KIBANA,
   OUTDATED_VERSION,
-  USERS_SECRET,
   SETTINGS,
+  USERS_SECRET,
   WEB,
 } from "./elastic-page.ts";
 import { pageOf, pageStack, passRecord } from "./page-builder.ts";

@@ -13,8 +13,9 @@ function modulesFrom(path: string, visited: string[] = []): string[] {
     ([, importPath = ""]) => importPath,
   );
   let modulePaths = [...visited, path];
-  for (const importPath of imports)
+  for (const importPath of imports) {
     modulePaths = modulesFrom(relative(SRC, join(SRC, dirname(path), importPath)), modulePaths);
+  }
   return modulePaths;
 }
 

@@ -108,8 +108,9 @@ export function isWithinRange(subnet: string, range: string): boolean {
   const [address = "", prefixLength = "0"] = subnet.split("/");
   const [start = "", rangePrefixLength = "0"] = range.split("/");
   const family = isIP(start) === 6 ? "ipv6" : "ipv4";
-  if (isIP(address) !== isIP(start) || Number(prefixLength) <= Number(rangePrefixLength))
+  if (isIP(address) !== isIP(start) || Number(prefixLength) <= Number(rangePrefixLength)) {
     return false;
+  }
   const list = new BlockList();
   list.addSubnet(start, Number(rangePrefixLength), family);
   return list.check(address, family);

@@ -28,8 +28,8 @@ import {
 } from "../syntax/field-checks.ts";
 import {
   affinityErrors,
-  topologySpreadErrors,
   tolerationErrors,
+  topologySpreadErrors,
 } from "../syntax/scheduling-checks.ts";
 import { isSelected, labelErrors } from "../syntax/selector.ts";
 import { containersErrors } from "./container-checks.ts";

@@ -32,8 +32,9 @@ export function podUpdateErrors(next: JsonObject, live: JsonObject): readonly Fi
   const deadlineChangeErrors = deadlineErrors(spec, liveSpec);
   // If the deadline was increased, the real server skips the remaining checks. Only that error has
   // a value.
-  if (deadlineChangeErrors.some((error) => error.value !== undefined))
+  if (deadlineChangeErrors.some((error) => error.value !== undefined)) {
     return [...missingImageErrors, ...deadlineChangeErrors];
+  }
   const errors = [
     ...missingImageErrors,
     ...deadlineChangeErrors,

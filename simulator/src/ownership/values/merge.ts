@@ -91,9 +91,9 @@ function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Js
     if (!configKeys.has(key)) merged.push(item);
     // All shared items are merged, so this live item is a duplicate. The next configured item
     // replaces it.
-    else if (nextSharedIndex === undefined)
+    else if (nextSharedIndex === undefined) {
       emitConfigUntil(Math.min(emittedCount + 1, configItems.length));
-    else if (configItems[nextSharedIndex]?.key === key) {
+    } else if (configItems[nextSharedIndex]?.key === key) {
       emitConfigUntil(nextSharedIndex + 1);
       sharedIndices.shift();
     }

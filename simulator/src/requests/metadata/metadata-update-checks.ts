@@ -13,8 +13,8 @@ import type { Resource } from "../../kinds/model/resource.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import {
   checkMetadata,
-  labelAnnotationAndOwnerErrors,
   finalizerErrors,
+  labelAnnotationAndOwnerErrors,
   nameErrors,
   unqualifiedFinalizerErrors,
 } from "./metadata-checks.ts";
@@ -49,8 +49,9 @@ export function checkMetadataUpdate(
     ...finalizerErrors(metadata),
     ...updateErrors,
   ];
-  if (genericErrors.length === 0 && (resource.isCustom || hasValidMetadata(next, resource)))
+  if (genericErrors.length === 0 && (resource.isCustom || hasValidMetadata(next, resource))) {
     return [];
+  }
   const unqualifiedErrors = unqualifiedFinalizerErrors(metadata, resource);
   const { updateCheckCount, createCheckCount } = metadataCheckCountsOf(call);
   const createErrors = checkMetadata(next, resource);

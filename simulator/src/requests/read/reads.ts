@@ -227,8 +227,9 @@ function resourceVersionMatchErrors(match: string, query: URLSearchParams): read
   const errors = rules.flatMap(([applies, detail]): FieldError[] =>
     applies ? [forbidden(field, detail)] : [],
   );
-  if (!RESOURCE_VERSION_MATCH_VALUES.includes(match))
+  if (!RESOURCE_VERSION_MATCH_VALUES.includes(match)) {
     return [...errors, notSupported(field, match, RESOURCE_VERSION_MATCH_VALUES)];
+  }
   if (match !== "Exact" || version !== "0") return errors;
   const detail = 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"';
   return [...errors, forbidden(field, detail)];

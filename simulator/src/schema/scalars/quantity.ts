@@ -123,8 +123,9 @@ export function splitQuantity(raw: string): QuantityParts {
 
 function readSuffix(text: string): Suffix | undefined {
   const decimalIndex = DECIMAL_SUFFIXES.indexOf(text);
-  if (decimalIndex !== -1)
+  if (decimalIndex !== -1) {
     return { notation: "decimal", exponent: NANO_EXPONENT + 3 * decimalIndex };
+  }
   const binaryIndex = BINARY_SUFFIXES.indexOf(text);
   if (binaryIndex !== -1) return { notation: "binary", exponent: 10 * binaryIndex };
   const exponent = Number(EXPONENT.exec(text)?.[1] ?? Number.NaN);

@@ -8,8 +8,8 @@ import {
   summarizePods,
 } from "../../../../test/support/embedded/controller-fixture.ts";
 import {
-  template,
   imageTagPatch,
+  template,
   workload,
 } from "../../../../test/support/manifests/workload-manifests.ts";
 import type { Controller, ReconcileResult } from "../../../src/controllers/runtime/controller.ts";

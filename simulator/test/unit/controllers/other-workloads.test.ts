@@ -8,8 +8,8 @@ import {
   summarizePods,
 } from "../../../../test/support/embedded/controller-fixture.ts";
 import {
-  template,
   imageTagPatch,
+  template,
   workload,
 } from "../../../../test/support/manifests/workload-manifests.ts";
 import { CRON_JOBS, JOBS, NODES, PODS } from "../../../src/kinds/model/collections.ts";

@@ -36,8 +36,9 @@ export async function printInstall(
   const podProblems = findPodProblems(loaded.config);
   if (podProblems.length > 0) return showValidationErrors(command, podProblems, commandContext);
   const configFileResult = await commandContext.readConfig(command.config);
-  if (!configFileResult.ok)
+  if (!configFileResult.ok) {
     return showValidationErrors(command, configFileResult.problems, commandContext);
+  }
   const config = await localConfig(loaded.config, commandContext);
   const inspector = await commandContext.inspect(config);
   const contentResults = await Promise.all(

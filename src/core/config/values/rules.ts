@@ -142,8 +142,9 @@ function readToken(
 
 function closeGroup(hasQuantifierByGroup: readonly boolean[]): RegexState {
   const outer = hasQuantifierByGroup.slice(0, -1);
-  if (hasQuantifierByGroup.at(-1) !== true)
+  if (hasQuantifierByGroup.at(-1) !== true) {
     return { hasQuantifierByGroup: outer, previousToken: "atom" };
+  }
   return { hasQuantifierByGroup: [...outer.slice(0, -1), true], previousToken: "quantified-group" };
 }
 

@@ -23,8 +23,9 @@ export function findReplacedPorts(
   const livePortNumbers = new Set(
     listAt(live, "spec", "ports").map((each) => valueAt(each, "port")),
   );
-  if (listAt(body, "spec", "ports").every((each) => livePortNumbers.has(valueAt(each, "port"))))
+  if (listAt(body, "spec", "ports").every((each) => livePortNumbers.has(valueAt(each, "port")))) {
     return [];
+  }
   const isReplaced = readManagerEntries(live).entries.some(({ manager, fields }) => {
     const ports = manager === "flagger" ? nodeAt(fields, PORTS) : undefined;
     const items = ports === undefined ? [] : sortedNodes(ports.children);

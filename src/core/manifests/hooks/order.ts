@@ -37,8 +37,9 @@ export function orderHooks(manifests: readonly Manifest[], graphEdges: readonly 
   const stagedPositions = positions.flatMap((root) => {
     const dependencyOrder = takeWithDependencies(root, unplaced, dependencies);
     for (const { key, hook, stage } of dependencyOrder) {
-      if (root.hook !== undefined && hook === undefined && stage > root.stage)
+      if (root.hook !== undefined && hook === undefined && stage > root.stage) {
         hookPrerequisites.add(key);
+      }
     }
     return dependencyOrder.map((position) => ({ ...position, stage: root.stage }));
   });

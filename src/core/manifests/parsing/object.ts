@@ -1,6 +1,6 @@
 import { didYouMean, type Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
-import { pathText, quoted, truncate, escapeInvisibleCharacters } from "../../model/base/text.ts";
+import { escapeInvisibleCharacters, pathText, quoted, truncate } from "../../model/base/text.ts";
 import {
   isJsonList,
   isJsonObject,

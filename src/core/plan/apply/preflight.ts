@@ -72,8 +72,9 @@ function decideFirstDryRun(input: PreflightInput, context: PlanContext): Preflig
   // A stack that this one `dependsOn` may still create the object's Namespace, a new schema or an
   // admission webhook.
   const stackBlockers = findChangeBlockers(item, context);
-  if (stackBlockers.value.length + stackBlockers.queries.length > 0)
+  if (stackBlockers.value.length + stackBlockers.queries.length > 0) {
     return WITHOUT_DRY_RUN.deferred;
+  }
   const arePrerequisitesApplied = hasPrerequisites(item, context);
   // Its Namespace or CRD is written earlier in this plan, so it cannot be dry-run before its own
   // apply.

@@ -259,8 +259,9 @@ function findBlockingDefaults(live: JsonObject, desired: JsonObject, removed: Fi
       if (
         liveField.kind === "missing" ||
         (desiredField.kind !== "missing" && desiredField.value !== null)
-      )
+      ) {
         return [];
+      }
       const members = isJsonObject(liveField.value) ? Object.keys(liveField.value) : [];
       return [path, ...members.map((name) => [...path, ...fieldPath([name])])];
     }),

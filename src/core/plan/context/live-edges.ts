@@ -17,7 +17,7 @@ import { findLiveEdges } from "../../rollout/graph/edges.ts";
 import { type GraphInput, indexManifests } from "../../rollout/graph/input.ts";
 import { type Edge, edgeKey } from "../../rollout/graph/model/edge.ts";
 import { isFoundByLabels, isPodSetup } from "../../rollout/graph/structure/edges.ts";
-import { findOwners, PART_OF_LABEL_PATH, metadataPath } from "../inventory/membership.ts";
+import { findOwners, metadataPath, PART_OF_LABEL_PATH } from "../inventory/membership.ts";
 import { belongsToStack, findLive } from "../model/snapshot.ts";
 import type { PlanContext } from "./plan-context.ts";
 

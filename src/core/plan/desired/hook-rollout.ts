@@ -173,8 +173,9 @@ function describeSupportHook(item: ObjectState, hook: Hook, context: SupportCont
   const isUsed = context.nonHookTargets.has(item.key);
   const isDisposable =
     hook.deleteWhen.complete && DISPOSABLE_KINDS.has(kindKey(item.ref.id)) && !isUsed;
-  if (isDisposable && !context.hasUnfinishedTask)
+  if (isDisposable && !context.hasUnfinishedTask) {
     return asDone(item, { status: "idle", deleteAtMs: 0 });
+  }
   const isMissing = item.live === undefined || isTerminating(item.live);
   if (!isSupportDue(item, hook, context) && !(isUsed && isMissing)) {
     return asDone(item, { status: "idle" });

@@ -121,8 +121,9 @@ function findDueRun(
 ): Run | undefined {
   const { snapshot } = context;
   const contentDigest = contentDigestOf(item.manifest, snapshot);
-  if (lastRun?.contentDigest === contentDigest && !(context.isRetry && hasFailed(lastRun)))
+  if (lastRun?.contentDigest === contentDigest && !(context.isRetry && hasFailed(lastRun))) {
     return lastRun;
+  }
   if (isReadOnly(item) && !context.states.hasNonHookChange) return undefined;
   // Including the previous id distinguishes runs when Git returns to earlier content.
   const id = shortDigest(snapshot, `${lastRun?.id} ${contentDigest}`);

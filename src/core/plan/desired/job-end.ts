@@ -55,8 +55,9 @@ export function recordDeletedJob(
     !isManifestUnchanged ||
     finalState === undefined ||
     uidOf(finalState) !== history.uid
-  )
+  ) {
     return history;
+  }
   const outcome = outcomeOf(finalState);
   return outcome === undefined
     ? history

@@ -65,8 +65,9 @@ function filterStuck(candidateWaits: Waits, context: PlanContext): Waits {
   const stuck = new Map(candidateWaits);
   for (let size = -1; size !== stuck.size; ) {
     size = stuck.size;
-    for (const [key, objectWaits] of candidateWaits)
+    for (const [key, objectWaits] of candidateWaits) {
       if (!objectWaits.some(isPermanent)) stuck.delete(key);
+    }
   }
   return new Map(
     [...stuck].map(([key, objectWaits]) => [

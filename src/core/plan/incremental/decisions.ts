@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
 import { isQuiet } from "../../drift/fights/fight.ts";
-import { setOrDelete, setMembership } from "../../model/base/collections.ts";
+import { setMembership, setOrDelete } from "../../model/base/collections.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import { rateLimitRules } from "../../rollout/restart/rate-limit.ts";
 import { type PlanContext, requestQueries } from "../context/plan-context.ts";

@@ -162,8 +162,9 @@ function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   if (!isRestartOnly) return { ...notDue, dueAtMs, isDue: true };
   if (!isWindowOver || isSourceBeingWritten(observedSources)) return { ...notDue, dueAtMs };
   const deferredUntilMs = findRestartDeferral(item, keysOf(item, markDecision.changed), context);
-  if (deferredUntilMs !== undefined)
+  if (deferredUntilMs !== undefined) {
     return { ...notDue, dueAtMs: deferredUntilMs, deferredUntilMs };
+  }
   const waitsForRollout = mustWaitForRollout(item, context);
   return { ...notDue, isDue: !waitsForRollout, waitsForRollout };
 }

@@ -8,8 +8,8 @@ import { type PlanContext } from "../context/plan-context.ts";
 import type { OrphanPlan } from "../model/plan.ts";
 import { findLive } from "../model/snapshot.ts";
 import {
-  findRejections,
   findBlockingRejections,
+  findRejections,
   findWebhook,
   isUnfinished,
   isWebhookConfiguration,

@@ -13,8 +13,8 @@ import { conditionStatus } from "../../rollout/status-fields.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import {
-  findRejections,
   findBlockingRejections,
+  findRejections,
   findWebhook,
   isWebhookConfiguration,
   type Rejection,

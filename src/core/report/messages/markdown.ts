@@ -1,4 +1,4 @@
-import { truncate, escapeInvisibleCharacters } from "../../model/base/text.ts";
+import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
 import { canonicalText, type Json } from "../../model/object/json.ts";
 
 /** The length limit for untrusted text, in characters. The JSON report has more of it. */

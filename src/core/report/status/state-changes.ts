@@ -1,9 +1,9 @@
 import { maskCredentials } from "../../model/base/masking.ts";
 import {
   countText,
+  escapeInvisibleCharacters,
   shortCommit,
   truncate,
-  escapeInvisibleCharacters,
 } from "../../model/base/text.ts";
 import type { Notification } from "../documents/notification.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";

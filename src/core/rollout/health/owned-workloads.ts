@@ -24,8 +24,9 @@ export function assessOwnedWorkloads(
   const workloads = findWorkloads(rollout);
   const templateVerdict = assessTemplate(rollout, workloads);
   // Until the operator has observed a new template, its workloads still reflect the old one.
-  if (templateVerdict.kind === "waiting" && templateVerdict.reason === "NotObserved")
+  if (templateVerdict.kind === "waiting" && templateVerdict.reason === "NotObserved") {
     return templateVerdict;
+  }
   const verdicts = workloads
     .filter((each) => !isOldReplicaSet(each))
     .map((each) => withName(each, assessWorkload(each)));

@@ -44,8 +44,9 @@ function assessRunning(body: JsonObject): Verdict {
   const resizeConditionType = RESIZE_CONDITIONS.find(
     (type) => conditionStatus(body, type) === "True",
   );
-  if (resizeConditionType !== undefined)
+  if (resizeConditionType !== undefined) {
     return waiting("RollingOut", formatCondition(body, resizeConditionType));
+  }
   return requireCondition(body, "Ready");
 }
 
@@ -65,8 +66,9 @@ export function assessJob({ object }: RolloutStatus): Verdict {
   const failureConditionType = ["Failed", "FailureTarget"].find(
     (type) => conditionStatus(object, type) === "True",
   );
-  if (failureConditionType !== undefined)
+  if (failureConditionType !== undefined) {
     return failed(formatCondition(object, failureConditionType));
+  }
   if (conditionStatus(object, "Complete") === "True") return OK;
   if (valueAt(object, "spec", "suspend") === true) {
     return waiting("NotReady", "it is suspended (spec.suspend)");

@@ -22,8 +22,8 @@ import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import {
-  generateEdits,
   type FieldEdit,
+  generateEdits,
   patchOf,
   styledFiles,
 } from "../../../support/stack/styled-manifests.ts";

@@ -37,7 +37,7 @@ describeReal("An open pull request on Gitea", () => {
     return { ...giteaStack, clock };
   }
 
-  test("the description links to the full report and stays stable, and the agent still updates the pull request after reports.author changes", async () => {
+  test("the description links to the full report and stays stable", async () => {
     const giteaStack = await open();
     await edit(giteaStack, "grey");
     const body = await bodyOf(giteaStack);
@@ -51,7 +51,11 @@ describeReal("An open pull request on Gitea", () => {
     giteaStack.clock.move(REPORT_INTERVAL_MS);
     await giteaStack.pass();
     expect(await bodyOf(giteaStack)).toBe(body);
+  });
 
+  test("the agent still updates its pull request after reports.author changes", async () => {
+    const giteaStack = await open();
+    await edit(giteaStack, "grey");
     const { repository, clock, stack } = giteaStack;
     // The state ConfigMap's `offers` (the proposed changes) records the last pushed commit.
     expect(stack.stack.state.current?.content.offers).toContain(

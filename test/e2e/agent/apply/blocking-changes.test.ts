@@ -3,9 +3,9 @@ import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/ob
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
-  configMapManifest,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import {

@@ -3,10 +3,10 @@ import { type JsonObject, textAt } from "../../../../src/core/model/object/json.
 import { denyForbiddenConfigMaps } from "../../../support/cluster/admission-policies.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { elasticObject } from "../../../support/rollout/elastic-objects.ts";

@@ -9,10 +9,10 @@ import { type ObjectDiff } from "../../../../src/core/report/documents/status-do
 import { type Random, seededRandom } from "../../../property/simulation/random.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
   service,
-  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { manifestText } from "../../../support/manifests/manifest-text.ts";

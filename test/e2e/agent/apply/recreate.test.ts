@@ -18,10 +18,10 @@ import {
   twoPodDeployment,
 } from "../../../support/manifests/immutable-objects.ts";
 import {
+  configMapManifest,
   idIn,
   manifestFiles,
   service,
-  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";

@@ -9,8 +9,8 @@ import {
   runnerAccount,
 } from "../../../support/manifests/hook-manifests.ts";
 import {
-  deployment,
   configMapManifest,
+  deployment,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type JsonObject } from "../../../../src/core/model/object/json.ts";
 import { freshGroup } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { deployment, configMapManifest } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, deployment } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 

@@ -6,11 +6,11 @@ import { makeStackPair, openFirst } from "../../../support/agent/stack-pair.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
   manifestFiles,
   service,
-  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";

@@ -5,7 +5,7 @@ import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { MINUTE_MS } from "../../../support/drift/fight-fixture.ts";
-import { manifestFiles, configMapManifest } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";

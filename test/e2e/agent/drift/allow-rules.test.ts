@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   manifestFiles,
   service,
-  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";

@@ -14,8 +14,8 @@ import {
   web,
 } from "../../../support/drift/unmanaged-path-fixture.ts";
 import {
-  manifestFiles,
   configMapManifest,
+  manifestFiles,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";

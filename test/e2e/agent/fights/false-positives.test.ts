@@ -11,9 +11,9 @@ import {
   openFightFixture,
 } from "../../../support/drift/fight-fixture.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
-  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";

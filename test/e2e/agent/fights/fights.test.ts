@@ -8,17 +8,17 @@ import {
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
-  formatFights,
   changeAndReconcile,
   contestedMessage,
   type FightFixture,
+  formatFights,
   MINUTE_MS,
   openFightFixture,
   type PassWithWrites,
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
-import { idIn, configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 
 const COLOURS = configMapManifest("colours", { sky: "blue" });

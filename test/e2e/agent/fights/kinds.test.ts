@@ -3,17 +3,17 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
-  formatFights,
   changeAndReconcile,
   contestedMessage,
+  formatFights,
   MINUTE_MS,
   openFightFixture,
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
 import {
+  configMapManifest,
   idIn,
   service,
-  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";

@@ -4,16 +4,16 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
-  formatFights,
   changeAndReconcile,
   contestedMessage,
   type FightFixture,
+  formatFights,
   MINUTE_MS,
   objectWrites,
   openFightFixture,
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
-import { idIn, configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";

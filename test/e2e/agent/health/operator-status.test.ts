@@ -143,11 +143,10 @@ describeReal("the status that operators write", () => {
     const clock = movableClock();
     const stack = await openTestStack({ clock });
     const cases = CASES.map(([kind, unhealthy, blockerText, healthy], index) => {
-      // `label` is the expected verdict: "waiting" or "failed".
       const { expectedVerdict, object } = parseState(kind, unhealthy);
       const target = customResource(kind, `case-${index}`, object["spec"] ?? {});
       return {
-        label: expectedVerdict,
+        expectedVerdict,
         unhealthy,
         blockerText,
         healthy,
@@ -167,12 +166,12 @@ describeReal("the status that operators write", () => {
       await stack.pass();
       // A reported failure stalls the object only after ten seconds.
       clock.move(2_000);
-      for (const { label, blockerText, target, dependent } of cases) {
+      for (const { expectedVerdict, blockerText, target, dependent } of cases) {
         expect(blockersOf(stack, idIn(stack.namespace, dependent))).toEqual([
           expect.stringContaining(blockerText),
         ]);
         expect(stack.object(idIn(stack.namespace, target))?.phase).toBe(
-          label === "failed" ? "Stalled" : "ApplyingChanges",
+          expectedVerdict === "failed" ? "Stalled" : "ApplyingChanges",
         );
       }
       return true;

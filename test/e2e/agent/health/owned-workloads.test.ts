@@ -10,10 +10,10 @@ import type { ObjectStatus } from "../../../../src/core/report/documents/status-
 import type { ClockPort } from "../../../../src/ports/clock-port.ts";
 import { admin, describeReal, reserveUser } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";

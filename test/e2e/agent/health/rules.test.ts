@@ -5,9 +5,9 @@ import type { ClockPort } from "../../../../src/ports/clock-port.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   idIn,
   manifestFiles,
-  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";

@@ -12,8 +12,8 @@ import {
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
 import {
-  service,
   configMapManifest,
+  service,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";

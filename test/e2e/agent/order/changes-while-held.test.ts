@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { type AuditEntry, auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { configMapsInOrder } from "../../../support/manifests/settings-in-order.ts";
+import { configMapsInOrder } from "../../../support/manifests/config-maps-in-order.ts";
 import { rollOut, rollOutAll } from "../../../support/rollout/elastic-operator.ts";
 import {
   elasticFiles,

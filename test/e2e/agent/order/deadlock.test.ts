@@ -7,7 +7,7 @@ import type {
 import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";
-import { manifestFiles, configMapManifest } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
   elasticId,
   elasticObject,

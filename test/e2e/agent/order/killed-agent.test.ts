@@ -4,7 +4,7 @@ import { type KillableAgent, startAgent } from "../../../support/cli/killable-ag
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { configMapsInOrder } from "../../../support/manifests/settings-in-order.ts";
+import { configMapsInOrder } from "../../../support/manifests/config-maps-in-order.ts";
 import { rollOut } from "../../../support/rollout/elastic-operator.ts";
 import {
   elasticFiles,

@@ -4,8 +4,8 @@ import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
-  manifestFiles,
   configMapManifest,
+  manifestFiles,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { comparableText, entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";

@@ -4,11 +4,11 @@ import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
   manifestFiles,
   service,
-  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { EARLIER_TOOLS } from "../../../support/ownership/earlier-tools.ts";

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
-  manifestFiles,
   configMapManifest,
+  manifestFiles,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";

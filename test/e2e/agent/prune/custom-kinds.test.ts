@@ -4,9 +4,9 @@ import { type JsonObject, listAt } from "../../../../src/core/model/object/json.
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   idIn,
   manifestFiles,
-  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { gadgetCrd } from "../../../support/manifests/normalized-manifests.ts";

@@ -10,8 +10,8 @@ import {
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
-  manifestFiles,
   configMapManifest,
+  manifestFiles,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";

@@ -3,10 +3,10 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { freshGroup, reportReady, serveKind } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
   service,
-  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";

@@ -8,10 +8,10 @@ import {
 } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";

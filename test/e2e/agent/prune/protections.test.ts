@@ -7,10 +7,10 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject } from "../../../support/drift/operated-object.ts";
 import { annotate } from "../../../support/kubectl/metadata-commands.ts";
 import {
+  configMapManifest,
   idIn,
   manifestFiles,
   service,
-  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";

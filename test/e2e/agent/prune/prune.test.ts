@@ -6,10 +6,10 @@ import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  configMapManifest,
   targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";

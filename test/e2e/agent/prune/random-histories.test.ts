@@ -9,7 +9,7 @@ import type { ObjectId } from "../../../../src/core/model/object/object-id.ts";
 import { type Random, seededRandom } from "../../../property/simulation/random.ts";
 import { nameOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { service, configMapManifest } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, service } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 import { interpose } from "../../../support/stack/interpose.ts";

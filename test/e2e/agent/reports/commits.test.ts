@@ -13,9 +13,9 @@ import {
 } from "../../../support/git/report-branch-content.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import {
+  configMapManifest,
   idIn,
   manifestFiles,
-  configMapManifest,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";

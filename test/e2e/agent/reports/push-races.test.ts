@@ -6,8 +6,8 @@ import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-cl
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { summarizeEntries } from "../../../support/git/report-branch-content.ts";
 import {
-  manifestFiles,
   configMapManifest,
+  manifestFiles,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { startInterposingProxy } from "../../../support/network/interposing-proxy.ts";

@@ -10,8 +10,8 @@ import {
 } from "../../../support/git/hosted-repository.ts";
 import { readReportBranch, summarizeEntries } from "../../../support/git/report-branch-content.ts";
 import {
-  manifestFiles,
   configMapManifest,
+  manifestFiles,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";

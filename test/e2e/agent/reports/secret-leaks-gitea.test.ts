@@ -12,9 +12,9 @@ import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-cl
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
+  configMapManifest,
   deployment,
   manifestFiles,
-  configMapManifest,
 } from "../../../support/manifests/kube-manifests.ts";
 import { freePorts } from "../../../support/real/free-ports.ts";
 import { eventually } from "../../../support/runner/eventually.ts";

@@ -6,8 +6,8 @@ import { GIT_TOKEN, HOSTS, hostRepository } from "../../../support/git/hosted-re
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import {
-  manifestFiles,
   configMapManifest,
+  manifestFiles,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";

@@ -9,8 +9,8 @@ import { HOSTS, hostRepository } from "../../../support/git/hosted-repository.ts
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { makeSshKey, verifyCommit } from "../../../support/git/ssh-key.ts";
 import {
-  manifestFiles,
   configMapManifest,
+  manifestFiles,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";

@@ -6,9 +6,9 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  configMapManifest,
   deployment,
   manifestFiles,
-  configMapManifest,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
   create,

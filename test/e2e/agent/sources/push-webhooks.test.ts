@@ -4,8 +4,8 @@ import { startWebhookServer } from "../../../../src/web/webhooks/server.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { hostRepository } from "../../../support/git/hosted-repository.ts";
 import {
-  manifestFiles,
   configMapManifest,
+  manifestFiles,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";

@@ -9,8 +9,8 @@ import { signTip } from "../../../support/git/signed-tip.ts";
 import { generateSshKey } from "../../../support/git/ssh-server.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
-  manifestFiles,
   configMapManifest,
+  manifestFiles,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { summarizeConfig, configWithStackLines } from "../../../support/cli/config-text.ts";
+import { configWithStackLines, summarizeConfig } from "../../../support/cli/config-text.ts";
 
 // Each expected error is `line:column problem -> what is expected`.
 describe("an invalid allow rule is reported with its location", () => {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import {
-  summarizeConfig,
+  configWithStackLines,
   MINIMAL_CONFIG,
   readConfig,
-  configWithStackLines,
+  summarizeConfig,
 } from "../../../support/cli/config-text.ts";
 
 // Each expected error is `line:column problem -> what is expected`.

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import {
-  summarizeConfig,
-  MINIMAL_CONFIG,
   configWithStackLines,
+  MINIMAL_CONFIG,
+  summarizeConfig,
 } from "../../../support/cli/config-text.ts";
 
 const EXPECTED_LOOPBACK =

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import {
-  summarizeConfig,
+  configWithStackLines,
   MINIMAL_CONFIG,
   readConfig,
-  configWithStackLines,
+  summarizeConfig,
 } from "../../../support/cli/config-text.ts";
 
 test("the embedded cluster's address and pod start time can be configured", () => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import {
-  summarizeConfig,
-  readConfig,
   configWithStackLines,
+  readConfig,
+  summarizeConfig,
 } from "../../../support/cli/config-text.ts";
 
 const EXPECTED_CONDITION = `a condition such as status.phase == "Ready" && status.replicas >= 3`;

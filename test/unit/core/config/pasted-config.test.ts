@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { summarizeConfig, MINIMAL_CONFIG } from "../../../support/cli/config-text.ts";
+import { MINIMAL_CONFIG, summarizeConfig } from "../../../support/cli/config-text.ts";
 
 test.each([
   ["CR line ends are accepted", MINIMAL_CONFIG.replaceAll("\n", "\r"), /^ok$/],

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import {
-  summarizeConfig,
-  readConfig,
   configWithStackLines,
+  readConfig,
+  summarizeConfig,
 } from "../../../support/cli/config-text.ts";
 
 const FULL_SECTION =

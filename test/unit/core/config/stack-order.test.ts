@@ -3,7 +3,7 @@ import {
   findPromotedTogether,
   withDependencies,
 } from "../../../../src/core/plan/stacks/related.ts";
-import { summarizeConfig, readConfig } from "../../../support/cli/config-text.ts";
+import { readConfig, summarizeConfig } from "../../../support/cli/config-text.ts";
 
 /** A configuration whose stacks are named a, b and c, and share one repository. */
 function configOf(stacks: readonly object[]): string {

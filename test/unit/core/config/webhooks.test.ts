@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { summarizeConfig, readConfig } from "../../../support/cli/config-text.ts";
+import { readConfig, summarizeConfig } from "../../../support/cli/config-text.ts";
 
 /** A configuration whose `agent.hooks` value begins at line 2, column 17. */
 function withHooks(hooks: string, otherAgentKeys = ""): string {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import {
   allowRule,
-  formatDrift,
   driftLines,
   findDriftWithDefaults,
+  formatDrift,
   movedPaths,
   ownershipRules,
 } from "../../../support/drift/drift-finding.ts";

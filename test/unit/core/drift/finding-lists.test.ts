@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import {
   allowRule,
-  formatDrift,
   driftLines,
   findDriftWithDefaults,
+  formatDrift,
   movedPaths,
   ownershipRules,
 } from "../../../support/drift/drift-finding.ts";

@@ -227,8 +227,9 @@ function removeInFlow(
   const endWithComment =
     end +
     (/^[ \t]*,?[ \t]*(?:#[^\r\n]*)?/.exec(text.slice(end, lineEnd(text, end)))?.[0] ?? "").length;
-  if (comma === undefined)
+  if (comma === undefined) {
     return removeFirstInFlow({ start, endWithComment, next: nextStart }, text);
+  }
   // Keep the trailing comment of the previous member.
   const comment = tokensBefore(node, index).findLast(({ type }) => type === "comment");
   if (comment === undefined) return [{ start: comma.offset, end, text: "" }];

@@ -57,8 +57,9 @@ function compareLines(line: string, other: string): Line {
   while (line[prefixLength] === other[prefixLength]) prefixLength += 1;
   const suffixMax = Math.min(line.length, other.length) - prefixLength;
   let suffixLength = 0;
-  while (suffixLength < suffixMax && line.at(-suffixLength - 1) === other.at(-suffixLength - 1))
+  while (suffixLength < suffixMax && line.at(-suffixLength - 1) === other.at(-suffixLength - 1)) {
     suffixLength += 1;
+  }
   const [before = ""] =
     FIXED_PREFIX.exec(line.slice(0, prefixLength).replace(/-----BEGIN .*/s, "")) ?? [];
   const [after = ""] =

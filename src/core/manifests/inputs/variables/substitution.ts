@@ -13,8 +13,8 @@ import { parseYaml } from "../../yaml/parser.ts";
 import { parseScalar } from "../../yaml/scalars.ts";
 import {
   type Alteration,
-  isChangedByParsing,
   describeAlterations,
+  isChangedByParsing,
   isScript,
   losesDollar,
   OPT_OUT_KEY,
@@ -82,8 +82,9 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     // Flux quotes a template that begins like YAML syntax or has several lines, so it stays a string.
     if (text === value || /^[^\w$]|\n/.test(value)) return text;
     const parsedValue = parseSubstitutedValue(text, isStringField(object, path));
-    if (isChangedByParsing(text, parsedValue, path))
+    if (isChangedByParsing(text, parsedValue, path)) {
       alterations.push({ cause: "changed-type", path });
+    }
     return parsedValue;
   }
   const isDisabled = [labelOf(object, OPT_OUT_KEY), annotationOf(object, OPT_OUT_KEY)].includes(

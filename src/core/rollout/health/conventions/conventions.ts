@@ -18,9 +18,9 @@ import { hasReadyCondition, mayBeFirstRun, readConditions } from "./conditions.t
 import { readCounts } from "./counts.ts";
 import {
   findStateFields,
+  readComponentFlags,
   readErrors,
   readFlags,
-  readComponentFlags,
   readStates,
   statusPath,
   unexpectedTypeSignal,
@@ -39,8 +39,9 @@ export function assessByConventions(rollout: RolloutStatus): Verdict {
   const failure = signals.find(({ meaning }) => meaning === "failed");
   if (failure !== undefined) return failed(withStatusMessage(failure.message, object));
   const waitingSignal = signals.find(({ meaning }) => meaning === "waiting");
-  if (waitingSignal !== undefined)
+  if (waitingSignal !== undefined) {
     return waiting("NotReady", withStatusMessage(waitingSignal.message, object));
+  }
   const unknownSignal = signals.find(({ meaning }) => meaning === "unknown");
   if (unknownSignal !== undefined) return inconclusive(unknownSignal.message, object);
   if (signals.length === 1 && mayBeFirstRun(objectAt(object, "status") ?? {})) {

@@ -109,8 +109,9 @@ describe("an object that cannot be recreated yet", () => {
         spec: `{version: ${version}, elasticsearchRef: {name: es}}`,
       }),
     );
-    if (old === undefined || downgraded === undefined)
+    if (old === undefined || downgraded === undefined) {
       throw new Error("a Kibana manifest is missing");
+    }
     const stalledTarget = withStatus(appliedAt(target, NEW), {
       observedGeneration: 1,
       health: "red",

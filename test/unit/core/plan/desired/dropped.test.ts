@@ -5,7 +5,7 @@ import {
   listAt,
   objectAt,
 } from "../../../../../src/core/model/object/json.ts";
-import { applyObject, applyJsonPatch } from "../../../../support/agent/server-side-apply.ts";
+import { applyJsonPatch, applyObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import {
+  applyJsonPatch,
   applyObject,
   editObject,
-  applyJsonPatch,
 } from "../../../../support/agent/server-side-apply.ts";
 import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { historyAfterPass, planPass } from "../../../../support/plan/full-pass.ts";

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import {
   AFTER_ES_IN_RANGE,
+  configMapManifest,
   deadlockMessages,
   deadlockSnapshot,
   ES,
@@ -8,7 +9,6 @@ import {
   NEW_CONFIG_MAP,
   RUNNING,
   RUNNING_KB,
-  configMapManifest,
   withSecondDowngrade,
   withSecondUpgrade,
 } from "../../../../support/plan/deadlock-snapshots.ts";

@@ -4,6 +4,7 @@ import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { editObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
 import {
   AFTER_ES_IN_RANGE,
+  configMapManifest,
   deadlockMessages,
   deadlockSnapshot,
   ES,
@@ -12,7 +13,6 @@ import {
   RUNNING,
   RUNNING_ES,
   RUNNING_KB,
-  configMapManifest,
   withSecondDowngrade,
 } from "../../../../support/plan/deadlock-snapshots.ts";
 import type { QueryResults } from "../../../../support/plan/decide.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { editObject, applyJsonPatch } from "../../../../support/agent/server-side-apply.ts";
+import { applyJsonPatch, editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {

@@ -10,7 +10,7 @@ import {
 import type { WriteStep } from "../../../../../src/core/plan/model/plan.ts";
 import type { DryRunResult } from "../../../../../src/core/plan/model/snapshot.ts";
 import { restartsPods, rollsPods } from "../../../../../src/core/plan/result/pod-replacement.ts";
-import { deployment, configMapManifest } from "../../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, deployment } from "../../../../support/manifests/kube-manifests.ts";
 
 const WEB = deployment("web");
 const NEWER = deployment("web", { pod: { containers: [{ name: "web", image: "web:1.0.1" }] } });

@@ -9,12 +9,12 @@ import {
   workload,
 } from "../../../../support/rollout/builders.ts";
 import {
+  checkTargetWrite,
   ES,
   endpoint,
   KB,
   PENDING_UPGRADE,
   RED,
-  checkTargetWrite,
 } from "../../../../support/rollout/skew-cases.ts";
 
 describe("downgrade rule: a target is downgraded only after its live dependents", () => {

@@ -5,8 +5,8 @@ import {
   ES,
   endpoint,
   KB,
-  UNCREATED_KIBANA,
   PENDING_UPGRADE,
+  UNCREATED_KIBANA,
 } from "../../../../support/rollout/skew-cases.ts";
 
 // `spec` and `status` are an object's version in the live spec and in the status.

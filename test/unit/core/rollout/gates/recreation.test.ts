@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import {
   checkDependentWrite,
+  checkTargetWrite,
   ES,
   endpoint,
   KB,
   RED,
-  checkTargetWrite,
 } from "../../../../support/rollout/skew-cases.ts";
 
 const RECREATE = { isRecreate: true };

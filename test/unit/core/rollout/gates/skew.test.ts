@@ -10,8 +10,8 @@ import {
   rolloutStatusOf,
 } from "../../../../support/rollout/builders.ts";
 import {
-  checkWriteSkew,
   checkDependentWrite,
+  checkWriteSkew,
   ES,
   endpoint,
   KB,

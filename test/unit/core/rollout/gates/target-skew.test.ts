@@ -13,9 +13,9 @@ import {
   ES,
   endpoint,
   KB,
-  UNCREATED_KIBANA,
   PENDING_UPGRADE,
   RED,
+  UNCREATED_KIBANA,
 } from "../../../../support/rollout/skew-cases.ts";
 
 describe("upgrade rule: a dependent is upgraded only after its target", () => {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Manifest } from "../../../../../../src/core/manifests/manifest.ts";
 import { objectKey } from "../../../../../../src/core/model/object/object-id.ts";
 import { buildGraph } from "../../../../../../src/core/rollout/graph/graph.ts";
-import { readConfig, configWithStackLines } from "../../../../../support/cli/config-text.ts";
+import { configWithStackLines, readConfig } from "../../../../../support/cli/config-text.ts";
 import { graphOf, manifest } from "../../../../../support/plan/graph-builders.ts";
 import { parseTable } from "../../../../../support/runner/parse-table.ts";
 

@@ -1,6 +1,6 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Files } from "../git/git-repository.ts";
-import { manifestFiles, configMapManifest } from "./kube-manifests.ts";
+import { configMapManifest, manifestFiles } from "./kube-manifests.ts";
 
 /** ConfigMaps that one pass writes in order: each has an `exists` gate on the previous one. */
 export function configMapsInOrder(names: readonly string[], text: string): Files {
