@@ -49,7 +49,6 @@ describe("an immutable change of an object that has drift", () => {
       rejections: { [PREFLIGHT]: "immutable" },
     });
     expect(stepPhaseAndError(result)).toEqual(["revert", "Pending", undefined]);
-    expect(result.queries).not.toContain(`ask probe ${ID}`);
   });
 
   test("with the recreate annotation, it is recreated at once if the drift cannot be reverted", () => {

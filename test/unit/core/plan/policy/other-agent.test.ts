@@ -30,7 +30,7 @@ describe("findOtherAgent", () => {
     {
       title: "Flux",
       live: withMetadata(PLAIN, FLUX),
-      agent:
+      expected:
         "Flux (Kustomization flux-system/apps): flux suspend kustomization apps -n flux-system",
     },
     {
