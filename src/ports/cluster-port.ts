@@ -192,7 +192,7 @@ export interface ClusterPort {
   /** A dry-run create by POST, which shows what a newly created object would hold. */
   probeCreate(request: { readonly ref: ObjectRef; readonly body: JsonObject }): Promise<JsonObject>;
   /** Sends a JSON patch (`application/json-patch+json`) as our field manager. */
-  patchOwnership(request: {
+  patchMetadata(request: {
     readonly ref: ObjectRef;
     readonly patch: readonly JsonPatchOperation[];
   }): Promise<JsonObject>;

@@ -24,7 +24,7 @@ export function createGiteaForge(
     http,
     api: target.api,
     root,
-    // // In characters. The body limit is Lockstep's own, because Gitea accepts longer bodies.
+    // In characters. The body limit is Lockstep's own, because Gitea accepts longer bodies.
     limits: { title: 255, body: 262_144, description: 255 },
     filePathPrefix: "src/branch",
     find: async (criteria, read) => await findPullRequest({ http, root, read }, criteria),

@@ -47,7 +47,7 @@ export class PreviewApi implements PreviewForge {
     for await (const page of readPages(this.#http, { path, action: "list pull requests" })) {
       pulls.push(...page.flatMap((each) => parse(each, base) ?? []));
     }
-    // // Skips pull requests without a branch. With Gitea's AGit flow, anyone who can read the
+    // Skips pull requests without a branch. With Gitea's AGit flow, anyone who can read the
     // repository can open one.
     return pulls.filter(
       ({ headCommit, branch }) =>
@@ -68,7 +68,7 @@ export class PreviewApi implements PreviewForge {
       const path = `${this.#root}/repository/merge_base?refs[]=${tip}&refs[]=${headCommit}`;
       found = textAt(await this.#http.request({ ...request, path }), "id");
     } else if (this.#forge === "github") {
-      // // Requests page 2, because page 1 includes the diffs, which can exceed the response size
+      // Requests page 2, because page 1 includes the diffs, which can exceed the response size
       // limit.
       const path = `${this.#root}/compare/${tip}...${headCommit}?per_page=1&page=2`;
       found = textAt(await this.#http.request({ ...request, path }), "merge_base_commit", "sha");

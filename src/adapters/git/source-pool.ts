@@ -16,7 +16,7 @@ export class SourcePool {
   readonly #repositories = new Map<string, SharedRepository>();
 
   open(config: SourceConfig, options: SourceOptions): SourcePort {
-    // // The key has every setting except those cleared here, so that a stack never reads with
+    // The key has every setting except those cleared here, so that a stack never reads with
     // another stack's credentials.
     const key = JSON.stringify([
       {

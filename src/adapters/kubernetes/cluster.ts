@@ -205,7 +205,7 @@ export class KubernetesCluster implements ClusterPort {
     return this.#create(ref, body, { dryRun: "All" });
   }
 
-  async patchOwnership(request: {
+  async patchMetadata(request: {
     readonly ref: ObjectRef;
     readonly patch: readonly JsonPatchOperation[];
   }): Promise<JsonObject> {
@@ -233,7 +233,7 @@ export class KubernetesCluster implements ClusterPort {
       },
     });
     if (changesDiscovery(ref.id)) this.#invalidateDiscovery();
-    // // The object is already gone, so the plan is stale. A conflict makes the caller plan again.
+    // The object is already gone, so the plan is stale. A conflict makes the caller plan again.
     if (response.status === 404) {
       throw new ClusterError("conflict", `${objectKey(ref.id)}: already deleted`);
     }

@@ -116,7 +116,7 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
   let isHalfDone = false;
   try {
     if (why === "release" || transfer.length > 0) {
-      live = await cluster.patchOwnership({ ref, patch: transfer });
+      live = await cluster.patchMetadata({ ref, patch: transfer });
       if (why === "release") return { kind: "written", object: live };
       isHalfDone = true;
     }
@@ -149,7 +149,7 @@ async function removeRevertAnnotation(
 ): Promise<Outcome> {
   if (annotationOf(live, CONTROL_KEYS.revert) === undefined) return SKIPPED;
   return cluster
-    .patchOwnership({ ref, patch: removeAnnotationPatch(live) })
+    .patchMetadata({ ref, patch: removeAnnotationPatch(live) })
     .then((object): Outcome => ({ kind: "written", object }), toFailureOutcome);
 }
 

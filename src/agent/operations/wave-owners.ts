@@ -51,7 +51,7 @@ async function removeWaveOwnersOnce(
   }
   const uids = new Set(stackOwners.map(({ uid }) => uid));
   if (uids.size > 0 && !isDryRun) {
-    await cluster.patchOwnership({ ref, patch: planOwnerRemoval(configSource, uids) });
+    await cluster.patchMetadata({ ref, patch: planOwnerRemoval(configSource, uids) });
   }
   return {
     ...baseResult,

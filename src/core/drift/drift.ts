@@ -2,8 +2,8 @@ import type { Json } from "../model/object/json.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
 
 /**
- * A field was `changed`, `added` or `removed`, or the whole object is `missing`. In the last two
- * classes only ownership differs: a field is also owned by another manager (`coowned`), or by a
+ * A field was `changed`, `added` or `removed`, or the whole object is `missing`. Otherwise
+ * only ownership differs: a field is also owned by another manager (`coowned`), or by a
  * client-side apply or an earlier name of Lockstep (`legacy`).
  */
 export type DriftClass = "changed" | "added" | "removed" | "missing" | "coowned" | "legacy";
@@ -45,7 +45,7 @@ export interface Drift {
   readonly operation: "Apply" | "Update" | "";
   /** When the manager last wrote, as RFC 3339. Empty if unknown. */
   readonly at: string;
-  /** How certain `manager` is: it is the only writer (`recorded`), one of several, or unknown. */
+  /** How certain `manager` is. `recorded`: managedFields names only this writer. `shared`: it names several. */
   readonly attribution: "recorded" | "shared" | "unknown";
   /** The other managers that own the same path. */
   readonly sharedWith: readonly string[];

@@ -85,7 +85,7 @@ test("a pinned commit is found once it is pushed", async () => {
   expect(await readFileAt(source, await source.findTip(), "a")).toBe("2");
 });
 
-test("pushes reports and pull request branches, and quotes a hook that rejects a push", async () => {
+test("pushes reports and pull request branches, and includes the pre-receive hook's output when a push is rejected", async () => {
   const { folder, url } = await fixture.makeRepository();
   const base = await commitFiles(folder, { files: { a: "1" } });
   const reportBranch = fixture.openReportBranch(url);

@@ -131,7 +131,7 @@ export class SimPort implements ClusterPort {
     return body;
   }
 
-  async patchOwnership(request: {
+  async patchMetadata(request: {
     readonly ref: ObjectRef;
     readonly patch: readonly JsonPatchOperation[];
   }): Promise<JsonObject> {

@@ -175,7 +175,7 @@ export class FakeCluster implements ClusterPort {
     return request.body;
   }
 
-  async patchOwnership(request: {
+  async patchMetadata(request: {
     readonly ref: ObjectRef;
     readonly patch: readonly JsonPatchOperation[];
   }): Promise<JsonObject> {

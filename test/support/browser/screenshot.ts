@@ -1,4 +1,4 @@
-// // Takes the README's screenshot: runs the example, commits an upgrade, and captures the status
+// Takes the README's screenshot: runs the example, commits an upgrade, and captures the status
 // page during the rollout.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";

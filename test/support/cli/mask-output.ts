@@ -39,7 +39,7 @@ export function maskOutput(text: string, names: ReadonlyMap<string, string>): st
     text.replace(LOG_LINES, ""),
   );
   return [...names].reduce((result, [name, placeholder]) => {
-    // // Skips the name where it is an ordinary word, as in "the embedded cluster".
+    // Skips the name where it is an ordinary word, as in "the embedded cluster".
     return result.replaceAll(
       new RegExp(`(?<![\\w.-])${name}(?![\\w.-]| in | cluster )`, "g"),
       placeholder,

@@ -32,7 +32,7 @@ export async function startVersionServer(): Promise<VersionServer> {
     requests.push(`${request.url} ${request.headers.authorization}`);
     state.handle(request, response);
   });
-  // // Ignores handshake errors, because the client reports an untrusted certificate itself.
+  // Ignores handshake errors, because the client reports an untrusted certificate itself.
   server.on("tlsClientError", () => undefined);
   await new Promise<void>((resolve) => {
     server.listen(0, "127.0.0.1", resolve);

@@ -185,7 +185,7 @@ function collectChanges(
   }: { readonly before: Json; readonly after: Json; readonly path: FieldPath },
   paths: ChangedPaths,
 ): void {
-  // // Fast path: an unchanged part is the same JavaScript object.
+  // Fast path: an unchanged part is the same JavaScript object.
   if (before === after) return;
   // The children of `before`. Those that remain after the loop were removed.
   const removedFields = new Map(childrenOf(before).map((each) => [elementKey(each[0]), each]));

@@ -5,7 +5,7 @@ import { suiteSize } from "./soak.ts";
  * `full` count only under `npm run test:soak`. `LOCKSTEP_PROPERTY_FACTOR` multiplies either count.
  */
 export function runs(full: number, { sample } = { sample: full }): { readonly numRuns: number } {
-  // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
+  // oxlint-disable-next-line node/no-process-env -- the command line reaches the workers only through the environment
   const factor = Number(process.env["LOCKSTEP_PROPERTY_FACTOR"] ?? "1");
   if (!(factor > 0)) throw new Error("LOCKSTEP_PROPERTY_FACTOR is no positive number");
   return { numRuns: Math.ceil(suiteSize({ sample, soak: full }) * factor) };

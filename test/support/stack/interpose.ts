@@ -45,9 +45,9 @@ export function interpose(cluster: ClusterPort, hooks: RequestHooks): ClusterPor
       await hooks.beforeProbe?.();
       return cluster.probeCreate(request);
     },
-    async patchOwnership(request) {
+    async patchMetadata(request) {
       await hooks.beforePatch?.();
-      const response = await cluster.patchOwnership(request);
+      const response = await cluster.patchMetadata(request);
       await hooks.afterPatch?.();
       return response;
     },

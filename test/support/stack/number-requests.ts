@@ -64,7 +64,7 @@ function wrapRequests(cluster: ClusterPort, intercept: SendRequest): ClusterPort
     apply: async (request) => intercept(async () => cluster.apply(request)),
     create: async (request) => intercept(async () => cluster.create(request)),
     probeCreate: async (request) => intercept(async () => cluster.probeCreate(request)),
-    patchOwnership: async (request) => intercept(async () => cluster.patchOwnership(request)),
+    patchMetadata: async (request) => intercept(async () => cluster.patchMetadata(request)),
     delete: async (request) => intercept(async () => cluster.delete(request)),
     watch: (selection, onChange) => cluster.watch(selection, onChange),
     recordEvent: async (event) => intercept(async () => cluster.recordEvent(event)),

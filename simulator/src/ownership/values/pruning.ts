@@ -29,8 +29,8 @@ interface Ownership {
 /**
  * Removes the fields that the applier no longer sets and that no other manager owns. A list item or
  * map key is removed whole, even with others' fields in it, unless another manager owns the item
- * itself. A declared struct field remains if others own something inside it. Unowned fields are
- * kept.
+ * itself. A declared struct field remains if others own something inside it. Fields that no manager
+ * owned before this apply are kept.
  */
 export function pruneDroppedFields(
   merged: JsonObject,
@@ -42,11 +42,11 @@ export function pruneDroppedFields(
   const allMembers = membersOf(merged, schema);
   const previousMembers = ensureNamedFieldsAreMembers(previousFields, schema);
   const membersAfterRemoval = membersOf(removePaths(merged, previousMembers, schema), schema);
-  const unownedMembers = differenceSets(
+  const candidateMembers = differenceSets(
     allMembers,
     unionSets(membersAfterRemoval, ensureNamedFieldsAreMembers(keptFields, schema)),
   );
-  const survivingMembers = membersOf(removePaths(merged, unownedMembers, schema), schema);
+  const survivingMembers = membersOf(removePaths(merged, candidateMembers, schema), schema);
   return removePaths(
     merged,
     intersectSets(differenceSets(allMembers, survivingMembers), previousMembers),

@@ -57,7 +57,7 @@ async function createAtomically(
     await rename(dir, repository);
     return true;
   } catch (error) {
-    // // Another process created the repository and removed the staging folder, which can cause any
+    // Another process created the repository and removed the staging folder, which can cause any
     // error here.
     if (existsSync(repository)) return false;
     // A failed cleanup must not hide the original error.

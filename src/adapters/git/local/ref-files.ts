@@ -143,7 +143,7 @@ async function openLock(lock: string, ref: string): Promise<FileHandle | undefin
     return await open(lock, "wx");
   } catch (error) {
     const code = errorCode(error);
-    // // git removed the empty folder between `mkdir` and `open`.
+    // git removed the empty folder between `mkdir` and `open`.
     if (code === "ENOENT") return undefined;
     const isOpenError = error instanceof Error && "syscall" in error && error.syscall === "open";
     if (code === "EEXIST" && isOpenError) return undefined;

@@ -37,7 +37,7 @@ export function openRemoteClone(
   const { url, ref } = target;
   const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
   const transport = openTransport({ ...source, url }, options, limits);
-  // // All tags and commits share one clone, so that pinning another one leaves no old clone
+  // All tags and commits share one clone, so that pinning another one leaves no old clone
   // behind.
   const key = followsBranch(ref) ? ref.branch : "";
   const name = sha256Hex(`${url}\0${key}`).slice(0, 20);

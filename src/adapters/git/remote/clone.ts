@@ -245,7 +245,7 @@ export class RemoteClone {
       return await this.#reclone(remoteRef);
     }
     try {
-      // // Sets a depth only if the clone has no earlier commit, because the server then sends the
+      // Sets a depth only if the clone has no earlier commit, because the server then sends the
       // whole snapshot.
       const fetchLimits =
         remoteRef.startsWith(HEADS) || this.#lastTip !== undefined
@@ -287,7 +287,7 @@ export class RemoteClone {
     if (await this.#hasCommit(commit)) return;
     const found = await this.#findRef();
     if (found !== undefined) {
-      // // If the ref has moved since the last deep fetch, its history must be searched again.
+      // If the ref has moved since the last deep fetch, its history must be searched again.
       if ((await this.#localCommitOf(found)) === undefined) this.#fetchedDepth = 0;
       for (const depth of FETCH_DEPTHS) {
         await this.#deepenTo(found.ref, depth, bytesMax);
@@ -402,7 +402,7 @@ export class RemoteClone {
       http: advertiseHead(transport.client(requestLimits), branch),
       url: isomorphicGitUrl(url),
       remote: REMOTE,
-      // // isomorphic-git sends this ref to the server as already present. It needs the full name.
+      // isomorphic-git sends this ref to the server as already present. It needs the full name.
       ref: (followsBranch(ref) ? undefined : this.#lastTip) ?? `refs/remotes/${REMOTE}/${branch}`,
       remoteRef,
       singleBranch: true,

@@ -34,7 +34,7 @@ export async function removeAbandonedFolders(basePath: string): Promise<void> {
 }
 
 async function isAbandoned(path: string): Promise<boolean> {
-  // // The process that created the folder may have removed it since it was listed.
+  // The process that created the folder may have removed it since it was listed.
   const stats = await stat(path).catch(() => undefined);
   return stats !== undefined && stats.mtimeMs < Date.now() - ABANDONED_AFTER_MS;
 }

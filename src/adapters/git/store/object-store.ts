@@ -73,7 +73,7 @@ export class ObjectStore {
    */
   async find(oid: string): Promise<GitObject | undefined> {
     const pendingRead = this.#pendingReads.get(oid);
-    // // If the shared read finds nothing, read again: a fetch may have added the object meanwhile.
+    // If the shared read finds nothing, read again: a fetch may have added the object meanwhile.
     if (pendingRead !== undefined) return (await pendingRead) ?? this.#load(oid);
     const newRead = this.#load(oid).finally(() => this.#pendingReads.delete(oid));
     this.#pendingReads.set(oid, newRead);
@@ -81,7 +81,7 @@ export class ObjectStore {
   }
 
   async #load(oid: string): Promise<GitObject | undefined> {
-    // // Yields to the event loop. Packed objects are read synchronously, so a large checkout would
+    // Yields to the event loop. Packed objects are read synchronously, so a large checkout would
     // starve timers.
     await setImmediate();
     if (this.#servedBytes > SERVED_BYTES_MAX) this.dropCache();

@@ -34,7 +34,7 @@ export class PackCache {
     for (const [file, packPromise] of packs) {
       if (this.#patchedPacks.has(packPromise)) continue;
       this.#patchedPacks.add(packPromise);
-      // // An error is ignored here, because the read that opened the pack throws it.
+      // An error is ignored here, because the read that opened the pack throws it.
       const pack = await packPromise.catch(() => undefined);
       Object.assign(pack ?? {}, { readDepth: Infinity, offsetCache: this.#byOffset(file) });
     }

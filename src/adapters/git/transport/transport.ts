@@ -31,7 +31,7 @@ export async function* bodyFrom(chunks: readonly Uint8Array[]): AsyncIterableIte
 
 export async function bytesOf(body: AsyncIterable<Uint8Array> | undefined): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
-  // // isomorphic-git passes an array where its type declares an iterator; `for await` takes both.
+  // isomorphic-git passes an array where its type declares an iterator; `for await` takes both.
   for await (const chunk of body ?? bodyFrom([])) chunks.push(chunk);
   return Buffer.concat(chunks);
 }

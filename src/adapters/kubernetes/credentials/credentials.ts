@@ -103,7 +103,7 @@ export async function loadCredentials(
       ...bearerHeader(pluginCredential.token),
       ...baseCredentials.headers,
     },
-    // // Unset options are left out, because Node's TLS treats an explicit `undefined` as a value.
+    // Unset options are left out, because Node's TLS treats an explicit `undefined` as a value.
     tls: {
       ...(ca === undefined ? {} : { ca }),
       ...(cert === undefined || key === undefined ? {} : { cert, key }),

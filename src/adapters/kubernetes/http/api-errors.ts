@@ -122,7 +122,7 @@ function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
     return "conflict";
   }
   if (/may not be more than \d+ bytes/.test(message)) return "too-large";
-  // // One immutable field is enough, because the other causes may be its side effects. The dry run
+  // One immutable field is enough, because the other causes may be its side effects. The dry run
   // before the object is recreated finds any that are real.
   return causes.some(({ message: causeMessage }) => isImmutableMessage(causeMessage))
     ? "immutable"

@@ -49,7 +49,7 @@ async function releaseOnce(ref: ObjectRef, options: ReleaseOptions): Promise<Out
   const patch = planObjectRelease({ live, managers, time });
   if (patch.length === 0) return { outcome: "not-ours", message: "not managed by Lockstep" };
   if (isDryRun) return RELEASED;
-  const patchedObject = await cluster.patchOwnership({ ref, patch });
+  const patchedObject = await cluster.patchMetadata({ ref, patch });
   // A mutating webhook may have changed the object in the same request, so check what was stored.
   const isReleased = planObjectRelease({ live: patchedObject, managers, time }).length === 0;
   return isReleased ? RELEASED : LABELS_RESTORED;

@@ -218,8 +218,8 @@ export class ScopedCluster implements ClusterPort {
   probeCreate = this.#guard(async (request: RequestOf<"probeCreate">) =>
     this.#cluster.probeCreate(request),
   );
-  patchOwnership = this.#guard(async (request: RequestOf<"patchOwnership">) =>
-    this.#cluster.patchOwnership(request),
+  patchMetadata = this.#guard(async (request: RequestOf<"patchMetadata">) =>
+    this.#cluster.patchMetadata(request),
   );
   delete = this.#guard(async (request: RequestOf<"delete">) => this.#cluster.delete(request));
   recordEvent: ClusterPort["recordEvent"] = async (event) => this.#cluster.recordEvent(event);

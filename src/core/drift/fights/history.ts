@@ -94,7 +94,7 @@ export function recordReverts(
     fights.whole !== undefined && isWorthKeeping(fights.whole, context) ? fights.whole : undefined;
   const whole = countRevert(
     previous,
-    { managers, isNeverStopped: true },
+    { managers, mustAlwaysRevert: true },
     { ...context, rules: objectRules(context.rules) },
   );
   return { whole, paths: new Map([...paths].slice(-PATHS_MAX)) };
@@ -123,7 +123,7 @@ function countRevert(
     lastMs: nowMs,
     hasExhaustedBudget:
       before?.hasExhaustedBudget === true || budgetState.delayedCount !== undefined,
-    isNeverStopped: change.isNeverStopped,
+    mustAlwaysRevert: change.mustAlwaysRevert,
     isDrifted: false,
     lastActivityMs: nowMs,
   };

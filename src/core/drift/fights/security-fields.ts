@@ -22,11 +22,11 @@ const NON_POD_ROOTS: ReadonlySet<string> = new Set([
 const DEPTH_MAX = 32;
 
 /**
- * Whether reverts of this drift must continue even with `onBudget: stop`. That applies to RBAC,
- * admission, network policies of any vendor, and `image` and `securityContext`. A value that
- * contains one of those fields, such as a container, counts too.
+ * Whether reverts of this drift continue after a fight has reached its revert limit, even with
+ * `onBudget: stop`. That applies to RBAC, admission, network policies of any vendor, and `image` and
+ * `securityContext`. A value that contains one of those fields, such as a container, counts too.
  */
-export function isNeverStopped({
+export function mustAlwaysRevert({
   id,
   path,
   desired,

@@ -136,12 +136,12 @@ export function isReportable(drift: ProposedDrift): boolean {
 /** Drops values that must not reach Git, before anything stores them. */
 export function withholdValues(
   candidate: ProposalCandidate,
-  privateReason?: UnadoptedReason,
+  withholdReason?: UnadoptedReason,
 ): ProposalCandidate {
   const { drift, unadoptable } = candidate;
-  if (privateReason === undefined && isProposable(drift)) return candidate;
+  if (withholdReason === undefined && isProposable(drift)) return candidate;
   const maskingReason = holdsCredential(drift.path, drift.live) ? "credential" : "masked";
-  const withheld = drift.withheld ?? unadoptable?.reason ?? privateReason ?? maskingReason;
+  const withheld = drift.withheld ?? unadoptable?.reason ?? withholdReason ?? maskingReason;
   return { ...candidate, drift: withoutValues(drift, withheld) };
 }
 

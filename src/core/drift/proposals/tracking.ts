@@ -190,8 +190,8 @@ export function assignPullRequest(
 ): ProposalList {
   return mapOrReuse(proposals, (proposal) => {
     const isInThisPullRequest = proposal.pullRequest === number || proposal.pullRequest === OPENING;
-    const otherNumber = isInThisPullRequest ? 0 : proposal.pullRequest;
-    const next = proposed.has(driftIdentity(proposal.drift)) ? number : otherNumber;
+    const numberIfNotProposed = isInThisPullRequest ? 0 : proposal.pullRequest;
+    const next = proposed.has(driftIdentity(proposal.drift)) ? number : numberIfNotProposed;
     return next === proposal.pullRequest ? proposal : { ...proposal, pullRequest: next };
   });
 }

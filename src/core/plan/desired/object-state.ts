@@ -129,7 +129,7 @@ export interface RestartState {
   /** Restart marks that are kept in the history, because the workload does not carry them. */
   readonly recordedSources: RecordedSources | undefined;
   /** This pass writes a source whose resulting content is not known yet. */
-  readonly waitsForSource: boolean;
+  readonly waitsForConfigWrite: boolean;
 }
 
 const NO_RESTART: RestartState = {
@@ -144,7 +144,7 @@ const NO_RESTART: RestartState = {
   isRestartOnly: false,
   lastAppliedWithMarks: undefined,
   recordedSources: undefined,
-  waitsForSource: false,
+  waitsForConfigWrite: false,
 };
 
 /** Collects what the snapshot holds about one manifest. */

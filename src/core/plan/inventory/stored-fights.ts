@@ -27,7 +27,7 @@ const fight = z.object({
   slowed: count.exactOptional(),
   /** The stored name of `hasExhaustedBudget`. */
   hasSpent: z.boolean(),
-  isNeverStopped: z.boolean(),
+  mustAlwaysRevert: z.boolean(),
   /** The stored name of `isDrifted`. */
   isTaken: z.boolean(),
 });
@@ -95,7 +95,7 @@ function toStoredFight(fightState: Fight): StoredFight {
     firstMs: fightState.firstMs,
     lastMs: fightState.lastMs,
     hasSpent: fightState.hasExhaustedBudget,
-    isNeverStopped: fightState.isNeverStopped,
+    mustAlwaysRevert: fightState.mustAlwaysRevert,
     isTaken: fightState.isDrifted,
     managers: [...fightState.managers],
     recentMs: [...fightState.recentMs],

@@ -215,7 +215,7 @@ function describeTiming(
         : [],
     predictedSources: timing.isRestartOnly ? findPredictedChanges(inputs, context) : [],
     ...timing,
-    waitsForSource:
+    waitsForConfigWrite:
       !timing.isRestartOnly && observedSources.some(({ isContentUnknown }) => isContentUnknown),
   };
 }

@@ -170,7 +170,7 @@ function chooseAction(item: ObjectState, decision: Decision): ObjectAction {
   const { step } = decision;
   if (step !== undefined && !isBookkeeping(step)) return ACTIONS[step.why];
   if (!decision.waitsForNextPass) return predictRestart(item) ?? actionWithoutWrite(item, decision);
-  return item.restart.waitsForSource ? "apply" : "revert";
+  return item.restart.waitsForConfigWrite ? "apply" : "revert";
 }
 
 /**

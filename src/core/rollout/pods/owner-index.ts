@@ -29,7 +29,7 @@ export interface CustomOwner {
 /** Indexes objects by their owner references, so that a lookup does not scan them all. */
 export class OwnerIndex {
   readonly #objects = new Map<ObjectKey, JsonObject>();
-  /** Each object under each of its `ownerKeysOf`. */
+  /** Objects by the keys that owner references use to name them. */
   readonly #byOwnerKey = new Map<string, JsonObject>();
   /** The keys of the owned objects, by owner key. */
   readonly #ownedKeys = new Index<ObjectKey>();
@@ -52,11 +52,11 @@ export class OwnerIndex {
     const before = this.#objects.get(key);
     if (!setOrDelete(this.#objects, key, object)) return false;
     if (before !== undefined) {
-      for (const ownerKey of ownerKeysOf(before)) this.#byOwnerKey.delete(ownerKey);
+      for (const ownerKey of keysAsOwner(before)) this.#byOwnerKey.delete(ownerKey);
       for (const owner of referencedOwnerKeys(before)) this.#ownedKeys.delete(owner, key);
     }
     if (object !== undefined) {
-      for (const ownerKey of ownerKeysOf(object)) this.#byOwnerKey.set(ownerKey, object);
+      for (const ownerKey of keysAsOwner(object)) this.#byOwnerKey.set(ownerKey, object);
       for (const owner of referencedOwnerKeys(object)) this.#ownedKeys.add(owner, key);
     }
     return [before, object].map((each) => each && this.#updateCustomOwners(each)).includes(true);
@@ -69,9 +69,10 @@ export class OwnerIndex {
     for (const ownerKey of ownerKeys) {
       for (const key of this.#ownedKeys.get(ownerKey)) {
         const object = this.#objects.get(key);
-        if (object === undefined || (isNameKey(ownerKey) && this.#hasOwner(object))) continue;
+        if (object === undefined || (isNameKey(ownerKey) && this.#hasIndexedOwner(object)))
+          continue;
         found.set(key, object);
-        for (const each of ownerKeysOf(object)) ownerKeys.add(each);
+        for (const each of keysAsOwner(object)) ownerKeys.add(each);
       }
     }
     return [...found].toSorted(([a], [b]) => compareText(a, b)).map(([, object]) => object);
@@ -88,7 +89,7 @@ export class OwnerIndex {
     return ownerKeys;
   }
 
-  #hasOwner(object: JsonObject): boolean {
+  #hasIndexedOwner(object: JsonObject): boolean {
     return referencesOf(object).some((each) => this.#byOwnerKey.has(textAt(each, "uid") ?? ""));
   }
 
@@ -116,7 +117,7 @@ function referencesOf(object: JsonObject): readonly Json[] {
  * The keys by which owner references can find an object: its uid, and for a Deployment also
  * `namespace/name`, because its ReplicaSet can be deleted while the last pods still terminate.
  */
-function ownerKeysOf(object: JsonObject): readonly string[] {
+function keysAsOwner(object: JsonObject): readonly string[] {
   const { group, kind, namespace, name } = idOf(object);
   const isDeployment = group === "apps" && kind === "Deployment";
   return isDeployment ? [uidOf(object), `${namespace}/${name}`] : [uidOf(object)];

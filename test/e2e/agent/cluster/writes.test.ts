@@ -93,7 +93,7 @@ describeReal("ClusterPort on a real API server", () => {
         { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(snapshot) },
       ] as const;
       const later = await admin().patch(target, { merge: { data: { c: "3" } } }, { as: "third" });
-      expect((await errorOf(cluster.patchOwnership({ ref, patch }))).code).toBe("conflict");
+      expect((await errorOf(cluster.patchMetadata({ ref, patch }))).code).toBe("conflict");
       expect(managersOf(await admin().get(target))).toEqual(managersOf(later));
 
       const precondition = {
@@ -101,7 +101,7 @@ describeReal("ClusterPort on a real API server", () => {
         path: "/metadata/resourceVersion",
         value: resourceVersionOf(later),
       } as const;
-      const patched = await cluster.patchOwnership({ ref, patch: [patch[0], precondition] });
+      const patched = await cluster.patchMetadata({ ref, patch: [patch[0], precondition] });
       expect(managersOf(patched)).toEqual(["lockstep Apply"]);
     });
 

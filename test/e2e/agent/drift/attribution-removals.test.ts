@@ -63,7 +63,7 @@ describeReal("Attribution of removals", () => {
     ]);
   });
 
-  test("forged manager names are reported unchanged, an Update named lockstep is foreign, and the drift and blame commands write nothing", async () => {
+  test("forged manager names are reported unchanged, an Update operation under the manager name lockstep is foreign, and the drift and blame commands write nothing", async () => {
     const stack = await openObserving();
     const target = targetIn(stack.namespace, COLOURS);
     await admin().patch(target, { merge: { data: { sky: "dark" } } }, { as: "lockstep" });

@@ -10,7 +10,7 @@ import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const asAdminBecause = "the agent creates the namespace, which install would do for its roles";
+const asAdminBecause = "the agent must create the namespace, but generated Roles need it to exist";
 
 describeReal("the first install", () => {
   test("CRDs and the namespace are created first, and dependents wait for their target's version", async () => {
@@ -98,7 +98,8 @@ async function pairsWrittenInOrder(mark: number, product: NewProduct): Promise<r
 
 /**
  * Writes that must happen in this order, by object name. `databases` and `apps` are the CRDs, and
- * `db status` is a status update of `db`.
+ * `db status` is a status update of `db`. `settings` is a ConfigMap, `logs` the Elasticsearch, `ui` the
+ * Kibana, and `web` the App.
  */
 const ORDERED_PAIRS = [
   ["namespace", "settings"],

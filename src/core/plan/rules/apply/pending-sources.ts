@@ -3,9 +3,9 @@ import type { ApplyCheck, GateSubject } from "./subject.ts";
 
 /**
  * Defers a change or a create to the next pass if this pass writes one of its Secrets or ConfigMaps and the new content is not
- * known yet. A revert of an existing object does not record that content, so it proceeds.
+ * known yet. Those writes store a digest of the content in an annotation. A revert keeps the old digest, so it need not wait.
  */
 export function checkPendingSources({ item: { live, restart }, write }: GateSubject): ApplyCheck {
-  const isDeferred = (write.kind === "change" || live === undefined) && restart.waitsForSource;
+  const isDeferred = (write.kind === "change" || live === undefined) && restart.waitsForConfigWrite;
   return isDeferred ? holdWith({ waitsForNextPass: true }, "event") : PASS;
 }

@@ -133,7 +133,7 @@ test.each<[string, Partial<ProposedDrift>, boolean]>([
   ["an annotation of Lockstep", { path: "/metadata/annotations/lockstep.dev~1revision" }, false],
   ["a manager that a report masks", { manager: "https://bot:hunter2@host" }, false],
   ["a path that a report masks", { path: "/data/https:~1~1bot:hunter2@host" }, false],
-])("%s: proposable is %o", (_, drift, expected) => {
+])("decides whether to propose %s", (_, drift, expected) => {
   expect(isProposable(proposedDrift("x", drift))).toBe(expected);
 });
 
