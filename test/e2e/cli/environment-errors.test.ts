@@ -167,7 +167,7 @@ describeReal("errors from Git, the cluster and the machine", () => {
       onTestFinished(() => {
         blocker.close();
       });
-      const { port } = new URL(workspace[listener]);
+      const { port } = new URL(listener === "page" ? workspace.pageUrl : workspace.probesUrl);
       await new Promise<void>((resolve) => {
         blocker.listen(Number(port), "127.0.0.1", resolve);
       });

@@ -119,8 +119,8 @@ describeReal("init, check and install", () => {
     expect(config.cluster.connect).toBe("in-cluster");
     Object.assign(config.agent, {
       workDir: "work",
-      page: new URL(workspace.page).host,
-      probes: new URL(workspace.probes).host,
+      page: new URL(workspace.pageUrl).host,
+      probes: new URL(workspace.probesUrl).host,
     });
     await writeFile(join(folder, "agent.config.yaml"), stringify(config));
     const [container] = installedObjects.at(-1).spec.template.spec.containers;
@@ -147,7 +147,7 @@ describeReal("init, check and install", () => {
     await eventually(
       "the agent is in sync",
       async () => {
-        const { stacks } = await (await fetch(`${workspace.page}/status.json`)).json();
+        const { stacks } = await (await fetch(`${workspace.pageUrl}/status.json`)).json();
         expect(stacks[0]).toMatchObject({
           inSync: true,
           revision,
@@ -224,7 +224,7 @@ describeReal("init, check and install", () => {
     expect((await kubectl(["-n", workspace.namespace, "get", "ingress"])).stdout).toBe("");
     await waitUntilInSyncAt(await workspace.commit(manifestFiles(NEW_WEB)));
     await waitUntilInSyncAt(await workspace.commit(manifestFiles(WEB)));
-    const { stacks } = await (await fetch(`${workspace.page}/status.json`)).json();
+    const { stacks } = await (await fetch(`${workspace.pageUrl}/status.json`)).json();
     // `lints` lists the warnings, and `where` is the subject of each.
     expect(stacks[0].lints.map(({ where }) => where)).toContain("permissions");
     expect(await lockstep(["check"], pod)).toMatchObject({ code: 0 });
