@@ -55,7 +55,7 @@ export function simulateFight(
       const foreignChange = {
         path: "/data/x",
         managers: ["k9s"],
-        mustAlwaysRevert: false,
+        isNeverStopped: false,
         ...change,
       };
       state.pendingChanges.set(foreignChange.path, foreignChange);

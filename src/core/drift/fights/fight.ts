@@ -19,8 +19,8 @@ export interface ForeignChange {
   readonly path: string;
   /** The managers that made the change, if known. */
   readonly managers: readonly string[];
-  /** Reverts of this path may slow down but never stop. See `mustAlwaysRevert`. */
-  readonly mustAlwaysRevert: boolean;
+  /** Reverts of this path may slow down but never stop. See `isNeverStopped`. */
+  readonly isNeverStopped: boolean;
 }
 
 /** The revert history of one path. Times are epoch milliseconds. */
@@ -39,7 +39,7 @@ export interface Fight {
   /** The budget has run out at least once. */
   readonly hasExhaustedBudget: boolean;
   /** Reverts continue after the budget runs out, regardless of `onBudget`. */
-  readonly mustAlwaysRevert: boolean;
+  readonly isNeverStopped: boolean;
   /** The path differed from Git at the last check. */
   readonly isDrifted: boolean;
   /**
@@ -143,11 +143,11 @@ export function chooseRevertTime(
   const contested = new Set<string>();
   const stopped = new Set<string>();
   const times: number[] = [];
-  for (const { path, mustAlwaysRevert } of foreignChanges) {
+  for (const { path, isNeverStopped } of foreignChanges) {
     const pathDueMs = dueTimeOf(fights.paths.get(fightKeyOf(path)), context);
     if (pathDueMs !== undefined || objectDueMs !== undefined) contested.add(path);
     const isStopped =
-      pathDueMs !== undefined && context.rules.onBudget === "stop" && !mustAlwaysRevert;
+      pathDueMs !== undefined && context.rules.onBudget === "stop" && !isNeverStopped;
     if (isStopped) stopped.add(path);
     else times.push(Math.max(pathDueMs ?? context.nowMs, objectDueMs ?? context.nowMs));
   }

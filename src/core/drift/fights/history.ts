@@ -94,7 +94,7 @@ export function recordReverts(
     fights.whole !== undefined && isWorthKeeping(fights.whole, context) ? fights.whole : undefined;
   const whole = countRevert(
     previous,
-    { managers, mustAlwaysRevert: true },
+    { managers, isNeverStopped: true },
     { ...context, rules: objectRules(context.rules) },
   );
   return { whole, paths: new Map([...paths].slice(-PATHS_MAX)) };
@@ -123,7 +123,7 @@ function countRevert(
     lastMs: nowMs,
     hasExhaustedBudget:
       before?.hasExhaustedBudget === true || budgetState.delayedCount !== undefined,
-    mustAlwaysRevert: change.mustAlwaysRevert,
+    isNeverStopped: change.isNeverStopped,
     isDrifted: false,
     lastActivityMs: nowMs,
   };

@@ -26,7 +26,7 @@ const DEPTH_MAX = 32;
  * `onBudget: stop`. That applies to RBAC, admission, network policies of any vendor, and `image` and
  * `securityContext`. A value that contains one of those fields, such as a container, counts too.
  */
-export function mustAlwaysRevert({
+export function isNeverStopped({
   id,
   path,
   desired,

@@ -88,7 +88,7 @@ function isAllStopped(paths: ObjectFights["paths"], options: SummaryOptions): bo
 
 /** Whether reverts stop once this path is contested. */
 function stopsWhenContested(fight: Fight, { rules }: SummaryOptions): boolean {
-  return rules.onBudget === "stop" && !fight.mustAlwaysRevert;
+  return rules.onBudget === "stop" && !fight.isNeverStopped;
 }
 
 interface FightAtPath {

@@ -8,7 +8,7 @@ import {
   type RevertTime,
 } from "../../drift/fights/fight.ts";
 import { recordForeignChanges } from "../../drift/fights/history.ts";
-import { mustAlwaysRevert } from "../../drift/fights/security-fields.ts";
+import { isNeverStopped } from "../../drift/fights/security-fields.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { attributeFromWatch } from "../../drift/watched-edits.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
@@ -81,7 +81,7 @@ export function missingDrift(id: ObjectId): Drift {
 
 function foreignChangeOf(drift: Drift): ForeignChange {
   const managers = [drift.manager, ...drift.sharedWith].filter((each) => each !== "");
-  return { path: drift.path, managers, mustAlwaysRevert: mustAlwaysRevert(drift) };
+  return { path: drift.path, managers, isNeverStopped: isNeverStopped(drift) };
 }
 
 /**

@@ -27,7 +27,7 @@ const fight = z.object({
   slowed: count.exactOptional(),
   /** The stored name of `hasExhaustedBudget`. */
   hasSpent: z.boolean(),
-  mustAlwaysRevert: z.boolean(),
+  isNeverStopped: z.boolean(),
   /** The stored name of `isDrifted`. */
   isTaken: z.boolean(),
 });
@@ -95,7 +95,7 @@ function toStoredFight(fightState: Fight): StoredFight {
     firstMs: fightState.firstMs,
     lastMs: fightState.lastMs,
     hasSpent: fightState.hasExhaustedBudget,
-    mustAlwaysRevert: fightState.mustAlwaysRevert,
+    isNeverStopped: fightState.isNeverStopped,
     isTaken: fightState.isDrifted,
     managers: [...fightState.managers],
     recentMs: [...fightState.recentMs],

@@ -69,8 +69,9 @@ export class OwnerIndex {
     for (const ownerKey of ownerKeys) {
       for (const key of this.#ownedKeys.get(ownerKey)) {
         const object = this.#objects.get(key);
-        if (object === undefined || (isNameKey(ownerKey) && this.#hasIndexedOwner(object)))
+        if (object === undefined || (isNameKey(ownerKey) && this.#hasIndexedOwner(object))) {
           continue;
+        }
         found.set(key, object);
         for (const each of keysAsOwner(object)) ownerKeys.add(each);
       }

@@ -92,5 +92,5 @@ export function listRateLimitedSources(
 }
 
 function asForeignChange(source: ObjectKey): ForeignChange {
-  return { path: source, managers: [], mustAlwaysRevert: true };
+  return { path: source, managers: [], isNeverStopped: true };
 }

@@ -93,7 +93,7 @@ describe("with the default rules, five reverts are immediate and later ones wait
     },
     {
       title: "changes to an image are reverted even with onBudget: stop",
-      changes: changesEvery(15_000, 20 * MINUTE_MS, () => ({ mustAlwaysRevert: true })),
+      changes: changesEvery(15_000, 20 * MINUTE_MS, () => ({ isNeverStopped: true })),
       rules: STOP_RULES,
       until: 20 * MINUTE_MS,
       expected: "0:00 0:15 0:30 0:45 1:00 2:00 4:00 9:00 14:00 19:00 | 1:00-end",
@@ -208,7 +208,7 @@ test("a clock that was set back does not delay the next revert beyond its normal
     changesEvery(15_000, 90_000).map(delayedBy(9 * HOUR_MS)),
     10 * HOUR_MS,
   );
-  const change = { path: "/data/x", managers: ["k9s"], mustAlwaysRevert: false };
+  const change = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };
   const context = { rules: FIGHT_RULES, nowMs };
   const { atMs } = chooseRevertTime(
     recordForeignChanges(fights, [change], context),

@@ -13,7 +13,7 @@ import {
 } from "../../../../support/drift/fight-simulation.ts";
 
 const STOP_RULES: FightRules = { ...FIGHT_RULES, onBudget: "stop" };
-const change = { path: "/data/x", managers: ["k9s"], mustAlwaysRevert: false };
+const change = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };
 
 test.each<{
   readonly what: string;
