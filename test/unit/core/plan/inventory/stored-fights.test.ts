@@ -23,6 +23,22 @@ describe("fights in the state ConfigMap", () => {
     );
   });
 
+  test("keep the keys that release 3eaf4ae stores", () => {
+    const fight = {
+      managers: ["k9s"],
+      count: 7,
+      firstMs: 1,
+      lastMs: 9,
+      recentMs: [9],
+      slowed: 2,
+      hasSpent: true,
+      isNeverStopped: true,
+      isTaken: true,
+    };
+    const stored = [{ id: ID, whole: fight, paths: [["/data/x", fight]] }];
+    expect(JSON.parse(renderFights(readFights(JSON.stringify(stored))) || "[]")).toEqual(stored);
+  });
+
   test("are stored as empty text if there are none", () => {
     expect(renderFights(new Map())).toBe("");
     expect(readFights("")).toEqual(new Map());
