@@ -75,7 +75,7 @@ export class Comparison {
 }
 
 /**
- * The manifest's body, with a fixed marker in place of each value that a chart generates anew on
+ * The manifest's body, with a fixed marker in place of each value that a chart regenerates on
  * every render.
  */
 export function stableBody({ body, rendering }: Manifest): JsonObject {
