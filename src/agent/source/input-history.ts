@@ -33,6 +33,7 @@ const historySchema = z.array(
       releaseName: z.string(),
       valuesFiles: z.array(z.string()),
       values: z.record(z.string(), z.json()),
+      skipCrds: z.boolean().optional(),
     }),
     variables: z
       .object({ values: z.record(z.string(), z.string()), secretNames: z.array(z.string()) })

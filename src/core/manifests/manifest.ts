@@ -51,6 +51,10 @@ interface Rendering {
   readonly substituted?: readonly (readonly Step[])[];
   /** Whether it is renderer output, and so does not appear as text in its file. */
   readonly isBuilt?: boolean;
+  /** Whether it is part of the stack's Helm release. */
+  readonly isInRelease?: boolean;
+  /** Whether it comes from the `crds/` folder of a chart. */
+  readonly isChartCrd?: boolean;
 }
 
 /** One desired object and where it came from. */

@@ -51,7 +51,7 @@ async function prepare(
     context.helm.releaseName,
     `./${chartBuildPath}`,
     `--namespace=${context.namespace}`,
-    "--include-crds",
+    ...(context.helm.skipCrds === true ? [] : ["--include-crds"]),
     `--kube-version=${kubeVersion}`,
     ...apiVersions.map((each) => `--api-versions=${each}`),
     ...valuesPaths.map((each) => `--values=${each}`),
@@ -126,6 +126,9 @@ async function addValues(
   return [...paths, "values/inline.yaml"];
 }
 
+/** Matches Helm's name for a file in the `crds/` folder of a chart or of a dependency. */
+const CRD_FILE = /^[^/]+\/(?:charts\/[^/]+\/)*crds\//;
+
 const SOURCE_HEADER = /^---\n# Source: (.*)\n/m;
 
 /**
@@ -146,6 +149,8 @@ function splitByTemplate(
       ...combinedOutput,
       path,
       text,
+      isInRelease: true,
+      ...(CRD_FILE.test(template) && { isChartCrd: true }),
       ...(secondRender === text ? {} : { secondText: secondRender }),
     };
   });

@@ -48,7 +48,14 @@ export function withRenderingInfo(
     return {
       ...stable,
       body: withRestarts(stable.body, generated),
-      rendering: { ...manifest.rendering, generated, isSensitive, isBuilt: file.isBuilt === true },
+      rendering: {
+        ...manifest.rendering,
+        generated,
+        isSensitive,
+        isBuilt: file.isBuilt === true,
+        ...(file.isInRelease === true && { isInRelease: true }),
+        ...(file.isChartCrd === true && { isChartCrd: true }),
+      },
     };
   });
   return { ok: true, value: { ...first.value, manifests: markedManifests } };

@@ -11,6 +11,10 @@ export interface RenderedFile extends SourceFile {
   readonly secondText?: string;
   /** Whether the file at `path` is itself encrypted, so that all of its objects are sensitive. */
   readonly isEncrypted?: boolean;
+  /** Whether it is part of the stack's Helm release. */
+  readonly isInRelease?: boolean;
+  /** Whether it comes from the `crds/` folder of a chart. */
+  readonly isChartCrd?: boolean;
   /** The decrypted values that went into the render. Absent when nothing was decrypted. */
   readonly secrets?: readonly string[];
 }

@@ -12,6 +12,8 @@ export interface HelmSettings {
   readonly valuesFiles: readonly string[];
   /** Inline values, which override the files. */
   readonly values: JsonObject;
+  /** Leaves out the `crds/` folders of the chart and its dependencies. */
+  readonly skipCrds?: boolean | undefined;
 }
 
 /** `stacks[].decryption`. Without a key file, sops finds its keys through the environment. */
