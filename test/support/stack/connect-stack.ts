@@ -45,6 +45,8 @@ export interface ConnectStackOptions {
   readonly folder: string;
   /** Unindented lines of the stack's configuration, such as `mode: observe`. */
   readonly config: readonly string[];
+  /** The Helm that renders charts. Defaults to Helm 4. */
+  readonly helm?: "helm" | "helm3" | undefined;
   /** Earlier names of the field manager. */
   readonly renamedFrom?: readonly string[];
   /** Other stacks of the same config, by name, each with its repository. */
@@ -138,7 +140,7 @@ export function connectStack(settings: ConnectStackOptions): {
         openRenderers(each, environment, {
           // A getter, so that only tests that render need the programs.
           get PATH() {
-            return pathWith("helm", "kustomize", "sops");
+            return pathWith(settings.helm ?? "helm", "kustomize", "sops");
           },
         }),
       openOtherSource: ({ name, source }) =>

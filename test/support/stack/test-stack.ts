@@ -47,6 +47,8 @@ export interface TestStackOptions {
   readonly clock?: ClockPort;
   /** Unindented lines of the stack's configuration, such as `mode: observe`. */
   readonly config?: readonly string[];
+  /** The Helm that renders charts. Defaults to Helm 4. */
+  readonly helm?: "helm" | "helm3";
   /** Earlier names of the agent's field manager. */
   readonly renamedFrom?: readonly string[];
   readonly name?: string;
@@ -111,6 +113,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     kubeconfig: user.kubeconfig,
     folder,
     config: options.config ?? [],
+    helm: options.helm,
     renamedFrom: options.renamedFrom ?? [],
     siblings: siblingsOf(options.agentStacks, identity),
     registry: options.agentStacks?.registry ?? new StackRegistry(),
