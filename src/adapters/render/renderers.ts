@@ -5,12 +5,14 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourceOptions } from "../git/source.ts";
 import { Builder } from "./build/builder.ts";
+import { HELM } from "./helm/program.ts";
 import { helmRenderer } from "./helm/renderer.ts";
 import { kustomizeRenderer } from "./kustomize/renderer.ts";
 import { plainRenderer } from "./plain/renderer.ts";
 import type { Host, Variables } from "./process/program.ts";
 import { RemoteAccess } from "./remote/access.ts";
 import { DownloadCache } from "./remote/cache.ts";
+import { ChartPuller } from "./remote/charts/puller.ts";
 import { Downloader } from "./remote/downloader.ts";
 import { Downloads } from "./remote/downloads.ts";
 import { Repositories } from "./remote/repositories.ts";
@@ -49,14 +51,11 @@ export function openRenderers(
         );
   const access = new RemoteAccess(stack.remotes, configFolder, variables);
   const cache = new DownloadCache(join(workDir, "downloads"));
+  const http = new Downloader(access, { httpsProxy, noProxy, timeoutMs });
   const tools = {
     sops,
     builder: new Builder(host, sops),
-    downloads: new Downloads(
-      access,
-      new Downloader(access, { httpsProxy, noProxy, timeoutMs }),
-      cache,
-    ),
+    downloads: new Downloads(access, http, cache, new ChartPuller(HELM, host, access, http)),
     repositories: new Repositories({ source: stack.source, sourceOptions: options, access, cache }),
   };
   return RENDERERS.map((open) => open(tools));

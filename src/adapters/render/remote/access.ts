@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type {
   HostCredentials,
@@ -40,6 +41,12 @@ export class RemoteAccess {
   caFileFor(url: URL): string | undefined {
     const caFile = this.credentialsFor(url)?.caFile;
     return caFile === undefined ? undefined : resolve(this.#configFolder, caFile);
+  }
+
+  /** Like Docker, uses plain HTTP for a registry on this machine, unless a CA is configured for it. */
+  registryUrl(httpsUrl: URL): URL {
+    const isPlain = isLoopback(httpsUrl.hostname) && this.caFileFor(httpsUrl) === undefined;
+    return isPlain ? new URL(httpsUrl.href.replace(/^https:/, "http:")) : httpsUrl;
   }
 
   /**

@@ -7,7 +7,7 @@ import { CaFileError, type NetworkSettings } from "../../http/connections.ts";
 import type { RemoteAccess } from "./access.ts";
 
 const REDIRECTS_MAX = 5;
-const BODY_MIB_MAX = 128;
+export const BODY_MIB_MAX = 128;
 const CONNECT_TIMEOUT_MS = 10_000;
 
 interface Network extends NetworkSettings {
@@ -18,13 +18,19 @@ export interface Download {
   readonly url: URL;
   /** The file and line that reference the download. */
   readonly where: string;
-  readonly accept?: string;
-  /** A bearer token that replaces the configured credentials, for this URL's origin only. */
-  readonly bearer?: string | undefined;
+  /** The allowed URLs whose redirects and links led here. */
+  readonly via?: readonly URL[];
+  readonly accept?: string | undefined;
+  /** A registry gets credentials only after it has refused a request: some reject them otherwise. */
+  readonly isRegistry?: boolean;
+  /** A registry's token. It replaces the configured credentials, for one origin only. */
+  readonly token?: { readonly origin: string; readonly authorization: string };
+  readonly signal?: AbortSignal;
 }
 
-interface DownloadResponse {
+export interface DownloadResponse {
   readonly url: URL;
+  readonly via: readonly URL[];
   readonly status: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: Buffer;
@@ -48,25 +54,35 @@ export class Downloader {
   }
 
   async get(download: Download): Promise<DownloadResponse> {
-    let { url } = download;
+    let { url, via = [] } = download;
     for (let hops = 0; hops <= REDIRECTS_MAX; hops += 1) {
       this.#access.check(url, download.where);
-      const response = await this.#send(url, download);
+      const response = await this.#sendAuthorized({ ...download, url, via });
       const { location } = response.headers;
       if (Math.floor(response.status / 100) !== 3 || typeof location !== "string") return response;
+      via = [...via, url];
       url = resolveLink(location, url, download.where);
     }
     throw downloadError(download, `more than ${REDIRECTS_MAX} redirects`);
   }
 
-  async #authorization(url: URL, download: Download): Promise<string | undefined> {
-    if (download.bearer !== undefined && url.origin === download.url.origin) {
-      return `Bearer ${download.bearer}`;
-    }
+  async #sendAuthorized(download: Download): Promise<DownloadResponse> {
+    const { url, token, isRegistry } = download;
+    if (token?.origin === url.origin) return this.#send(download, token.authorization);
+    if (isRegistry !== true) return this.#send(download, await this.#basicAuthorization(download));
+    const response = await this.#send(download, undefined);
+    const isRefused = [401, 403, 404].includes(response.status);
+    if (!isRefused || bearerChallengeOf(response) !== undefined) return response;
+    const authorization = await this.#basicAuthorization(download);
+    return authorization === undefined ? response : this.#send(download, authorization);
+  }
+
+  async #basicAuthorization(download: Download): Promise<string | undefined> {
+    const { url } = download;
     const token = await this.#access.tokenFor(url);
     if (token === undefined) return undefined;
     if (url.protocol !== "https:" && !isLoopback(url.hostname)) {
-      throw downloadError({ ...download, url }, "credentials are sent only over HTTPS");
+      throw downloadError(download, "credentials are sent only over HTTPS");
     }
     const username = this.#access.credentialsFor(url)?.username ?? "token";
     return `Basic ${Buffer.from(`${username}:${token}`).toString("base64")}`;
@@ -76,16 +92,16 @@ export class Downloader {
    * Sends one request without following redirects. Each has its own client and timeout, because the
    * CA file depends on the host.
    */
-  async #send(url: URL, download: Download): Promise<DownloadResponse> {
-    const { where, accept } = download;
-    const authorization = await this.#authorization(url, download);
+  async #send(download: Download, authorization: string | undefined): Promise<DownloadResponse> {
+    const { url, via = [], where, accept } = download;
     const caFile = this.#access.caFileFor(url);
     const client = new HttpClient({
       ...this.#network,
       caFile,
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
     });
-    const signal = AbortSignal.timeout(this.#network.timeoutMs);
+    const timeout = AbortSignal.timeout(this.#network.timeoutMs);
+    const signal = AbortSignal.any([timeout, download.signal ?? timeout]);
     try {
       const headers = { accept, authorization };
       const response = await client.send({ url, method: "GET", headers, signal });
@@ -93,13 +109,13 @@ export class Downloader {
       if (body === undefined) {
         throw downloadError({ url, where }, `larger than ${BODY_MIB_MAX} MiB`);
       }
-      return { url, status: response.status, headers: response.headers, body };
+      return { url, via, status: response.status, headers: response.headers, body };
     } catch (error) {
       if (error instanceof RenderError) throw error;
       if (error instanceof CaFileError) {
         throw downloadError({ url, where }, `cannot read the CA file ${caFile}`);
       }
-      if (signal.aborted) {
+      if (timeout.aborted) {
         throw new SourceError("timed-out", `${where}: ${describeFailure(url, "timed out")}`);
       }
       const code = errorCode(error) ?? "no connection";
@@ -117,14 +133,25 @@ export function resolveLink(link: string, url: URL, where: string): URL {
   throw downloadError({ url, where }, "it points to an address that is not HTTPS");
 }
 
-export function bodyOf({ url, status, body }: DownloadResponse, where: string): Buffer {
+/** The `WWW-Authenticate` header of a response that asks for a token. */
+export function bearerChallengeOf({ status, headers }: DownloadResponse): string | undefined {
+  const challenge = String(headers["www-authenticate"]);
+  return status === 401 && /^bearer /i.test(challenge) ? challenge : undefined;
+}
+
+export function bodyOf(response: DownloadResponse, where: string): Buffer {
+  const { url, status, body } = response;
   if (status === 200) return body;
   if (status === 429 || status >= 500) {
     throw new SourceError("unreachable", `${where}: ${describeFailure(url, `HTTP ${status}`)}`);
   }
+  throw statusError(response, where);
+}
+
+export function statusError({ url, status }: DownloadResponse, where: string): RenderError {
   const advice =
     status === 401 || status === 403 ? `; check source.credentials for ${url.host}` : "";
-  throw downloadError({ url, where }, `HTTP ${status}${advice}`);
+  return downloadError({ url, where }, `HTTP ${status}${advice}`);
 }
 
 /**

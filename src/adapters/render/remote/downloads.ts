@@ -1,12 +1,13 @@
+import pLimit from "p-limit";
 import semver from "semver";
-import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { TreeFile } from "../build/tree.ts";
 import { invalidUrlError, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
-import { pullFromIndex, pullFromRegistry } from "./charts.ts";
+import type { ChartPuller, RemoteChart } from "./charts/puller.ts";
 import type { Downloader } from "./downloader.ts";
 
+const CONCURRENT_PULLS_MAX = 4;
 /** A version number or a commit. */
 const PINNED_VERSION = /\d+\.\d+|\b[0-9a-f]{40}\b/;
 
@@ -21,29 +22,36 @@ export class Downloads {
   readonly #access: RemoteAccess;
   readonly #http: Downloader;
   readonly #cache: DownloadCache;
+  readonly #puller: ChartPuller;
+  readonly #pulls = pLimit(CONCURRENT_PULLS_MAX);
 
-  constructor(access: RemoteAccess, http: Downloader, cache: DownloadCache) {
+  constructor(access: RemoteAccess, http: Downloader, cache: DownloadCache, puller: ChartPuller) {
     this.#access = access;
     this.#http = http;
     this.#cache = cache;
+    this.#puller = puller;
   }
 
-  chart({ repository, name, version }: ChartReference, where: string): TreeFile {
+  chart(reference: ChartReference, where: string): TreeFile {
+    const { name, version } = reference;
     if (semver.valid(version) === null) {
       const what = `chart ${name} is not pinned: its version is ${JSON.stringify(version)}`;
       const expected = "an exact version, or for a dependency an up-to-date Chart.lock";
       throw new RenderError({ where, what, expected });
     }
-    const url = this.#allowedUrl(repository.replace(/^oci:/, "https:").replace(/\/?$/, "/"), where);
-    const isRegistry = repository.startsWith("oci:");
-    // Like Docker, use plain HTTP for a registry on this machine, unless a CA is configured for it.
-    if (isRegistry && isLoopback(url.hostname) && this.#access.caFileFor(url) === undefined) {
-      url.protocol = "http:";
-    }
-    const pull = isRegistry ? pullFromRegistry : pullFromIndex;
-    return this.#cached(`${url.origin}${url.pathname}${name}:${version}`, async () =>
-      pull(this.#http, { url, name, version, where }),
+    const chart = this.#locate(reference, where);
+    return this.#cached(`${chart.url.origin}${chart.url.pathname}${name}:${version}`, async () =>
+      this.#pulls(async () => this.#puller.pull(chart)),
     );
+  }
+
+  /**
+   * Asks the repository for the version that Helm would choose from a range. The answer is not cached.
+   * For an exact version, a registry is not asked whether it exists.
+   */
+  async resolveVersion(reference: ChartReference, where: string): Promise<string> {
+    const chart = this.#locate(reference, where);
+    return this.#pulls(async () => this.#puller.resolve(chart));
   }
 
   file(address: string, where: string): TreeFile {
@@ -54,6 +62,18 @@ export class Downloads {
       throw new RenderError({ where, what: `${path} is not pinned`, expected });
     }
     return { ...this.#cached(url.href, async () => this.#http.read({ url, where })), path };
+  }
+
+  #locate({ repository, name, version }: ChartReference, where: string): RemoteChart {
+    const url = this.#allowedUrl(repository.replace(/^oci:/, "https:").replace(/\/?$/, "/"), where);
+    const isRegistry = repository.startsWith("oci:");
+    return {
+      url: isRegistry ? this.#access.registryUrl(url) : url,
+      isRegistry,
+      name,
+      version,
+      where,
+    };
   }
 
   #allowedUrl(address: string, where: string): URL {

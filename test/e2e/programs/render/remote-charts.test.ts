@@ -1,11 +1,10 @@
 import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { readdir, readFile, truncate } from "node:fs/promises";
-import { createServer, type RequestListener } from "node:http";
+import type { RequestListener } from "node:http";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
-import { sha256Hex } from "../../../../src/adapters/digest/digests.ts";
+import { BASIC_AUTH, serve } from "../../../support/network/chart-servers.ts";
 import { makeCertificate } from "../../../support/network/make-certificate.ts";
 import { freePorts } from "../../../support/real/free-ports.ts";
 import { programPath } from "../../../support/real/programs.ts";
@@ -19,7 +18,6 @@ import {
   runTool,
 } from "../../../support/stack/render-stack.ts";
 
-const BASIC_AUTH = `Basic ${btoa("robot:open-sesame")}`;
 const BOTH_CHARTS_RENDERED = {
   errors: [],
   objects: [{ metadata: { name: "shop-db" } }, { metadata: { name: "shop-words" } }],
@@ -38,20 +36,6 @@ function loginOptions(
     source: { allowHosts: [host, ...(options.otherHosts ?? [])], credentials },
     variables: { TOKEN: "open-sesame" },
   };
-}
-
-/** Starts an HTTP server. `authorizations` records the Authorization header of each request. */
-async function serve(
-  listener: RequestListener,
-): Promise<{ host: string; authorizations: unknown[] }> {
-  const authorizations: unknown[] = [];
-  const server = createServer(listener).on("request", ({ headers }) =>
-    authorizations.push(headers.authorization),
-  );
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => server.close().closeAllConnections());
-  const address = server.address();
-  return { host: `127.0.0.1:${typeof address === "string" ? 0 : address?.port}`, authorizations };
 }
 
 /** Starts a password-protected chart repository with an index that Helm wrote. */
@@ -127,33 +111,6 @@ test("pulls dependencies and helmCharts from an OCI registry with credentials", 
   ).toEqual([
     `app/Chart.yaml:5: cannot download https://${host}/v2/team/db/manifests/1.0.0: HTTP 401; check source.credentials for ${host}`,
   ]);
-});
-
-test("exchanges credentials for a registry token, and does not send it to a redirect target", async () => {
-  const archive = await packageChart("db");
-  const storage = await serve((_, response) => response.end(archive));
-  const layers = [
-    {
-      mediaType: "application/vnd.cncf.helm.chart.content.v1.tar+gzip",
-      digest: `sha256:${sha256Hex(archive)}`,
-    },
-  ];
-  const { host } = await serve(({ url, headers }, response) => {
-    const challenge = `Bearer realm="http://${headers.host}/token",service="s",scope="pull"`;
-    if (url === "/token?service=s&scope=pull" && headers.authorization === BASIC_AUTH) {
-      response.end('{"token":"t"}');
-    } else if (headers.authorization !== "Bearer t") {
-      response.writeHead(401, { "www-authenticate": challenge }).end();
-    } else if (url === "/v2/db/manifests/1.0.0") response.end(JSON.stringify({ layers }));
-    else response.writeHead(307, { location: `http://${storage.host}/blob` }).end();
-  });
-  expect(
-    await renderOnce(
-      chartDependingOn(`oci://${host}`),
-      loginOptions(host, { otherHosts: [storage.host] }),
-    ),
-  ).toMatchObject(BOTH_CHARTS_RENDERED);
-  expect(storage.authorizations).toEqual([undefined]);
 });
 
 test("resolves a version range from Chart.lock, and downloads again only if the cache is corrupt", async () => {

@@ -1,0 +1,163 @@
+import { mkdir, readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { findProgram, type Host, type Program, runProgram } from "../../process/program.ts";
+import { withScratchFolder } from "../../process/scratch.ts";
+import type { RemoteAccess } from "../access.ts";
+import {
+  bodyOf,
+  type Download,
+  type Downloader,
+  downloadError,
+  resolveLink,
+} from "../downloader.ts";
+import { checkDigest, filterIndex, type IndexEntry } from "./index-filter.ts";
+import { PROXIED_HOST, type Relay, withProxy } from "./proxy.ts";
+import { RegistryRelay } from "./registry-relay.ts";
+
+/** Helm gets longer than one download, so that a server that hangs is named in the error. */
+const TIMEOUT_FACTOR = 2;
+const TIMEOUT_MS_MIN = 10_000;
+const MESSAGE_LENGTH_MAX = 500;
+
+/** A chart in a repository or registry, whose `url` ends in a slash. */
+export interface RemoteChart extends Download {
+  readonly name: string;
+  /** An exact version or a range. */
+  readonly version: string;
+}
+
+/**
+ * Runs `helm pull` behind a proxy on loopback. Helm chooses the version and speaks the registry
+ * protocol. It has no credentials, and every request that leaves the machine is the downloader's.
+ */
+export class ChartPuller {
+  readonly #helm: Program;
+  readonly #host: Host;
+  readonly #access: RemoteAccess;
+  readonly #http: Downloader;
+
+  constructor(helm: Program, host: Host, access: RemoteAccess, http: Downloader) {
+    this.#helm = helm;
+    this.#host = host;
+    this.#access = access;
+    this.#http = http;
+  }
+
+  async pull(chart: RemoteChart): Promise<Buffer> {
+    const archive =
+      chart.isRegistry === true
+        ? await this.#pullFromRegistry(chart)
+        : await this.#pullFromIndex(chart);
+    // Check the gzip magic number: without a digest, a proxy's login page would be cached as the
+    // chart.
+    if (archive.toString("hex", 0, 2) === "1f8b") return archive;
+    throw downloadError(chart, `${chart.name} ${chart.version} is not a chart archive`);
+  }
+
+  /** The version that Helm asks for. The chart is not downloaded, because registries ration that. */
+  async resolve(chart: RemoteChart): Promise<string> {
+    if (chart.isRegistry !== true) return (await this.#choose(chart)).entry.version;
+    let tag: string | undefined;
+    try {
+      await this.#pullFromRegistry(chart, (requested) => {
+        tag ??= requested;
+      });
+    } catch (error) {
+      if (tag === undefined) throw error;
+    }
+    // A tag cannot contain "+", so Helm stores it as "_".
+    return (tag ?? chart.version).replaceAll("_", "+");
+  }
+
+  async #pullFromIndex(chart: RemoteChart): Promise<Buffer> {
+    const { where } = chart;
+    const { entry, via } = await this.#choose(chart);
+    const [, registry, name = "", tag = ""] =
+      /^oci:(\/\/.+\/)(\w[^/]*):([^/:]+)$/.exec(entry.link) ?? [];
+    if (registry !== undefined) {
+      const url = this.#access.registryUrl(resolveLink(`https:${registry}`, chart.url, where));
+      // An index on HTTPS may not lead to a registry on HTTP.
+      const checkedUrl = resolveLink(url.href, chart.url, where);
+      return this.#pullFromRegistry({ url: checkedUrl, via, where, name, version: tag });
+    }
+    const download = { url: resolveLink(entry.link, chart.url, where), via, where };
+    const archive = await this.#http.read(download);
+    checkDigest(archive, entry, download);
+    return archive;
+  }
+
+  /** The entry of the index that Helm asks for, and the URLs that led to it. */
+  async #choose(chart: RemoteChart): Promise<{ entry: IndexEntry; via: readonly URL[] }> {
+    const { name, version, where } = chart;
+    const download = { url: new URL("index.yaml", chart.url), where };
+    const response = await this.#http.get(download);
+    const index = filterIndex(bodyOf(response, where), name, download);
+    const chosen = await this.#run(
+      chart,
+      [`--repo=http://${PROXIED_HOST}`, "--", name],
+      async ({ url }) => ({
+        body: url.pathname === "/index.yaml" ? index.text : url.pathname,
+      }),
+    );
+    const entry = chosen.ok ? index.entries.get(String(chosen.file)) : undefined;
+    if (entry !== undefined) return { entry, via: [...response.via, response.url] };
+    const isUnlisted = chosen.ok || chosen.message.includes("not found");
+    throw downloadError(
+      download,
+      isUnlisted ? `it does not list ${name} ${version}` : chosen.message,
+    );
+  }
+
+  /** @param stopAtTag If given, receives the tag that Helm asks for, and the pull fails there. */
+  async #pullFromRegistry(chart: RemoteChart, stopAtTag?: (tag: string) => void): Promise<Buffer> {
+    const url = new URL(chart.name, chart.url);
+    if (url.host === "docker.io") url.host = "registry-1.docker.io";
+    const download = { url, where: chart.where, via: chart.via ?? [] };
+    const relay = new RegistryRelay(this.#http, download);
+    const args = ["--plain-http", "--", `oci://${PROXIED_HOST}${url.pathname}`];
+    const result = await this.#run(chart, args, async (request) => {
+      const [, tag] = /\/manifests\/([^/]+)$/.exec(request.url.pathname) ?? [];
+      if (stopAtTag === undefined || tag === undefined) return relay.respond(request);
+      stopAtTag(tag);
+      return { status: 404 };
+    });
+    if (result.ok) return result.file;
+    throw (
+      relay.refusal ?? downloadError(download, result.message.replaceAll(PROXIED_HOST, url.host))
+    );
+  }
+
+  /** Runs `helm pull`, and returns the file that it saved. */
+  async #run(
+    { version, where }: RemoteChart,
+    args: readonly string[],
+    relay: Relay,
+  ): Promise<{ ok: true; file: Buffer } | { ok: false; message: string }> {
+    const { variables, scratchParents, timeoutMs } = this.#host;
+    const path = await findProgram(this.#helm, variables, where);
+    return withScratchFolder(scratchParents, async (home) => {
+      const cwd = join(home, "pulled");
+      await mkdir(cwd);
+      const result = await withProxy(relay, async (proxy) =>
+        runProgram({
+          path,
+          args: ["pull", `--version=${version}`, ...args],
+          cwd,
+          env: { PATH: home, HOME: home, TMPDIR: home, HTTP_PROXY: proxy, HTTPS_PROXY: proxy },
+          timeoutMs: Math.max(timeoutMs * TIMEOUT_FACTOR, TIMEOUT_MS_MIN),
+          where,
+        }),
+      );
+      if (!result.ok) return { ok: false, message: describeFailure(result.stderr) };
+      const [name] = await readdir(cwd);
+      if (name === undefined) return { ok: false, message: "helm saved no file" };
+      return { ok: true, file: await readFile(join(cwd, name)) };
+    });
+  }
+}
+
+/** Helm's error on one line, without the warnings before it. */
+function describeFailure(stderr: string): string {
+  const message = stderr.slice(Math.max(0, stderr.search(/^error: /im))).replace(/^error: /i, "");
+  return `helm failed: ${message.replace(/\s+/g, " ").trim().slice(0, MESSAGE_LENGTH_MAX)}`;
+}

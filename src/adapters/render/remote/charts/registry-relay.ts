@@ -1,0 +1,129 @@
+import type { RenderError } from "../../../../core/manifests/render/error.ts";
+import {
+  BODY_MIB_MAX,
+  bearerChallengeOf,
+  bodyOf,
+  type Download,
+  type Downloader,
+  type DownloadResponse,
+  downloadError,
+  resolveLink,
+  statusError,
+} from "../downloader.ts";
+import { PROXIED_HOST, type ProxyRequest, type ProxyResponse } from "./proxy.ts";
+
+const REQUESTS_MAX = 200;
+/** The response headers that Helm needs and that hold no address. */
+const PASSED_HEADERS = ["content-type", "docker-content-digest"];
+
+/**
+ * Passes Helm's requests on to an OCI registry. The downloader follows redirects and adds credentials,
+ * and links to a token service or a next page are replaced with links to the proxy.
+ */
+export class RegistryRelay {
+  /** The error to report if Helm gives up: the registry's latest response demanded another token. */
+  refusal: RenderError | undefined;
+  readonly #http: Downloader;
+  readonly #registry: Download;
+  /** What each link that Helm was given stands for, by its path. */
+  readonly #links = new Map<string, Download>();
+  /** The origin that asked for each token. After a redirect, it is not the registry's. */
+  readonly #tokenOrigins = new Map<string, string>();
+  #challenger = "";
+  #requestCount = 0;
+  #sizeBytes = 0;
+
+  constructor(http: Downloader, registry: Download) {
+    this.#http = http;
+    this.#registry = registry;
+  }
+
+  async respond(request: ProxyRequest): Promise<ProxyResponse> {
+    const download = this.#downloadFor(request);
+    const response = await this.#http.get(download);
+    this.#count(response);
+    const challenge = bearerChallengeOf(response);
+    if (challenge !== undefined && download.isRegistry === true) {
+      this.refusal = statusError(response, download.where);
+      const headers = { "www-authenticate": this.#rewriteChallenge(challenge, response) };
+      return { status: 401, headers };
+    }
+    this.refusal = undefined;
+    const body = bodyOf(response, download.where);
+    if (request.url.pathname.includes("/manifests/") && hasForeignLayers(body)) {
+      throw downloadError(download, "the manifest points to layers outside the registry");
+    }
+    return { headers: this.#headersOf(response), body };
+  }
+
+  #downloadFor({ url, accept, authorization, signal }: ProxyRequest): Download {
+    const link = this.#links.get(url.pathname);
+    const target = new URL((link ?? this.#registry).url);
+    if (link === undefined) target.pathname = url.pathname;
+    for (const [key, value] of url.searchParams) target.searchParams.append(key, value);
+    const base = link ?? { ...this.#registry, isRegistry: true };
+    const download = { ...base, url: target, accept, signal };
+    if (authorization === undefined) return download;
+    const origin = this.#tokenOrigins.get(authorization) ?? this.#challenger;
+    this.#tokenOrigins.set(authorization, origin);
+    return { ...download, token: { origin, authorization } };
+  }
+
+  #count({ body }: DownloadResponse): void {
+    this.#requestCount += 1;
+    this.#sizeBytes += body.length;
+    if (this.#requestCount > REQUESTS_MAX) {
+      throw downloadError(this.#registry, `more than ${REQUESTS_MAX} requests`);
+    }
+    if (this.#sizeBytes > BODY_MIB_MAX * 2 ** 20) {
+      throw downloadError(this.#registry, `larger than ${BODY_MIB_MAX} MiB`);
+    }
+  }
+
+  #rewriteChallenge(challenge: string, response: DownloadResponse): string {
+    this.#challenger = response.url.origin;
+    const fields = new Map(
+      Array.from(challenge.matchAll(/(\w+)=(?:"([^"]*)"|([^\s,]*))/g), ([, key, quoted, bare]) => [
+        key?.toLowerCase(),
+        quoted ?? bare,
+      ]),
+    );
+    fields.set("realm", this.#addLink(fields.get("realm") ?? "", response, { isRegistry: false }));
+    const parameters = ["realm", "service", "scope"]
+      .filter((key) => fields.has(key))
+      .map((key) => `${key}=${JSON.stringify(fields.get(key))}`);
+    return `Bearer ${parameters.join(",")}`;
+  }
+
+  #headersOf(response: DownloadResponse): Record<string, string> {
+    const headers = Object.fromEntries(
+      PASSED_HEADERS.filter((name) => name in response.headers).map((name) => [
+        name,
+        String(response.headers[name]),
+      ]),
+    );
+    const [, nextPage] = /^<([^>]*)>/.exec(String(response.headers["link"])) ?? [];
+    if (nextPage === undefined || !response.url.pathname.endsWith("/tags/list")) return headers;
+    const link = this.#addLink(nextPage, response, { isRegistry: true });
+    return { ...headers, link: `<${link}>; rel="next"` };
+  }
+
+  #addLink(link: string, from: DownloadResponse, kind: Pick<Download, "isRegistry">): string {
+    const { where } = this.#registry;
+    const path = `/links/${this.#links.size}`;
+    const url = resolveLink(link, from.url, where);
+    this.#links.set(path, { ...kind, url, where, via: [...from.via, from.url] });
+    return `http://${PROXIED_HOST}${path}`;
+  }
+}
+
+/**
+ * Whether a manifest has a `urls` key, in any spelling that Go accepts. Versions of Helm that are
+ * built on containerd would download from there.
+ */
+function hasForeignLayers(manifest: Buffer): boolean {
+  const text = String(manifest).replace(/\\u([\da-f]{4})/gi, (_, code: string) =>
+    String.fromCodePoint(Number.parseInt(code, 16)),
+  );
+  return /"urls"\s*:\s*\[/iu.test(text);
+}
