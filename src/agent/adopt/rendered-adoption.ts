@@ -30,13 +30,19 @@ import type { StackSetup } from "../runtime/setup.ts";
 import { buildCheckOutOptions } from "../source/checkout.ts";
 import type { InputOptions } from "../source/inputs.ts";
 import { selectSource } from "../source/render/files.ts";
+import { valuesPath } from "../source/render/published-chart.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
 import { DraftCommit } from "./draft-commit.ts";
-import { SharedFiles, valuesPath } from "./shared-files.ts";
+import { SharedFiles } from "./shared-files.ts";
 
 const TRIALS_PER_FIELD_MAX = 12;
 /** The time limit for the search. No new render starts after it. */
 const SEARCH_MS_MAX = 120_000;
+
+const VALUES_TEMPLATE = {
+  path: "templates/zz-lockstep-values.yaml",
+  text: "values: {{ toJson .Values | b64enc }}\n",
+};
 
 interface RenderedAdoptionRequest<D extends AdoptableDrift> {
   readonly setup: StackSetup;
@@ -227,7 +233,7 @@ async function findValuesEdits(
   chartFile: SelectedFile,
   context: EditContext,
 ): Promise<CandidateEdits> {
-  const file = await findValuesFile(chartFile.path, context);
+  const file = await findValuesFile(chartFile, context);
   if (file === undefined) return "no-values-file";
   const values = await readValues(chartFile, context.draft);
   return values === undefined ? "render-failed" : valuesEdits(field, file, values);
@@ -238,23 +244,24 @@ async function findValuesEdits(
  * qualifies only if no other stack or environment uses it.
  */
 async function findValuesFile(
-  chartFile: string,
+  { path: chartFile, published }: SelectedFile,
   { draft, sharedFiles, valuesFiles }: EditContext,
 ): Promise<SourceText | undefined> {
-  const folder = folderOf(chartFile);
-  const defaultsPath = posix.join(folder, "values.yaml");
+  const folder = published?.valuesFolder ?? folderOf(chartFile);
+  const defaultsPaths = published === undefined ? [posix.join(folder, "values.yaml")] : [];
   const configuredPaths = valuesFiles.map((configuredPath) => valuesPath(folder, configuredPath));
   const hasOtherEnvironments = [...draft.entries.keys()].some(
     (path) =>
       folderOf(path) === folder &&
       /values[^/]*\.ya?ml$/.test(path) &&
-      path !== defaultsPath &&
+      !defaultsPaths.includes(path) &&
       !configuredPaths.includes(path),
   );
-  for (const path of configuredPaths.length === 0 ? [defaultsPath] : configuredPaths.toReversed()) {
+  for (const path of configuredPaths.length === 0 ? defaultsPaths : configuredPaths.toReversed()) {
     const isShared =
       sharedFiles.isFileShared(path, chartFile) ||
-      (path === defaultsPath && (hasOtherEnvironments || sharedFiles.isBuildShared(chartFile)));
+      (defaultsPaths.includes(path) &&
+        (hasOtherEnvironments || sharedFiles.isBuildShared(chartFile)));
     const file = isShared ? undefined : await draft.open(path);
     if (file !== undefined) return file;
   }
@@ -269,11 +276,13 @@ async function readValues(
   chartFile: SelectedFile,
   draft: DraftCommit,
 ): Promise<ChartValues | undefined> {
-  const path = posix.join(folderOf(chartFile.path), "templates/zz-lockstep-values.yaml");
-  const { files } = await draft.renderRaw([chartFile], {
-    path,
-    text: "values: {{ toJson .Values | b64enc }}\n",
-  });
+  const path = posix.join(folderOf(chartFile.path), VALUES_TEMPLATE.path);
+  const { published } = chartFile;
+  const { files } = await (published === undefined
+    ? draft.renderRaw([chartFile], { ...VALUES_TEMPLATE, path })
+    : draft.renderRaw([
+        { ...chartFile, published: { ...published, addedTemplate: VALUES_TEMPLATE } },
+      ]));
   const output = files.find((each) => each.path === path);
   const [, encoded = ""] = /^values: (\S+)/m.exec(output?.text ?? "") ?? [];
   const parsed = parseStrictJson(Buffer.from(encoded, "base64").toString());

@@ -8,9 +8,14 @@ import {
   normalizeFolder,
   type TreeEntry,
 } from "../../core/manifests/files/source-tree.ts";
+import {
+  PUBLISHED_CHART_FOLDER,
+  valuesFolderOf,
+} from "../../core/manifests/render/published-chart.ts";
 import { parseYaml } from "../../core/manifests/yaml/parser.ts";
 import { type Json, listAt, textAt } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import { valuesPath } from "../source/render/published-chart.ts";
 import { readEditable } from "./draft-commit.ts";
 
 /** Finds the files of a repository that more than one build reads. */
@@ -60,9 +65,13 @@ export class SharedFiles {
     return (
       this.#isUsedOutside(path, buildFile) ||
       this.#otherStacks.some(({ source, helm }) => {
-        const folder = normalizeFolder(source.path);
-        const chart = isWithin(buildFile, folder) ? folderOf(buildFile) : folder;
-        return helm.valuesFiles.some((reference) => valuesPath(chart, reference) === path);
+        const folder = valuesFolderOf(source.path);
+        const isSameChart =
+          helm.chart === undefined &&
+          folderOf(buildFile) !== PUBLISHED_CHART_FOLDER &&
+          isWithin(buildFile, folder);
+        const base = isSameChart ? folderOf(buildFile) : folder;
+        return helm.valuesFiles.some((reference) => valuesPath(base, reference) === path);
       })
     );
   }
@@ -70,11 +79,6 @@ export class SharedFiles {
   #isUsedOutside(path: string, buildFile: string): boolean {
     return [...(this.#referrers.get(path) ?? [])].some((referrer) => referrer.path !== buildFile);
   }
-}
-
-/** The path of an entry of `helm.valuesFiles` in the repository. */
-export function valuesPath(chartFolder: string, reference: string): string {
-  return posix.join(reference.startsWith("/") ? "." : chartFolder, reference);
 }
 
 function mayReferToFiles({ kind, path }: TreeEntry): boolean {

@@ -12,6 +12,7 @@ const SERVICES = {
   cluster: "cluster",
   reports: "reports",
   forge: "forge",
+  chart: "chart",
 } as const;
 
 type Service = keyof typeof SERVICES;

@@ -6,6 +6,7 @@ import type {
   StackStatus,
 } from "../../core/report/documents/status-document.ts";
 import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
+import { describeChart } from "../../core/report/messages/chart.ts";
 import { ALLOW_HINT, explainFight } from "../../core/report/messages/drift.ts";
 import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainRestart } from "../../core/report/messages/outcomes.ts";
@@ -36,8 +37,8 @@ const RESTARTS_MAX = 5;
 type Tense = "done" | "planned";
 
 /**
- * Drift, fights, restarts, the pull request, promotion, orphans and manifest warnings (`lints`),
- * one line each.
+ * The published chart, drift, fights, restarts, the pull request, promotion, orphans and manifest
+ * warnings (`lints`), one line each.
  */
 export function listFindings(
   stack: StackStatus,
@@ -45,6 +46,9 @@ export function listFindings(
 ): readonly Line[] {
   const name = nameObjects(stack);
   return [
+    ...(stack.chart === undefined
+      ? []
+      : [findingLine("chart", describeChart(stack.chart), "faint")]),
     ...stack.drift
       .slice(0, DRIFTS_MAX)
       .map((each) => findingLine("drift", describeDrift(each, { ...view, name }), "wait")),

@@ -1,5 +1,6 @@
 import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
+import { describeChart } from "../../core/report/messages/chart.ts";
 import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
 import { describeState, type StateSummary } from "../../core/report/messages/stack-state.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
@@ -88,6 +89,7 @@ function renderFacts({ status, source, mode, lastPassAt }: PageStack): PageNode 
       "Source",
       `${source.url}, ${describeRef(source)}${source.path === "." ? "" : `, ${source.path}`}`,
     ),
+    status.chart && fact("Chart", describeChart(status.chart)),
     mode === "enforce" ? undefined : fact("Mode", mode, ...modeNote(mode, status)),
     fact("Writes since startup", String(writes)),
     fact("Last checked", ...(lastPassAt === "" ? ["not yet"] : [timeElement(lastPassAt), " ago"])),

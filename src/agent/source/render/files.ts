@@ -30,8 +30,10 @@ import {
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import { explainUnreadFile } from "../../../core/manifests/files/unread-input.ts";
 import type { SkippedInput, Warning } from "../../../core/manifests/manifest.ts";
+import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
+import { withPublishedChart } from "./published-chart.ts";
 import type { SourceCache } from "./source-cache.ts";
 
 /** The maximum number of concurrent blob reads. */
@@ -43,6 +45,7 @@ interface SourceOptions {
   readonly path: string;
   readonly reportsPath: string;
   readonly markers: readonly string[];
+  readonly helm: HelmSettings;
   readonly conventions?: Conventions | undefined;
 }
 
@@ -70,7 +73,10 @@ export async function selectSource(
     ? allEntries.filter(({ path }) => !fluxRules.has(path) || isIgnoreFile(path))
     : allEntries;
   const texts = await readTexts(entries.filter(isTextNeeded), source);
-  const selection = selectFiles(entries, { ...options, textOf: (path) => texts.get(path) });
+  const selection = await withPublishedChart(
+    selectFiles(entries, { ...options, textOf: (path) => texts.get(path) }),
+    options,
+  );
   const limit = pLimit(READS_MAX);
   const skippedInputs = await limit.map(selection.unrecognized, async (file) =>
     inspectUnrenderedFile(file, options),
@@ -169,9 +175,10 @@ async function warnOfDefaultRules(
  * as plain files.
  */
 async function isSkippedBuild(
-  { path, entry }: SelectedFile,
+  { path, entry, published }: SelectedFile,
   options: SourceOptions,
 ): Promise<boolean> {
+  if (published !== undefined) return false;
   if (options.conventions !== "argocd" || isWithin(normalizeFolder(options.path), folderOf(path))) {
     return false;
   }

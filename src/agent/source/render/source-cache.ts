@@ -26,6 +26,8 @@ export interface SourceCache {
   readonly failures: FailureCache;
   /** The results of inspecting files that no renderer reads, by path and blob id. */
   readonly inspectedFiles: LRUCache<string, readonly SkippedInput[]>;
+  /** Whether a file beside a published chart holds values, by blob id. */
+  readonly valuesFiles: LRUCache<string, boolean>;
 }
 
 export function openSourceCache(): SourceCache {
@@ -38,6 +40,7 @@ export function openSourceCache(): SourceCache {
     // Count with `maxSize`, because `max` would allocate room for all entries in advance, for every
     // stack.
     inspectedFiles: new LRUCache({ maxSize: FILES_MAX, sizeCalculation: () => 1 }),
+    valuesFiles: new LRUCache({ maxSize: FILES_MAX, sizeCalculation: () => 1 }),
   };
 }
 

@@ -104,7 +104,7 @@ function explainUnsupportedSpec(spec: SpecReader): string | undefined {
     return "it targets another cluster";
   }
   if (spec.text("source.chart") !== undefined) {
-    return "its source is a Helm repository; commit a chart that depends on its chart";
+    return "its source is a Helm repository; add a stack with helm.chart, and put its values in Git";
   }
   if (spec.value("source.plugin") !== undefined) {
     return "config management plugins are not supported";

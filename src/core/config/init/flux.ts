@@ -36,7 +36,7 @@ export const FLUX_IMPORTER: Importer = {
   map(object, objects) {
     const kind = kindKey(idOf(object));
     if (kind === HELM_RELEASE) {
-      return "it stays with Flux; to move it, commit a chart that depends on its chart";
+      return "it stays with Flux; to move it, add a stack with helm.chart";
     }
     return kind === KUSTOMIZATION ? mapKustomization(object, objects) : undefined;
   },

@@ -32,6 +32,7 @@ import {
 } from "../values/rules.ts";
 import { checkSchedule } from "../values/schedule.ts";
 import { checkFieldPattern, STRING_CHECKS } from "../values/text.ts";
+import { chartConfig } from "./chart.ts";
 import { boundedList, section, text, wholeNumber } from "./fields.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
 import { receiverConfig } from "./notifications.ts";
@@ -109,6 +110,7 @@ const credentials = section({
 });
 
 const helm = section({
+  chart: chartConfig.optional(),
   releaseName: dnsLabel.optional(),
   valuesFiles: z.array(plainString).default([]),
   values: z.record(z.string(), z.json()).default({}),

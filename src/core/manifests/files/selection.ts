@@ -62,6 +62,13 @@ export interface SelectedFile {
   readonly path: string;
   /** The entry that holds the content: the file itself, or a symlink's final target. */
   readonly entry: TreeEntry;
+  /** Set if this stands for the stack's published chart, whose `path` and `entry` are not in Git. */
+  readonly published?: {
+    /** The folder that `helm.valuesFiles` are relative to. */
+    readonly valuesFolder: string;
+    /** A template to render with the chart's own, by its path in the chart. */
+    readonly addedTemplate?: { readonly path: string; readonly text: string };
+  };
 }
 
 interface WalkedEntry {

@@ -1,14 +1,26 @@
 import type { JsonObject } from "../../model/object/json.ts";
 
+/** A chart in an HTTP repository or an OCI registry. */
+export interface PublishedChart {
+  readonly repository: string;
+  readonly name: string;
+  /** An exact version or a range. The inputs that a stack is applied with have an exact one. */
+  readonly version: string;
+}
+
 /** `stacks[].helm`, with defaults filled in. */
 export interface HelmSettings {
+  readonly chart?: PublishedChart | undefined;
   readonly releaseName: string;
   /**
    * The stack was renamed. Its name may then differ from the installed Helm release's, so
    * `releaseName` must be configured.
    */
   readonly needsReleaseName?: boolean;
-  /** Relative to the chart's folder, or to the repository's root with a leading `/`. Later files win. */
+  /**
+   * Relative to the chart's folder (with `chart`, the stack's), or to the repository's root with a
+   * leading `/`. Later files win.
+   */
   readonly valuesFiles: readonly string[];
   /** Inline values, which override the files. */
   readonly values: JsonObject;

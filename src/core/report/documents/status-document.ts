@@ -305,8 +305,11 @@ const apiError = z.object({
   id: z.string(),
   code: z.string(),
   message: z.string(),
-  /** What failed, for an error of the whole stack. `reports` is the report branch. */
-  service: z.enum(["cluster", "repository", "reports", "forge"]).exactOptional(),
+  /**
+   * What failed, for an error of the whole stack. `reports` is the report branch, and `chart` the
+   * repository of a published chart.
+   */
+  service: z.enum(["cluster", "repository", "reports", "forge", "chart"]).exactOptional(),
 });
 export type ErrorStatus = Published<typeof apiError>;
 
@@ -320,6 +323,19 @@ const leftOut = z.object({
   files: z.array(z.object({ where: z.string(), fault: z.string().nullable() })),
 });
 export type LeftOutStatus = Published<typeof leftOut>;
+
+/** The published chart of `helm.chart`. */
+const chart = z.object({
+  repository: z.string(),
+  name: z.string(),
+  /** The version that the active revision is rendered with; empty before the first one. */
+  version: z.string(),
+  /** The configured range. Absent for an exact version. */
+  range: z.string().exactOptional(),
+  /** A version that is chosen but not active, because it is being fetched or has errors. */
+  pending: z.string().exactOptional(),
+});
+export type ChartStatus = Published<typeof chart>;
 
 const promotion = z.object({
   branch: z.string(),
@@ -406,6 +422,7 @@ export const stackSchema = z.object({
   /** Only from `sync` and `wait`: the timeout passed while the stack was still making progress. */
   timedOut: z.literal(true).exactOptional(),
   promotion: promotion.exactOptional(),
+  chart: chart.exactOptional(),
   /** The number of writes since the process started; zero in a plan. */
   writes: z.int(),
   objects: z.array(object),

@@ -65,6 +65,7 @@ const SERVICE_NAMES: Readonly<Record<NonNullable<ErrorStatus["service"]>, string
   repository: "the repository",
   reports: "the report branch",
   forge: "the forge",
+  chart: "the chart repository",
 };
 
 /**

@@ -1,0 +1,85 @@
+import { posix } from "node:path";
+import {
+  KUSTOMIZATION_FILE,
+  type SelectedFile,
+  type Selection,
+} from "../../../core/manifests/files/selection.ts";
+import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
+import {
+  holdsValues,
+  PUBLISHED_CHART_FOLDER,
+  valuesFolderOf,
+} from "../../../core/manifests/render/published-chart.ts";
+import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+import type { SourceCache } from "./source-cache.ts";
+
+interface Options {
+  readonly source: Pick<SourcePort, "readBytes">;
+  readonly cache: SourceCache;
+  readonly path: string;
+  readonly helm: HelmSettings;
+}
+
+/** The path in the repository of an entry of `helm.valuesFiles`. */
+export function valuesPath(folder: string, reference: string): string {
+  return posix.join(reference.startsWith("/") ? "." : folder, reference.replace(/^\/+/, ""));
+}
+
+/**
+ * Adds the stack's published chart to its builds, and takes values files out of its manifests.
+ * That includes the values of other environments, which would otherwise be rejected for a `kind`
+ * key, or hold pruning because they are encrypted or list extra objects.
+ */
+export async function withPublishedChart(
+  selection: Selection,
+  options: Options,
+): Promise<Selection> {
+  const { chart, valuesFiles } = options.helm;
+  if (chart === undefined) return selection;
+  const valuesFolder = valuesFolderOf(options.path);
+  const configuredPaths = new Set(valuesFiles.map((each) => valuesPath(valuesFolder, each)));
+  const plain: SelectedFile[] = [];
+  const unread = [...selection.unread];
+  for (const file of selection.plain.filter(({ path }) => !configuredPaths.has(path))) {
+    if (await isValuesFile(file, options)) unread.push({ where: file.path, fault: null });
+    else plain.push(file);
+  }
+  const kustomizations = selection.builds.filter(({ path }) => KUSTOMIZATION_FILE.test(path));
+  const otherCharts = selection.builds.filter((each) => !kustomizations.includes(each));
+  const path = `${PUBLISHED_CHART_FOLDER}/Chart.yaml`;
+  return {
+    ...selection,
+    plain,
+    unread,
+    unrecognized: selection.unrecognized.filter((each) => !configuredPaths.has(each.path)),
+    builds: [
+      ...kustomizations,
+      { path, entry: { path, kind: "file", oid: "" }, published: { valuesFolder } },
+    ],
+    problems: [
+      ...selection.problems,
+      ...otherCharts.map((each) => ({
+        where: each.path,
+        what: "a stack with helm.chart cannot hold another chart",
+        expected: "the chart to be removed, listed in .lockstepignore, or in a stack of its own",
+      })),
+    ],
+  };
+}
+
+async function isValuesFile({ entry }: SelectedFile, { source, cache }: Options): Promise<boolean> {
+  let isValues = cache.valuesFiles.get(entry.oid);
+  if (isValues === undefined) {
+    try {
+      isValues = holdsValues(decodeText(await source.readBytes(entry.oid)).text);
+    } catch (error) {
+      // The renderer of plain files reports it.
+      if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
+      isValues = false;
+    }
+    cache.valuesFiles.set(entry.oid, isValues);
+  }
+  return isValues;
+}

@@ -1,0 +1,51 @@
+import semver from "semver";
+import { isJsonObject } from "../../model/object/json.ts";
+import { isManifest } from "../files/selection.ts";
+import { folderOf, normalizeFolder } from "../files/source-tree.ts";
+import { parseYaml } from "../yaml/parser.ts";
+import type { PublishedChart } from "./settings.ts";
+
+/**
+ * The folder in which messages locate a published chart and its templates, which are not in Git. It
+ * has no version, so that an upgrade moves no object to another file.
+ */
+export const PUBLISHED_CHART_FOLDER = "helm.chart";
+
+export function hasVersionRange(chart: PublishedChart | undefined): boolean {
+  return chart !== undefined && semver.valid(chart.version) === null;
+}
+
+/** Converts a Helm range to npm's syntax, which has no commas. `undefined` if it is invalid. */
+export function parseVersionRange(range: string): string | undefined {
+  return semver.validRange(range.replaceAll(",", " ")) ?? undefined;
+}
+
+/** Whether a version is in a Helm range. As in Helm, pre-releases count only if the range names one. */
+export function isInRange(version: string, range: string): boolean {
+  return semver.satisfies(version, range.replaceAll(",", " "), {
+    includePrerelease: /\d-/.test(range),
+  });
+}
+
+/** The folder that the values files of a published chart are relative to. `source.path` may name a file in it. */
+export function valuesFolderOf(sourcePath: string): string {
+  const path = normalizeFolder(sourcePath);
+  return isManifest({ path }) ? folderOf(path) : path;
+}
+
+/**
+ * Whether a text holds Helm values: one mapping with neither `apiVersion` nor `metadata`. SOPS
+ * leaves keys readable, except in its binary format, which may hide a manifest under `data`.
+ */
+export function holdsValues(text: string): boolean {
+  if (/^(?:apiVersion|metadata):/m.test(text)) return false;
+  const documents = [...parseYaml(text)].filter(
+    ({ value, isBroken }) => isBroken || value !== null,
+  );
+  const [document] = documents;
+  if (documents.length !== 1 || document?.isBroken !== false) return false;
+  const { value } = document;
+  if (!isJsonObject(value) || "apiVersion" in value || "metadata" in value) return false;
+  const isOpaque = "sops" in value && typeof value["data"] === "string";
+  return !isOpaque && !["Kustomization", "List"].some((kind) => value["kind"] === kind);
+}
