@@ -4,7 +4,7 @@ import { type JsonObject, objectAt, valueAt } from "../../../src/core/model/obje
 import { idOf } from "../../../src/core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../src/core/model/object/object-id.ts";
 import { configMapManifest } from "../manifests/kube-manifests.ts";
-import { openFakeStack } from "./fake-stack.ts";
+import { type FakeStack, openFakeStack } from "./fake-stack.ts";
 import { applyObject, editObject } from "./server-side-apply.ts";
 
 /** Enough passes for the longest chain of hooks in the tests. */
@@ -15,10 +15,14 @@ const SYNC_PASSES = 16;
  * that is not suspended completes after a pass.
  */
 export class FakeHookStack {
-  #fake = openFakeStack();
+  #fake: FakeStack;
+  readonly #config: readonly string[];
   readonly #writes: string[] = [];
 
-  constructor() {
+  /** @param config Lines to add to the stack's configuration. */
+  constructor(config: readonly string[] = []) {
+    this.#config = config;
+    this.#fake = openFakeStack({ config });
     const { cluster } = this.#fake;
     cluster.onRequest = (line) => {
       const [, verb, kind = "", name] = /^(apply|delete) (\w+)\S*\/shop\/(.+)$/.exec(line) ?? [];
@@ -35,6 +39,10 @@ export class FakeHookStack {
     return this.#fake.stack;
   }
 
+  get cluster(): FakeStack["cluster"] {
+    return this.#fake.cluster;
+  }
+
   commit(...objects: readonly JsonObject[]): void {
     this.#fake.source.commit({
       "all.yaml": objects.map((each) => JSON.stringify(each)).join("\n---\n"),
@@ -43,7 +51,7 @@ export class FakeHookStack {
 
   /** Replaces the agent with a new one, which has no in-memory state. */
   restart(): void {
-    this.#fake = openFakeStack({ reuseFrom: this.#fake });
+    this.#fake = openFakeStack({ config: this.#config, reuseFrom: this.#fake });
   }
 
   async passes(count: number): Promise<void> {
@@ -86,6 +94,13 @@ export class FakeHookStack {
 
   delete(object: JsonObject): void {
     this.#fake.cluster.remove(keyOf(object));
+  }
+
+  /** Deletes everything in the stack's namespace. */
+  emptyNamespace(): void {
+    for (const [key, object] of this.cluster.objects) {
+      if (idOf(object).namespace === "shop") this.cluster.remove(key);
+    }
   }
 
   /** Patches the state ConfigMap. */

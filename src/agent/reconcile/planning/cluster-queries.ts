@@ -28,7 +28,7 @@ import type { ClusterCache } from "../../cache/cluster-cache.ts";
 import { NO_FACTS } from "../../cache/kind-facts.ts";
 import type { OwnedLists } from "../../cache/owned-lists.ts";
 import { listRelated } from "../../cache/related-objects.ts";
-import { podSelection } from "../../runtime/selections.ts";
+import { namedSelection, podSelection } from "../../runtime/selections.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 import { listPodsAndControllers } from "./pod-users.ts";
 
@@ -53,7 +53,15 @@ export type QueryResult = { readonly object: ObjectKey } & (
 export type QueryOf<Type extends Query["type"]> = Extract<Query, { readonly type: Type }>;
 
 export type ClusterQuery = QueryOf<
-  "object" | "at-version" | "source" | "rollout" | "pods" | "warning" | "dry-run" | "probe"
+  | "object"
+  | "listed-object"
+  | "at-version"
+  | "source"
+  | "rollout"
+  | "pods"
+  | "warning"
+  | "dry-run"
+  | "probe"
 >;
 
 type Ports = Pick<StackPorts, "cluster" | "clock">;
@@ -79,6 +87,8 @@ export async function queryCluster(
   switch (type) {
     case "object":
       return { type, object, value: await read(ref, cluster) };
+    case "listed-object":
+      return { type: "object", object, value: await listByName(ref, cluster).catch(asUnreadable) };
     case "rollout":
       return { type: "object", object, ...(await readRollout(ref, ports, scope)) };
     case "source": {
@@ -109,6 +119,11 @@ export async function queryCluster(
 
 async function read(ref: ObjectRef, cluster: ClusterPort): Promise<Observation> {
   return cluster.read(ref).catch(asUnreadable);
+}
+
+async function listByName(ref: ObjectRef, cluster: ClusterPort): Promise<Observation> {
+  const [object] = await cluster.list(namedSelection(ref));
+  return object === undefined ? { kind: "absent" } : { kind: "present", object };
 }
 
 function asUnreadable(error: unknown): Observation {

@@ -70,6 +70,7 @@ export class QueryRunner {
     const isBatch = !this.#parts.requests.isEnabled || reads.length > SINGLE_READS_MAX;
     const singleQueries = [
       ...(isBatch ? [] : reads),
+      ...ofType(queries, "listed-object"),
       ...ofType(queries, "at-version", "source", "rollout", "pods", "warning", "dry-run", "probe"),
     ];
     const slowKeys: ObjectKey[] = [];

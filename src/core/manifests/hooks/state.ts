@@ -26,6 +26,10 @@ export interface HookState {
   readonly retryDigest: string;
   /** The latest run of each hook, by object key. */
   readonly runs: ReadonlyMap<string, Run>;
+  /** When the stack was last installed again from nothing, oldest first. */
+  readonly reinstallTimesMs: readonly number[];
+  /** A reinstall has begun, and missing objects may still be recorded as applied. */
+  readonly isResetting: boolean;
 }
 
 export function hasFailed(run: Run | undefined): boolean {
@@ -38,17 +42,21 @@ export function serializeHookState({
   contentDigest,
   retryDigest,
   runs,
+  reinstallTimesMs,
+  isResetting,
 }: HookState): string {
   const lines = [...runs].map(
     ([key, run]) => `${key} ${run.status} ${run.id} ${run.contentDigest} ${run.endedAtMs}`,
   );
-  return [`${operation} ${contentDigest} ${retryDigest}`, ...lines].join("\n");
+  const reinstall = `${reinstallTimesMs.join()} ${isResetting ? "resetting" : ""}`;
+  const header = `${operation} ${contentDigest} ${retryDigest} ${reinstall}`;
+  return [header, ...lines].map((line) => line.trimEnd()).join("\n");
 }
 
 /** Parses the result of `serializeHookState`. Malformed lines are ignored. */
 export function parseHookState(text: string): HookState | undefined {
   const [header = [], ...lines] = text.split("\n").map((line) => line.split(" "));
-  const [operation, contentDigest = "", retryDigest = ""] = header;
+  const [operation, contentDigest = "", retryDigest = "", times = "", flag] = header;
   if (operation !== "install" && operation !== "upgrade") return undefined;
   const runs = lines.flatMap(
     ([key = "", statusText, id = "", digest = "", time]): [string, Run][] => {
@@ -59,5 +67,12 @@ export function parseHookState(text: string): HookState | undefined {
         : [[key, { status, id, contentDigest: digest, endedAtMs }]];
     },
   );
-  return { operation, contentDigest, retryDigest, runs: new Map(runs) };
+  return {
+    operation,
+    contentDigest,
+    retryDigest,
+    runs: new Map(runs),
+    reinstallTimesMs: times.match(/\d+/g)?.map(Number) ?? [],
+    isResetting: flag === "resetting",
+  };
 }

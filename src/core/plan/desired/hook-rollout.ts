@@ -15,8 +15,15 @@ import { assessHealth } from "../../rollout/health/health.ts";
 import { failed, waiting } from "../../rollout/verdict.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { type HookProgress } from "./hook-progress.ts";
-import { advanceRuns, hasChange, isReadOnly, type ObjectStates } from "./hook-runs.ts";
+import {
+  advanceRuns,
+  findStateWithoutHooks,
+  hasChange,
+  isReadOnly,
+  type ObjectStates,
+} from "./hook-runs.ts";
 import type { ObjectState } from "./object-state.ts";
+import { asNew } from "./reinstall.ts";
 
 interface HookRollout {
   /** The hooks' object states, with their progress added. */
@@ -47,7 +54,11 @@ const DISPOSABLE_KINDS: ReadonlySet<string> = new Set([
 export function describeHookRollout(snapshot: Snapshot, states: ObjectStates): HookRollout {
   const { graph } = snapshot.desired;
   const order = graph.hooks;
-  if (order === undefined) return { states: states.hooks, unfinished: new Set(), state: "" };
+  if (order === undefined) {
+    const remainder = findStateWithoutHooks(snapshot, states);
+    const text = remainder === undefined ? "" : serializeHookState(remainder);
+    return { states: states.hooks, unfinished: new Set(), state: text };
+  }
   const state = advanceRuns(snapshot, states);
   const { hooks } = states;
   const hookStates =
@@ -205,22 +216,6 @@ function isUnfinished(item: ObjectState, { rollouts, memos }: Snapshot): boolean
 
 function asDone(item: ObjectState, hook: HookProgress): ObjectState {
   return { ...item, jobOutcome: "complete", isPending: false, hook };
-}
-
-/**
- * Clears the previous run, so that creating the object is a change that obeys gates, not a revert.
- */
-function asNew(item: ObjectState): ObjectState {
-  const lastApplied =
-    item.lastApplied.kind === "unreachable" ? item.lastApplied : ({ kind: "none" } as const);
-  return {
-    ...item,
-    lastApplied,
-    jobOutcome: undefined,
-    isPending: true,
-    isRecreated: false,
-    revertRequest: undefined,
-  };
 }
 
 function asUnknown(item: ObjectState): ObjectState {

@@ -16,10 +16,12 @@ import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { isDesiredApplied, isSyncedExternally } from "./live-match.ts";
 import type { ObjectState } from "./object-state.ts";
+import { REINSTALLS_MAX, type Reinstall } from "./reinstall.ts";
 
 /** The objects in Git, before the progress of hooks is added. */
 export interface ObjectStates {
   readonly hooks: readonly ObjectState[];
+  readonly reinstall: Reinstall;
   /** An object that is not a hook has a change to apply. */
   readonly hasNonHookChange: boolean;
   get(key: ObjectKey): ObjectState | undefined;
@@ -43,7 +45,7 @@ const PREREQUISITES: ReadonlySet<string> = new Set(["Secret", "ConfigMap", "Serv
  * this is an install or an upgrade.
  */
 export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState | undefined {
-  const before = parseHookState(snapshot.hooks?.state ?? "");
+  const before = readState(snapshot, states);
   const contentDigest = digestsOf(snapshot).all;
   const isSameContent = before?.contentDigest === contentDigest;
   const operation = isSameContent ? before.operation : findOperation(snapshot, states, before);
@@ -60,7 +62,37 @@ export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState
     const run = hook && findRun(item, hook, context);
     if (run !== undefined) runs.set(item.key, run);
   }
-  return { operation, contentDigest, retryDigest, runs };
+  const { reinstallTimesMs = [], isResetting = false } = before ?? {};
+  return { operation, contentDigest, retryDigest, runs, reinstallTimesMs, isResetting };
+}
+
+/**
+ * The state to record for a revision without hooks. It shows that the stack had some, because a
+ * chart may render its install hooks only for an install.
+ */
+export function findStateWithoutHooks(
+  snapshot: Snapshot,
+  states: ObjectStates,
+): HookState | undefined {
+  const before = readState(snapshot, states);
+  if (before === undefined || snapshot.desired.manifests.length === 0) return undefined;
+  return { ...before, contentDigest: "-", runs: new Map() };
+}
+
+/** The recorded state. A reinstall replaces it with that of an install in which no hook has run. */
+function readState(snapshot: Snapshot, { reinstall }: ObjectStates): HookState | undefined {
+  const state = parseHookState(snapshot.hooks?.state ?? "");
+  if (reinstall.kind !== "starting") {
+    return state && { ...state, isResetting: reinstall.kind === "resetting" };
+  }
+  return {
+    operation: "install",
+    contentDigest: digestsOf(snapshot).all,
+    retryDigest: state?.retryDigest ?? "-",
+    runs: new Map(),
+    reinstallTimesMs: [...(state?.reinstallTimesMs ?? []), snapshot.nowMs].slice(-REINSTALLS_MAX),
+    isResetting: true,
+  };
 }
 
 /** Whether the object has a desired change to apply, as opposed to drift. */
@@ -126,7 +158,8 @@ function findDueRun(
   }
   if (isReadOnly(item) && !context.states.hasNonHookChange) return undefined;
   // Including the previous id distinguishes runs when Git returns to earlier content.
-  const id = shortDigest(snapshot, `${lastRun?.id} ${contentDigest}`);
+  const previous = lastRun?.id ?? context.before?.reinstallTimesMs.at(-1);
+  const id = shortDigest(snapshot, `${previous} ${contentDigest}`);
   const run: Run = { status: "pending", id, contentDigest, endedAtMs: 0 };
   return observeRun(
     context.before === undefined ? reuseAppliedTask(run, item, context) : run,

@@ -9,7 +9,9 @@ import type { PlanContext } from "../context/plan-context.ts";
 import { describeHookRollout, findGatedEdges } from "../desired/hook-rollout.ts";
 import { hasChange } from "../desired/hook-runs.ts";
 import { buildObjectState, type ObjectState } from "../desired/object-state.ts";
+import { findReinstall, type Reinstall, withReinstall } from "../desired/reinstall.ts";
 import { findUnmanagedPathInputs } from "../desired/unmanaged-paths.ts";
+import type { Query } from "../model/plan.ts";
 import type { DesiredState, Snapshot } from "../model/snapshot.ts";
 import { type Entries, type Entry, findDifferentKeys } from "./entries.ts";
 import { type Input, Readers } from "./reads.ts";
@@ -36,6 +38,7 @@ export class StateTable {
   #desired: DesiredState | undefined;
   #hooks: readonly Entry[] = [];
   #hookState: string | undefined;
+  #reinstall: Reinstall = { kind: "none" };
   #edgeInputs: readonly unknown[] = [];
 
   constructor(context: TrackedContext, entries: Entries) {
@@ -45,6 +48,11 @@ export class StateTable {
 
   get hookState(): string | undefined {
     return this.#hookState;
+  }
+
+  /** The reads that show whether the stack was removed. */
+  get removalQueries(): readonly Query[] {
+    return this.#reinstall.kind === "unconfirmed" ? this.#reinstall.queries : [];
   }
 
   invalidate(entry: Entry): void {
@@ -62,6 +70,7 @@ export class StateTable {
   /** @returns The inputs that changed. */
   *update(snapshot: Snapshot): Generator<void, readonly Input[]> {
     this.#updateUnmanagedInputs(snapshot);
+    this.#updateReinstall(snapshot);
     if (snapshot.desired !== this.#desired) {
       this.#hooks = this.#findHooks(snapshot.desired.manifests).flatMap(
         ({ id }) => this.#entries.get(objectKey(id)) ?? [],
@@ -88,8 +97,13 @@ export class StateTable {
   #rebuildState(entry: Entry): boolean {
     const stateInputs = this.#unmanagedInputs;
     invariant(stateInputs !== undefined, "unmanaged path inputs are set before states are built");
+    const { snapshot } = this.#context;
     const { value, inputs } = this.#context.run(BEFORE_ALL, entry.key, () =>
-      buildObjectState(entry.manifest, this.#context.snapshot, stateInputs),
+      withReinstall(
+        buildObjectState(entry.manifest, snapshot, stateInputs),
+        this.#reinstall,
+        snapshot,
+      ),
     );
     this.#readers.set(entry, inputs);
     this.#entries.setInitialState(entry, value);
@@ -104,6 +118,13 @@ export class StateTable {
     entry.stateWithHooks = item;
     if (hasChanged) this.#context.invalidateObject(entry.key);
     return hasChanged;
+  }
+
+  #updateReinstall(snapshot: Snapshot): void {
+    const reinstall = findReinstall(snapshot);
+    if (dequal(reinstall, this.#reinstall)) return;
+    this.#reinstall = reinstall;
+    for (const entry of this.#entries.listed) this.#dirty.add(entry);
   }
 
   #updateUnmanagedInputs(snapshot: Snapshot): void {
@@ -138,6 +159,7 @@ export class StateTable {
     const hooks = this.#hooks.flatMap(({ initialState }) => initialState ?? []);
     const rollout = describeHookRollout(this.#context.snapshot, {
       hooks,
+      reinstall: this.#reinstall,
       get: (key) => this.#entries.get(key)?.initialState,
       some: (test) =>
         this.#entries.listed.some(

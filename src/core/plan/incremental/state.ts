@@ -67,8 +67,12 @@ export class PlanState {
 
   /** The queries that must be answered before any object can be decided. */
   findStateQueries(): readonly Query[] {
-    if (this.context.select(selectWithQueries).size === 0) return [];
-    return this.#entries.listed.flatMap(({ stateWithHooks }) => stateWithHooks?.queries ?? []);
+    const { removalQueries } = this.#states;
+    if (this.context.select(selectWithQueries).size === 0) return removalQueries;
+    return [
+      ...removalQueries,
+      ...this.#entries.listed.flatMap(({ stateWithHooks }) => stateWithHooks?.queries ?? []),
+    ];
   }
 
   decide(): Generator<void, void> {

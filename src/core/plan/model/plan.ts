@@ -24,6 +24,8 @@ import type { ObjectHistory, PodUser, WriteError } from "./snapshot.ts";
 export type Query =
   /** A fresh GET by name. */
   | { readonly type: "object"; readonly ref: ObjectRef }
+  /** A fresh LIST by name, for a kind that the generated roles only allow to list and watch. */
+  | { readonly type: "listed-object"; readonly ref: ObjectRef }
   /** Whether another stack of the configuration now has the object in Git. */
   | { readonly type: "other-stacks"; readonly ref: ObjectRef }
   /** Whether the stacks of `dependsOn` have rolled out. */

@@ -1,0 +1,160 @@
+import { TASK_KINDS } from "../../manifests/hook-annotations.ts";
+import { type HookState, parseHookState } from "../../manifests/hooks/state.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { isDenial } from "../../model/base/denial.ts";
+import { claimNameOf, claimTemplatesOf, ordinalsOf } from "../../model/object/claim-templates.ts";
+import { textAt } from "../../model/object/json.ts";
+import {
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  type ObjectRef,
+  objectKey,
+  parseObjectId,
+} from "../../model/object/object-id.ts";
+import { modeOf } from "../model/mode.ts";
+import type { Query } from "../model/plan.ts";
+import type { Snapshot } from "../model/snapshot.ts";
+
+/** Whether everything that the stack had installed is gone. */
+export type Removal =
+  | { readonly kind: "none" }
+  /** The cache shows nothing, but it misses objects without our label. The queries tell. */
+  | { readonly kind: "unconfirmed"; readonly queries: readonly Query[] }
+  /** Nothing that can be read is left. `subject` is an object or kind that cannot be read. */
+  | { readonly kind: "unknown"; readonly subject: string }
+  | { readonly kind: "certain" };
+
+const NO_REMOVAL: Removal = { kind: "none" };
+const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
+
+/**
+ * Whether the stack was installed and nothing of it is left, so that it has to be installed again.
+ * An install hook may initialise a database, so any doubt counts as no.
+ *
+ * Pass the snapshot of a plan without queries, which has the necessary reads. The result turns
+ * false once the reinstall has begun.
+ */
+export function wasRemoved(snapshot: Snapshot): boolean {
+  return findRemoval(snapshot).kind === "certain";
+}
+
+/**
+ * Looks for anything that is left of the stack: a main object, a hook, an orphan or a StatefulSet's
+ * claim. Namespaces and CRDs do not count, nor do cluster-scoped objects of a stack that has
+ * namespaced ones, because they outlive a deleted namespace.
+ */
+export function findRemoval(snapshot: Snapshot): Removal {
+  const { desired, members, listFailed, listForbidden } = snapshot;
+  const isNamespaced = desired.manifests.some(({ id, hook }) => !hook && id.namespace !== "");
+  function counts(id: ObjectId): boolean {
+    return isNamespaced ? id.namespace !== "" : !["Namespace", CRD].includes(kindKey(id));
+  }
+  for (const key of members) {
+    const id = parseObjectId(key);
+    if (id === undefined || counts(id)) return NO_REMOVAL;
+  }
+  const manifests = desired.manifests.filter(({ id }) => counts(id));
+  if (listForbidden.size > 0 || !wasInstalled(manifests, counts, snapshot)) return NO_REMOVAL;
+  const refs = manifests.flatMap((each) => [each, ...findFirstClaims(each)]);
+  const presences = refs.map((ref) => findPresence(ref, snapshot));
+  if (presences.includes("present")) return NO_REMOVAL;
+  const unreadable = refs[presences.indexOf("unreadable")];
+  const [subject] = unreadable === undefined ? listFailed.keys() : [objectKey(unreadable.id)];
+  if (subject !== undefined) return { kind: "unknown", subject };
+  const unread = refs.filter((_, index) => presences[index] === "unread");
+  if (unread.length === 0) return { kind: "certain" };
+  return { kind: "unconfirmed", queries: unread.map(queryFor) };
+}
+
+function queryFor({ id, apiVersion, isGeneratedClaim }: Candidate): Query {
+  return { type: isGeneratedClaim === true ? "listed-object" : "object", ref: { id, apiVersion } };
+}
+
+/** Whether the stack has hooks, or had some in an earlier revision. */
+export function usesHooks({ desired, hooks }: Snapshot): boolean {
+  return desired.graph.hooks !== undefined || (hooks?.state ?? "") !== "";
+}
+
+/** Whether Lockstep creates the object if it is missing. */
+export function isCreatable(manifest: Manifest, { rules }: Snapshot): boolean {
+  return ["enforce", "create-only"].includes(modeOf(manifest, rules).mode);
+}
+
+/**
+ * Whether Lockstep has applied a main object that should still exist. Jobs and Pods prove nothing,
+ * because they may be deleted when they finish. Without hooks, losing the only object is drift.
+ */
+function wasInstalled(
+  manifests: readonly Manifest[],
+  counts: (id: ObjectId) => boolean,
+  snapshot: Snapshot,
+): boolean {
+  const lasting = manifests.filter(({ id, hook }) => !hook && !TASK_KINDS.has(kindKey(id)));
+  if (lasting.length < (usesHooks(snapshot) ? 1 : 2)) return false;
+  const inGit = new Map(manifests.map((each) => [objectKey(each.id), each]));
+  const runs: HookState["runs"] = parseHookState(snapshot.hooks?.state ?? "")?.runs ?? new Map();
+  return [...snapshot.history.keys()].some((key) => {
+    const id = hasBeenApplied(key, snapshot) ? parseObjectId(key) : undefined;
+    if (id === undefined || !counts(id) || TASK_KINDS.has(kindKey(id))) return false;
+    const manifest = inGit.get(key);
+    return manifest === undefined
+      ? !runs.has(key)
+      : manifest.hook === undefined && isCreatable(manifest, snapshot);
+  });
+}
+
+export function hasBeenApplied(key: ObjectKey, { history }: Snapshot): boolean {
+  return (history.get(key)?.appliedRevision ?? "") !== "";
+}
+
+/** An object to look for. */
+interface Candidate extends ObjectRef {
+  readonly isGeneratedClaim?: true;
+}
+
+/** The claims of a StatefulSet's first pod, which keep its data after it is deleted. */
+function findFirstClaims({ id, body }: Manifest): readonly Candidate[] {
+  return claimTemplatesOf(body).map((template) => ({
+    id: {
+      group: "",
+      kind: "PersistentVolumeClaim",
+      namespace: id.namespace,
+      name: `${claimNameOf(template)}-${id.name}-${ordinalsOf(body).start}`,
+    },
+    apiVersion: "v1",
+    isGeneratedClaim: true,
+  }));
+}
+
+/** `present` also stands for an object that may exist, where waiting would not tell. */
+function findPresence(
+  { id, isGeneratedClaim }: Candidate,
+  snapshot: Snapshot,
+): "present" | "gone" | "unread" | "unreadable" {
+  const key = objectKey(id);
+  const observation = snapshot.observations.get(key);
+  if (observation === undefined) return "unread";
+  switch (observation.kind) {
+    case "present":
+      return "present";
+    case "absent":
+      return snapshot.freshlyRead.has(key) ? "gone" : "unread";
+    // The server may only have stopped serving this version of the kind.
+    case "not-served":
+      return !hasBeenApplied(key, snapshot) || isDefinitionGone(id, snapshot) ? "gone" : "present";
+    case "unreadable":
+      return isGeneratedClaim === true && isDenial(observation) ? "present" : "unreadable";
+  }
+}
+
+/** Whether the stack's own CRD for the kind was deleted, which deletes all objects of the kind. */
+function isDefinitionGone({ group, kind }: ObjectId, { desired, observations }: Snapshot): boolean {
+  return desired.manifests.some(
+    ({ id, body }) =>
+      kindKey(id) === CRD &&
+      textAt(body, "spec", "group") === group &&
+      textAt(body, "spec", "names", "kind") === kind &&
+      observations.get(objectKey(id))?.kind === "absent",
+  );
+}

@@ -1,0 +1,88 @@
+import { parseHookState } from "../../manifests/hooks/state.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import { NO_HISTORY, type Snapshot } from "../model/snapshot.ts";
+import {
+  findRemoval,
+  hasBeenApplied,
+  isCreatable,
+  type Removal,
+  usesHooks,
+} from "./installation.ts";
+import type { ObjectState } from "./object-state.ts";
+
+/**
+ * The progress of installing a removed stack again. `starting`: the hook runs are discarded.
+ * `resetting`: that is recorded, and the objects' histories are cleared. In this order, a crash
+ * neither repeats nor skips an install hook. The rest is an ordinary install.
+ */
+export type Reinstall =
+  | Exclude<Removal, { kind: "certain" }>
+  | { readonly kind: "starting" | "resetting" };
+
+/**
+ * The most reinstalls within `WINDOW_MS`. A stack that is removed more often is in a fight, so its
+ * objects are restored as drift, which is rate-limited.
+ */
+export const REINSTALLS_MAX = 5;
+const WINDOW_MS = 600_000;
+
+/** A stack without hooks is never reinstalled: its objects are restored as drift. */
+export function findReinstall(snapshot: Snapshot): Reinstall {
+  const removal = findRemoval(snapshot);
+  if (!usesHooks(snapshot)) return removal.kind === "unconfirmed" ? removal : { kind: "none" };
+  const state = parseHookState(snapshot.hooks?.state ?? "");
+  if (state?.isResetting === true) {
+    return { kind: hasStaleHistory(snapshot) ? "resetting" : "none" };
+  }
+  if (removal.kind !== "certain") return removal;
+  const recent = state?.reinstallTimesMs.filter((atMs) => atMs > snapshot.nowMs - WINDOW_MS) ?? [];
+  return { kind: recent.length < REINSTALLS_MAX ? "starting" : "none" };
+}
+
+function hasStaleHistory(snapshot: Snapshot): boolean {
+  return snapshot.desired.manifests.some((manifest) => {
+    const key = objectKey(manifest.id);
+    const isPresent = snapshot.observations.get(key)?.kind === "present";
+    return !isPresent && hasBeenApplied(key, snapshot) && isCreatable(manifest, snapshot);
+  });
+}
+
+/**
+ * Makes a missing object new during a reinstall, so that creating it is a change that waits for
+ * hooks and gates, not a revert.
+ */
+export function withReinstall(
+  item: ObjectState,
+  reinstall: Reinstall,
+  snapshot: Snapshot,
+): ObjectState {
+  if (reinstall.kind === "none" || reinstall.kind === "unconfirmed") return item;
+  if (item.live !== undefined || !isCreatable(item.manifest, snapshot)) return item;
+  if (reinstall.kind === "unknown") {
+    // Restoring one object would make the stack look installed, and skip its install hooks.
+    const reason = `cannot tell drift from a removed stack while ${reinstall.subject} is unreadable`;
+    return item.observation?.kind === "absent"
+      ? { ...item, observation: { kind: "unreadable", reason } }
+      : item;
+  }
+  const { ownMode, fights, preflight, refused } = item.history;
+  const cleared = { ...NO_HISTORY, ownMode, fights, preflight, refused };
+  return {
+    ...asNew(item),
+    history: reinstall.kind === "starting" ? { ...item.history, ended: undefined } : cleared,
+  };
+}
+
+/** Clears the last apply, so that creating the object is a change that obeys gates, not a revert. */
+export function asNew(item: ObjectState): ObjectState {
+  const lastApplied =
+    item.lastApplied.kind === "unreachable" ? item.lastApplied : ({ kind: "none" } as const);
+  return {
+    ...item,
+    lastApplied,
+    jobOutcome: undefined,
+    isPending: true,
+    isRecreated: false,
+    revertRequest: undefined,
+  };
+}
