@@ -1,12 +1,17 @@
 import { posix } from "node:path";
-import ignore from "ignore";
-import semver from "semver";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { type Json, listAt, textAt } from "../../../core/model/object/json.ts";
-import { locateText, readMappings } from "../build/document.ts";
+import type { Json } from "../../../core/model/object/json.ts";
 import type { BuildInputs, InputHandling } from "../build/inputs.ts";
 import type { Tree } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
+import {
+  type ChartFile,
+  findLocalChart,
+  type LocalChart,
+  listMissingDependencies,
+  readChartFile,
+} from "./dependencies.ts";
+import { parseIgnoreRules } from "./ignore-rules.ts";
 
 /** A chart name that is safe as a file name and as an argument. */
 export const CHART_NAME = /^\w[\w.+-]{0,200}$/;
@@ -27,114 +32,111 @@ interface ChartLocation {
   readonly ancestors?: readonly string[];
 }
 
-interface ChartFile {
-  readonly path: string;
-  readonly text: string;
-  readonly value: Json;
+/** A file or folder of the build. */
+interface Entry {
+  readonly buildPath: string;
+  readonly isFolder: boolean;
 }
 
 /** Adds a chart's files, and the dependencies that `helm dependency build` would put into `charts/`. Returns Chart.yaml. */
 export async function addChart(collector: Collector, location: ChartLocation): Promise<Json> {
-  const { tree } = collector;
-  const { folder } = location;
-  const ancestors = extendAncestors(location);
-  await addFolder(collector, { ...location, ancestors: [] }, await readHelmIgnore(tree, location));
-  const chart = await readChartFile(tree, folder, "Chart.yaml");
-  const requirementsFile = await readChartFile(tree, folder, "requirements.yaml");
-  const dependencyFile = requirementsFile.value === null ? chart : requirementsFile;
-  const lock = await readChartFile(
-    tree,
-    folder,
-    dependencyFile === chart ? "Chart.lock" : "requirements.lock",
-  );
-  const vendoredCharts = await listVendored(tree, folder);
-  for (const dependency of listAt(dependencyFile.value, "dependencies")) {
-    const name = textAt(dependency, "name") ?? "";
-    const repository = textAt(dependency, "repository") ?? "";
-    const range = textAt(dependency, "version") ?? "";
-    const version = lockedVersion(lock.value, { name, repository, range }) ?? range;
-    // Helm itself reports a dependency that is invalid or missing.
-    if (repository === "" || !CHART_NAME.test(name)) continue;
-    if (vendoredCharts.some((each) => each.name === name && satisfies(each.version, range))) {
-      continue;
-    }
-    const where = locateText(dependencyFile.path, dependencyFile.text, `name: ${name}`);
-    const buildPath = posix.join(location.buildPath, "charts", name);
-    if (vendoredCharts.some((each) => each.name === name)) {
-      const what = `the copy of ${name} in charts/ does not have version ${range}`;
-      throw new RenderError({ where, what, expected: "an up-to-date copy, or none" });
-    }
-    if (repository.startsWith("file://")) {
-      const found = await tree.get(folder, repository.slice("file://".length), where);
-      await addChart(collector, { folder: found.path, buildPath, ancestors });
-    } else {
-      const archive = collector.downloads.chart({ repository, name, version }, where);
-      collector.inputs.add(`${buildPath}-${version}.tgz`, archive);
-    }
-  }
+  const chart = await readChartFile(collector.tree, location.folder, "Chart.yaml");
+  await addWithDependencies(collector, location, chart);
   return chart.value;
 }
 
-/**
- * Whether a version is in a Helm range. The syntax is npm's, except that a comma may join two
- * conditions.
- */
-export function satisfies(version: string, range: string): boolean {
-  const validRange = semver.validRange(range.replaceAll(",", " "), { loose: true });
-  return (
-    validRange === null ||
-    semver.satisfies(version, validRange, { loose: true, includePrerelease: true })
-  );
+/** @returns what it has added from the repository. */
+async function addWithDependencies(
+  collector: Collector,
+  location: ChartLocation,
+  chart: ChartFile,
+): Promise<readonly Entry[]> {
+  const { tree, inputs } = collector;
+  const ancestors = extendAncestors(location);
+  const ignoreFile = (await tree.find(location.folder, ".helmignore", location.folder))?.file;
+  const rules = parseIgnoreRules(String((await ignoreFile?.read()) ?? ""), ignoreFile?.path ?? "");
+  function isIgnored({ buildPath, isFolder }: Entry): boolean {
+    return rules(buildPath.slice(location.buildPath.length + 1), isFolder);
+  }
+  const own = await addFolder(collector, { ...location, ancestors: [] }, isIgnored);
+  const local = await addDependencies(collector, { ...location, ancestors }, chart);
+  // Helm packs a `file://` dependency, which hides its files from these rules. Here it stays a folder,
+  // so Helm must not apply them again. Otherwise the file is kept, because templates can read it.
+  const ignorePath = posix.join(location.buildPath, ".helmignore");
+  const isTop = location.ancestors === undefined;
+  if (
+    isTop &&
+    inputs.repositoryPathOf(ignorePath) !== undefined &&
+    ignoreFile !== undefined &&
+    local.some(isIgnored)
+  ) {
+    inputs.add(ignorePath, { ...ignoreFile, read: async () => Buffer.alloc(0) });
+  }
+  return [...own, ...local];
 }
 
-function lockedVersion(
-  lock: Json,
-  dependency: { readonly name: string; readonly repository: string; readonly range: string },
-): string | undefined {
-  return listAt(lock, "dependencies")
-    .filter(
-      (each) =>
-        textAt(each, "name") === dependency.name &&
-        textAt(each, "repository") === dependency.repository,
-    )
-    .map((each) => textAt(each, "version") ?? "")
-    .find((version) => satisfies(version, dependency.range));
-}
-
-async function listVendored(
-  tree: Tree,
-  folder: string,
-): Promise<readonly { readonly name: string; readonly version: string }[]> {
-  const charts = await tree.find(folder, "charts", folder);
-  if (charts === undefined) return [];
-  return Promise.all(
-    tree.namesIn(charts.path).map(async (entry) => {
-      const [, name, version] = /^(.+?)-(v?\d+\.\d+\.\d+.*)\.tgz$/.exec(entry) ?? [];
-      if (name !== undefined && version !== undefined) return { name, version };
-      const { value } = await readChartFile(tree, charts.path, `${entry}/Chart.yaml`);
-      return { name: textAt(value, "name") ?? "", version: textAt(value, "version") ?? "" };
-    }),
-  );
+/** @returns the files and folders of the `file://` dependencies. */
+async function addDependencies(
+  collector: Collector,
+  { folder, buildPath: chartPath, ancestors = [] }: ChartLocation,
+  chart: ChartFile,
+): Promise<readonly Entry[]> {
+  const { tree, inputs, downloads } = collector;
+  const localCharts: LocalChart[] = [];
+  const entries: (readonly Entry[])[] = [];
+  for (const dependency of await listMissingDependencies(tree, folder, chart)) {
+    const { name, repository, version, where } = dependency;
+    // Helm itself reports an invalid name.
+    if (!CHART_NAME.test(name)) continue;
+    const path = posix.join(chartPath, "charts", name);
+    if (!repository.startsWith("file://")) {
+      inputs.add(`${path}-${version}.tgz`, downloads.chart({ repository, name, version }, where));
+      continue;
+    }
+    const local = await findLocalChart(tree, folder, dependency, localCharts);
+    const namesakes = localCharts.filter((each) => each.name === name);
+    if (namesakes.some((each) => each.folder === local.folder)) continue;
+    localCharts.push(local);
+    const buildPath = namesakes.length === 0 ? path : `${path}@${namesakes.length}`;
+    const location = { folder: local.folder, buildPath, ancestors };
+    entries.push(
+      [{ buildPath, isFolder: true }],
+      await addWithDependencies(collector, location, local.file),
+    );
+  }
+  return entries.flat();
 }
 
 async function addFolder(
   collector: Collector,
   location: ChartLocation,
-  isIgnored: (buildPath: string) => boolean,
-): Promise<void> {
+  isIgnored: (entry: Entry) => boolean,
+): Promise<readonly Entry[]> {
   const { tree, inputs } = collector;
   const ancestors = extendAncestors(location);
+  const entries: (readonly Entry[])[] = [];
   for (const name of tree.namesIn(location.folder)) {
     const buildPath = posix.join(location.buildPath, name);
-    if (isIgnored(buildPath)) continue;
+    // An ignored entry may be a submodule or a broken symlink, so look it up only if its type matters.
+    if ([true, false].every((isFolder) => isIgnored({ buildPath, isFolder }))) continue;
     const { path, file } = await tree.get(location.folder, name, posix.join(location.folder, name));
+    const entry = { buildPath, isFolder: file === undefined };
+    if (isIgnored(entry)) continue;
+    entries.push([entry]);
     if (file === undefined) {
       const isInTemplates = location.isInTemplates === true || name === "templates";
-      await addFolder(collector, { folder: path, buildPath, ancestors, isInTemplates }, isIgnored);
+      entries.push(
+        await addFolder(
+          collector,
+          { folder: path, buildPath, ancestors, isInTemplates },
+          isIgnored,
+        ),
+      );
     } else {
       inputs.add(buildPath, file, handlingOf(name, location, tree));
     }
   }
+  return entries.flat();
 }
 
 /**
@@ -148,27 +150,6 @@ function handlingOf(
 ): InputHandling {
   if (isInTemplates === true) return "decrypt-template";
   return name === "values.yaml" && tree.namesIn(folder).includes("Chart.yaml") ? "decrypt" : "copy";
-}
-
-/**
- * Returns a predicate for the files that `.helmignore` excludes. If it uses `!`, which Helm treats
- * differently from Git, nothing is excluded here and Helm applies the rules itself.
- */
-async function readHelmIgnore(
-  tree: Tree,
-  location: ChartLocation,
-): Promise<(buildPath: string) => boolean> {
-  const found = await tree.find(location.folder, ".helmignore", location.folder);
-  const text = String((await found?.file?.read()) ?? "");
-  if (/^\s*!/m.test(text)) return () => false;
-  const rules = ignore({ ignorecase: false, allowRelativePaths: true }).add(text);
-  return (buildPath) => rules.ignores(buildPath.slice(location.buildPath.length + 1));
-}
-
-async function readChartFile(tree: Tree, folder: string, name: string): Promise<ChartFile> {
-  const path = posix.join(folder, name);
-  const text = String((await (await tree.find(folder, name, path))?.file?.read()) ?? "");
-  return { path, text, value: readMappings(path, text)[0] ?? null };
 }
 
 function extendAncestors({ folder, ancestors = [] }: ChartLocation): readonly string[] {

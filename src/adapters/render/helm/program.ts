@@ -1,6 +1,6 @@
 import type { Capabilities } from "../../../core/manifests/render/rendered-file.ts";
 import type { Program } from "../process/program.ts";
-import { satisfies } from "./chart.ts";
+import { isInRange } from "./version-range.ts";
 
 export const HELM: Program = { names: ["helm"], installUrl: "https://helm.sh/docs/intro/install/" };
 
@@ -15,6 +15,6 @@ export function assumeCapabilities(constraint = ""): Capabilities {
   const allowedVersion = Array.from({ length: 100 }, (_, minor) => minor)
     .toSorted((a, b) => Math.abs(a - ASSUMED_MINOR) - Math.abs(b - ASSUMED_MINOR))
     .flatMap((minor) => [`v1.${minor}.0`, `v1.${minor}.99`])
-    .find((version) => satisfies(version, constraint));
+    .find((version) => isInRange(version, constraint) ?? true);
   return { kubeVersion: allowedVersion ?? `v1.${ASSUMED_MINOR}.0`, apiVersions: [] };
 }

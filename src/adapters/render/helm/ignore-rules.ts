@@ -1,0 +1,61 @@
+import { posix } from "node:path";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+
+/** Whether Helm leaves out a file or folder, given its path in the chart. */
+export type IgnoreRules = (path: string, isFolder: boolean) => boolean;
+
+/** Helm adds this rule to every chart. */
+const DEFAULT_RULE = "templates/.?*";
+/** An escape, a character class, or any other character of a pattern. */
+const PATTERN_PART = /\\(.)|\[(\^?)((?:\\.|[^\\\]])+)\]|./gsu;
+
+/**
+ * Parses a `.helmignore`. Helm applies only the top chart's, so Lockstep must apply those of `file://`
+ * dependencies. The rules differ from Git's: the first match wins, and `!x` ignores all but `x`.
+ *
+ * @see https://github.com/helm/helm/blob/v4.2.0/pkg/ignore/rules.go
+ */
+export function parseIgnoreRules(text: string, file: string): IgnoreRules {
+  const rules = [...text.split("\n"), DEFAULT_RULE].flatMap((line, index) => {
+    const rule = line.trim();
+    return rule === "" || rule.startsWith("#") ? [] : [parseRule(rule, `${file}:${index + 1}`)];
+  });
+  return (path, isFolder) => rules.some((rule) => rule(path, isFolder));
+}
+
+function parseRule(rule: string, where: string): IgnoreRules {
+  const glob = rule.replace(/^!/, "").replace(/\/$/, "");
+  const pattern = compileGlob(glob.replace(/^\//, ""));
+  if (pattern === undefined) {
+    const what = `invalid pattern ${JSON.stringify(rule)}`;
+    throw new RenderError({ where, what, expected: "a pattern that Helm accepts, without **" });
+  }
+  return (path, isFolder) => {
+    const name = glob.includes("/") ? path : posix.basename(path);
+    return ((isFolder || !rule.endsWith("/")) && pattern.test(name)) !== rule.startsWith("!");
+  };
+}
+
+/** Translates a pattern of Go's `filepath.Match`. */
+function compileGlob(glob: string): RegExp | undefined {
+  if (glob.includes("**")) return undefined;
+  const source = glob.replace(
+    PATTERN_PART,
+    (part, escaped?: string, negation?: string, members?: string) => {
+      if (members !== undefined) return `[${negation}${members.replace(/\\.|[^-]/gsu, literal)}]`;
+      if (escaped !== undefined) return literal(part);
+      // A lone bracket or backslash is an error in Go, and stays one.
+      return { "*": "[^/]*", "?": "[^/]", "[": "(", "\\": "(" }[part] ?? literal(part);
+    },
+  );
+  try {
+    return new RegExp(`^${source}$`, "u");
+  } catch {
+    return undefined;
+  }
+}
+
+/** A regular expression for one character, which may follow a backslash. */
+function literal(character: string): string {
+  return `\\u{${character.replace(/^\\/, "").codePointAt(0)?.toString(16)}}`;
+}

@@ -1,0 +1,32 @@
+import semver from "semver";
+
+/** An operator and a version, which may have wildcards and a prerelease. */
+const CONDITION = /(!=|[<>]=?|=[<>]?|~>?|\^)?\s*(v?[\dxX*][\w.*+-]*)/g;
+const NPM_OPERATORS: Readonly<Record<string, string>> = { "=>": ">=", "=<": "<=", "!=": "" };
+
+/**
+ * Whether a version is in a range, as Helm sees it, or `undefined` if the range is invalid. Unlike
+ * npm, Helm has commas and `!=`, and any prerelease in an alternative admits all prereleases to it.
+ */
+export function isInRange(version: string, range: string): boolean | undefined {
+  const parsed = semver.coerce(version, { includePrerelease: true, loose: true });
+  const results = range.split("||").map((alternative) => {
+    const text = alternative.replace(/(\S+)\s+-\s+(\S+)/g, ">=$1 <=$2");
+    const conditions = [...text.matchAll(CONDITION)];
+    if (conditions.length === 0 || /[^\s,]/.test(text.replace(CONDITION, ""))) return undefined;
+    if (parsed === null) return false;
+    if (parsed.prerelease.length > 0 && !/[\dxX*]-\w/.test(text)) return false;
+    return conditions.every(([, operator = "", bound = ""]) => meets(parsed, operator, bound));
+  });
+  return results.includes(undefined) ? undefined : results.includes(true);
+}
+
+function meets(version: semver.SemVer, operator: string, bound: string): boolean {
+  // npm accepts a prerelease only after three numbers, and `>=1.19-0` is common.
+  const fullBound = bound.replace(/^v?\d+(\.\d+)?(?=-)/, (start, minor?: string) =>
+    minor === undefined ? `${start}.x.x` : `${start}.x`,
+  );
+  const condition = (NPM_OPERATORS[operator] ?? operator) + fullBound;
+  const isMet = semver.satisfies(version, condition, { loose: true, includePrerelease: true });
+  return isMet !== (operator === "!=");
+}
