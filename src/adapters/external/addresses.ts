@@ -28,6 +28,31 @@ const FORBIDDEN_ADDRESSES = blockListOf([
   "ff00::/8",
 ]);
 
+/** The ranges of private networks and carriers, and the IPv6 ranges that can wrap them. */
+const PRIVATE_ADDRESSES = blockListOf([
+  "10.0.0.0/8",
+  "100.64.0.0/10",
+  "172.16.0.0/12",
+  "192.0.0.0/24",
+  "192.168.0.0/16",
+  "198.18.0.0/15",
+  "64:ff9b::10.0.0.0/104",
+  "64:ff9b::100.64.0.0/106",
+  "64:ff9b::172.16.0.0/108",
+  "64:ff9b::192.0.0.0/120",
+  "64:ff9b::192.168.0.0/112",
+  "64:ff9b::198.18.0.0/111",
+  "64:ff9b:1::/48",
+  "2001::/32",
+  "2002::/16",
+  "fc00::/7",
+  "fec0::/10",
+]);
+
+export function isPublicAddress(address: string): boolean {
+  return !isForbiddenAddress(address) && !isInList(PRIVATE_ADDRESSES, address);
+}
+
 export function isForbiddenAddress(address: string): boolean {
   return isInList(FORBIDDEN_ADDRESSES, address);
 }

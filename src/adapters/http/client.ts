@@ -1,5 +1,10 @@
 import type { Dispatcher } from "undici";
-import { type ConnectionSettings, createDispatcher } from "./connections.ts";
+import {
+  type ConnectionSettings,
+  createDispatcher,
+  findPinnedAddresses,
+  type PinnedAddress,
+} from "./connections.ts";
 import { HttpResponse } from "./response.ts";
 
 type RequestHeaders = Readonly<Record<string, string | undefined>>;
@@ -43,6 +48,7 @@ export class ClientClosedError extends Error {
  */
 export class HttpClient {
   readonly #settings: ConnectionSettings;
+  readonly #pinned = new Map<string, readonly PinnedAddress[]>();
   #dispatcher: Promise<Dispatcher> | undefined;
   #isClosed = false;
 
@@ -76,6 +82,8 @@ export class HttpClient {
     url: URL,
     path = url.pathname + url.search,
   ): Promise<HttpResponse> {
+    const addresses = await findPinnedAddresses(this.#settings, url);
+    if (addresses !== undefined) this.#pinned.set(url.origin, addresses);
     const dispatcher = await this.#connect();
     const response = await dispatcher.request({
       origin: url.origin,
@@ -95,7 +103,7 @@ export class HttpClient {
 
   async #connect(): Promise<Dispatcher> {
     if (this.#isClosed) throw new ClientClosedError();
-    this.#dispatcher ??= createDispatcher(this.#settings).catch((error: unknown) => {
+    this.#dispatcher ??= createDispatcher(this.#settings, this.#pinned).catch((error: unknown) => {
       // The next request tries again: a missing CA file may have been mounted by then.
       this.#dispatcher = undefined;
       throw error;

@@ -4,7 +4,7 @@ import type { LookupFunction } from "node:net";
 import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
 import { Agent, type Dispatcher } from "undici";
 import { memoizeByString } from "../../core/model/base/memoize.ts";
-import { openPool } from "./proxy.ts";
+import { isProxied, openPool } from "./proxy.ts";
 
 /** The values of `HTTPS_PROXY`, `NO_PROXY` and `NODE_EXTRA_CA_CERTS`, which `main.ts` reads. */
 export interface NetworkSettings {
@@ -13,11 +13,22 @@ export interface NetworkSettings {
   readonly extraCaFile?: string | undefined;
 }
 
+/**
+ * Resolves a URL's host and checks its addresses, or throws. The connection then goes to those
+ * addresses, unless a proxy makes it. `undefined` leaves the host to the system's resolver.
+ */
+export type AddressCheck = (
+  url: URL,
+  route: "direct" | "proxy",
+) => Promise<readonly PinnedAddress[] | undefined>;
+
 /** Connections to a configured server. HTTPS goes through the proxy, if there is one. */
 interface StandardConnection extends NetworkSettings {
   /** A PEM file that is trusted in addition to Node's root certificates. */
   readonly caFile?: string | undefined;
   readonly connectTimeoutMs: number;
+  /** Called before each request, including redirects. */
+  readonly checkAddresses?: AddressCheck;
 }
 
 /** A direct connection to addresses that the caller has resolved and checked. It never uses DNS or a proxy. */
@@ -42,8 +53,25 @@ export class CaFileError extends Error {
   }
 }
 
-/** @throws {CaFileError} */
-export async function createDispatcher(settings: ConnectionSettings): Promise<Dispatcher> {
+/** The checked addresses for a request, if the settings ask for a check. */
+export async function findPinnedAddresses(
+  settings: ConnectionSettings,
+  url: URL,
+): Promise<readonly PinnedAddress[] | undefined> {
+  if ("addresses" in settings) return undefined;
+  const { httpsProxy: proxy, noProxy, checkAddresses } = settings;
+  const usesProxy = url.protocol === "https:" && isProxied(url, { proxy, noProxy });
+  return checkAddresses?.(url, usesProxy ? "proxy" : "direct");
+}
+
+/**
+ * @param pinned The checked addresses by origin, filled in before each request.
+ * @throws {CaFileError}
+ */
+export async function createDispatcher(
+  settings: ConnectionSettings,
+  pinned: ReadonlyMap<string, readonly PinnedAddress[]>,
+): Promise<Dispatcher> {
   if ("addresses" in settings) return createPinnedDispatcher(settings);
   const { caFile, extraCaFile, httpsProxy, noProxy, connectTimeoutMs } = settings;
   const caOptions =
@@ -54,15 +82,16 @@ export async function createDispatcher(settings: ConnectionSettings): Promise<Di
             [await readCa(caFile), ...extraCertificates(extraCaFile)].join("\n"),
           ),
         };
-  const options = { connections: 2, connect: { timeout: connectTimeoutMs, ...caOptions } };
   return new Agent({
     factory(origin) {
       const url = new URL(origin);
-      return openPool(
-        url,
-        url.protocol === "https:" ? { proxy: httpsProxy, noProxy } : {},
-        options,
-      );
+      const lookupOptions = pinned.has(url.origin)
+        ? { lookup: fixedLookup(() => pinned.get(url.origin) ?? []) }
+        : {};
+      return openPool(url, url.protocol === "https:" ? { proxy: httpsProxy, noProxy } : {}, {
+        connections: 2,
+        connect: { timeout: connectTimeoutMs, ...caOptions, ...lookupOptions },
+      });
     },
   });
 }
@@ -82,7 +111,7 @@ function createPinnedDispatcher({ addresses, ca }: PinnedConnection): Dispatcher
     connect: {
       // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn verification off.
       rejectUnauthorized: true,
-      lookup: fixedLookup(addresses),
+      lookup: fixedLookup(() => addresses),
       ...(ca === undefined ? {} : { ca }),
     },
   });
@@ -92,8 +121,9 @@ function createPinnedDispatcher({ addresses, ca }: PinnedConnection): Dispatcher
  * A lookup function that returns the checked addresses. A second DNS lookup could return others
  * (DNS rebinding).
  */
-function fixedLookup(addresses: readonly PinnedAddress[]): LookupFunction {
+function fixedLookup(readAddresses: () => readonly PinnedAddress[]): LookupFunction {
   return (_host, options, callback) => {
+    const addresses = readAddresses();
     if (options.all === true) callback(null, [...addresses]);
     else callback(null, addresses[0]?.address ?? "", addresses[0]?.family);
   };

@@ -37,21 +37,25 @@ export function bypassesProxy(target: URL, noProxy: string): boolean {
     });
 }
 
+interface ProxySettings {
+  readonly proxy?: string | undefined;
+  readonly noProxy?: string | undefined;
+}
+
+export function isProxied(target: URL, { proxy = "", noProxy = "" }: ProxySettings): boolean {
+  return proxy.trim() !== "" && !bypassesProxy(target, noProxy);
+}
+
 /** Opens connections to one origin, through the proxy if there is one for it. @throws {InvalidProxyError} */
 export function openPool(
   origin: URL,
-  {
-    proxy = "",
-    noProxy = "",
-  }: { readonly proxy?: string | undefined; readonly noProxy?: string | undefined },
+  settings: ProxySettings,
   options: Pick<Pool.Options, "connections" | "keepAliveTimeout"> & {
     readonly connect: buildConnector.BuildOptions;
   },
 ): Dispatcher {
-  if (proxy.trim() === "" || bypassesProxy(origin, noProxy)) {
-    return new Pool(origin.origin, options);
-  }
-  const url = parseProxy(proxy);
+  if (!isProxied(origin, settings)) return new Pool(origin.origin, options);
+  const url = parseProxy(settings.proxy ?? "");
   if (url === undefined) throw new InvalidProxyError();
   return new ProxyAgent({ ...options, uri: url.href, requestTls: options.connect });
 }

@@ -10,9 +10,9 @@ import { helmRenderer } from "./helm/renderer.ts";
 import { kustomizeRenderer } from "./kustomize/renderer.ts";
 import { plainRenderer } from "./plain/renderer.ts";
 import type { Host, Variables } from "./process/program.ts";
-import { RemoteAccess } from "./remote/access.ts";
+import { type HostResolver, RemoteAccess } from "./remote/access.ts";
 import { DownloadCache } from "./remote/cache.ts";
-import { ChartPuller } from "./remote/charts/puller.ts";
+import { ChartPuller } from "./remote/chart-puller.ts";
 import { Downloader } from "./remote/downloader.ts";
 import { Downloads } from "./remote/downloads.ts";
 import { Repositories } from "./remote/repositories.ts";
@@ -29,7 +29,7 @@ const SHARED_MEMORY = "/dev/shm";
 /** The renderers of one stack. Nothing is started or read yet. */
 export function openRenderers(
   stack: StackConfig,
-  options: SourceOptions & { readonly isUnmerged?: boolean },
+  options: SourceOptions & { readonly isUnmerged?: boolean; readonly resolveHost?: HostResolver },
   variables: Variables,
   timeoutMs = TIMEOUT_MS,
 ): readonly Renderer[] {
@@ -49,7 +49,7 @@ export function openRenderers(
           stack.decryption && { ageKeyFile: keyFile && resolve(configFolder, keyFile) },
           host,
         );
-  const access = new RemoteAccess(stack.remotes, configFolder, variables);
+  const access = new RemoteAccess(stack.remotes, configFolder, variables, options.resolveHost);
   const cache = new DownloadCache(join(workDir, "downloads"));
   const http = new Downloader(access, { httpsProxy, noProxy, timeoutMs });
   const tools = {

@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
 import { parseAllDocuments, stringify } from "yaml";
+import type { HostResolver } from "../../../src/adapters/render/remote/access.ts";
 import { openRenderers } from "../../../src/adapters/render/renderers.ts";
 import { selectSource } from "../../../src/agent/source/render/files.ts";
 import { renderFiles } from "../../../src/agent/source/render/outputs.ts";
@@ -36,6 +37,11 @@ interface Options {
   readonly variables?: Readonly<Record<string, string>>;
   readonly workDir?: string;
   readonly timeoutMs?: number;
+  readonly network?: {
+    readonly httpsProxy?: string;
+    readonly noProxy?: string;
+    readonly resolveHost?: HostResolver;
+  };
 }
 
 interface Rendered {
@@ -73,6 +79,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
   const network = { token: undefined, httpsProxy: undefined, noProxy: undefined };
   const environment = {
     ...network,
+    ...options.network,
     workDir,
     configFolder: workDir,
     searchPath,

@@ -4,7 +4,7 @@ import { parseSshAddress } from "../../../core/config/git/address.ts";
 import { followsBranch, type SourceRef } from "../../../core/config/git/ref.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { TokenFile } from "../../files/secrets.ts";
-import type { NetworkSettings } from "../../http/connections.ts";
+import type { AddressCheck, NetworkSettings } from "../../http/connections.ts";
 import { HttpTransport } from "../transport/http-transport.ts";
 import { SshTransport } from "../transport/ssh-transport.ts";
 import type { Transport } from "../transport/transport.ts";
@@ -25,6 +25,8 @@ export interface RepositoryOptions extends NetworkSettings {
   readonly searchPath: string;
   /** Throws `SourceError` for an HTTP redirect that must not be followed. */
   readonly checkRedirect?: (url: URL) => void;
+  /** Throws `SourceError` for a host whose addresses must not be contacted. */
+  readonly checkAddresses?: AddressCheck;
   readonly limits?: Partial<GitLimits>;
 }
 

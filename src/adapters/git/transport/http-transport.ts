@@ -1,7 +1,7 @@
 import type { HttpClient as GitHttpClient, GitHttpRequest, GitHttpResponse } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { HttpClient } from "../../http/client.ts";
-import { CaFileError, type NetworkSettings } from "../../http/connections.ts";
+import { type AddressCheck, CaFileError, type NetworkSettings } from "../../http/connections.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import { translateNetworkError } from "../../http/network-errors.ts";
 import type { HttpResponse } from "../../http/response.ts";
@@ -16,6 +16,7 @@ interface HttpAccess extends NetworkSettings {
   /** The variable that should hold the token, for messages. */
   readonly tokenEnv: string | undefined;
   readonly checkRedirect?: (url: URL) => void;
+  readonly checkAddresses?: AddressCheck;
   /** A PEM file that is trusted in addition to Node's root certificates. */
   readonly caFile: string | undefined;
   readonly connectTimeoutMs: number;

@@ -2,6 +2,7 @@ import type { GitHttpRequest, GitHttpResponse, HttpClient } from "isomorphic-git
 import type { SshAddress } from "../../../core/config/git/address.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { readKeyFile } from "../../files/secrets.ts";
+import type { AddressCheck } from "../../http/connections.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import { parseSigningKey } from "../keys/private-key.ts";
 import { requireProgram, withPrivateFiles } from "../keys/programs.ts";
@@ -16,6 +17,7 @@ interface SshAccess {
   readonly keyFile: string | undefined;
   /** The trusted host keys. If unset, ssh uses the user's and the system's known hosts. */
   readonly knownHostsFile: string | undefined;
+  readonly checkAddresses?: AddressCheck;
   readonly workDir: string;
   readonly searchPath: string;
   readonly connectTimeoutMs: number;
@@ -95,7 +97,10 @@ export class SshTransport implements Transport {
     const service = request.url.endsWith("git-receive-pack")
       ? "git-receive-pack"
       : "git-upload-pack";
-    const args = sshArguments(this.#access, service, request.headers?.["Git-Protocol"]);
+    const args = [
+      ...(await pinningArguments(this.#access)),
+      ...sshArguments(this.#access, service, request.headers?.["Git-Protocol"]),
+    ];
     const advertisement = await this.#connect(args, requestLimits);
     const chunks = advertisement[0]?.equals(PKT_FLUSH) === true ? NO_REFS : advertisement;
     return {
@@ -128,6 +133,21 @@ export class SshTransport implements Transport {
       return await this.#session.readAdvertisement(requestLimits);
     });
   }
+}
+
+/** Makes ssh connect to a checked address, and still look up the host key by name. */
+async function pinningArguments({
+  address,
+  checkAddresses,
+}: SshAccess): Promise<readonly string[]> {
+  const { host, port = 22 } = address;
+  const server = `ssh://${host.includes(":") ? `[${host}]` : host}:${port}`;
+  const addresses = await checkAddresses?.(new URL(server), "direct");
+  // ssh takes a single address, and many clusters have no IPv6 route.
+  const pinned = addresses?.find(({ family }) => family === 4) ?? addresses?.[0];
+  if (pinned === undefined) return [];
+  const alias = port === 22 ? host : `[${host}]:${port}`;
+  return ["-o", `HostName=${pinned.address}`, "-o", `HostKeyAlias=${alias}`];
 }
 
 function sshArguments(

@@ -1,4 +1,8 @@
+import { lookup } from "node:dns/promises";
+import { isIP } from "node:net";
 import { resolve } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { DOWNLOAD_SERVICES } from "../../../core/catalogue/download-hosts.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type {
@@ -6,29 +10,79 @@ import type {
   RemoteHost,
   RemoteSettings,
 } from "../../../core/manifests/render/settings.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import { hostOf, isPublicAddress } from "../../external/addresses.ts";
 import { TokenFile } from "../../files/secrets.ts";
+import type { PinnedAddress } from "../../http/connections.ts";
 import type { Variables } from "../process/program.ts";
 
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "ssh:": 22 };
+const DNS_TIMEOUT_MS = 10_000;
+
+export type HostResolver = (host: string) => Promise<readonly PinnedAddress[]>;
 
 /** Which hosts a stack may download from, and with which credentials. */
 export class RemoteAccess {
   readonly #settings: RemoteSettings;
   readonly #configFolder: string;
   readonly #variables: Variables;
+  readonly #resolveHost: HostResolver;
 
-  constructor(settings: RemoteSettings, configFolder: string, variables: Variables) {
+  constructor(
+    settings: RemoteSettings,
+    configFolder: string,
+    variables: Variables,
+    resolveHost: HostResolver = resolveWithSystem,
+  ) {
+    this.#resolveHost = resolveHost;
     this.#settings = settings;
     this.#configFolder = configFolder;
     this.#variables = variables;
   }
 
-  allows(url: URL): boolean {
-    return this.#settings.allowHosts.some((each) => matches(each, url));
+  /**
+   * Whether the host is listed, matches a wildcard, or belongs to a public service that led to it.
+   * Unless it is listed, `checkAddresses` must pass too.
+   *
+   * @param via The allowed URLs whose redirects and links led here.
+   */
+  allows(url: URL, via: readonly URL[] = []): boolean {
+    if (this.#isListed(url)) return true;
+    const host = hostOf(url);
+    if (isIP(host) === 0 ? /(?:^|\.)localhost$/.test(host) : !isPublicAddress(host)) return false;
+    return (
+      this.#settings.allowHosts.some(
+        (each) => matchesGlob(each.host, url) && matchesPort(each, url),
+      ) || this.#belongsToService(url, via)
+    );
   }
 
-  check(url: URL, where: string): void {
-    if (this.allows(url)) return;
+  /**
+   * The addresses to connect to, or `undefined` for a host that is listed by name and so may have any.
+   *
+   * @throws {SourceError} `forbidden` if one of them is not public.
+   */
+  async checkAddresses(
+    url: URL,
+    route: "direct" | "proxy",
+  ): Promise<readonly PinnedAddress[] | undefined> {
+    if (this.#isListed(url)) return undefined;
+    const host = url.hostname.replace(/^\[|\]$/g, "");
+    const family = isIP(host);
+    const addresses =
+      family === 0 ? await this.#resolveHost(host).catch(() => []) : [{ address: host, family }];
+    if (addresses.some(({ address }) => !isPublicAddress(address))) {
+      const message = `${host} has a private address, so source.allowHosts must list it by name`;
+      throw new SourceError("forbidden", message);
+    }
+    if (addresses.length > 0) return addresses;
+    // In many networks, only the proxy can resolve public names.
+    if (route === "proxy") return undefined;
+    throw new SourceError("unreachable", `cannot resolve ${host}`);
+  }
+
+  check(url: URL, where: string, via: readonly URL[] = []): void {
+    if (this.allows(url, via)) return;
     const expected = `${url.host} in the stack's source.allowHosts`;
     throw new RenderError({ where, what: `downloads from ${url.host} are not allowed`, expected });
   }
@@ -60,11 +114,43 @@ export class RemoteAccess {
     }
     return tokenEnv === undefined ? undefined : this.#variables[tokenEnv]?.trim();
   }
+
+  #isListed(url: URL): boolean {
+    return this.#settings.allowHosts.some((each) => !each.host.includes("*") && matches(each, url));
+  }
+
+  #belongsToService(url: URL, via: readonly URL[]): boolean {
+    if (url.protocol !== "https:" || url.port !== "") return false;
+    return DOWNLOAD_SERVICES.some(({ names, leadsTo }) =>
+      names.includes(url.hostname)
+        ? names.some((name) => this.#isListed(new URL(`https://${name}`)))
+        : leadsTo.some((glob) => matchesGlob(glob, url)) &&
+          via.some((earlier) => names.some((glob) => matchesGlob(glob, earlier))),
+    );
+  }
 }
 
-function matches({ host, port }: RemoteHost, url: URL): boolean {
-  if (host !== url.hostname.replace(/^\[|\]$/g, "").toLowerCase()) return false;
+function matches(entry: RemoteHost, url: URL): boolean {
+  return (
+    entry.host === url.hostname.replace(/^\[|\]$/g, "").toLowerCase() && matchesPort(entry, url)
+  );
+}
+
+function matchesPort({ port }: RemoteHost, url: URL): boolean {
   return port === undefined || port === Number(url.port || DEFAULT_PORTS[url.protocol]);
+}
+
+function matchesGlob(glob: string, url: URL): boolean {
+  const pattern = glob.replaceAll(".", String.raw`\.`).replaceAll("*", ".*");
+  return new RegExp(`^${pattern}$`, "i").test(hostOf(url));
+}
+
+/** A DNS lookup cannot be aborted, so a slow one counts as having found nothing. */
+async function resolveWithSystem(host: string): Promise<readonly PinnedAddress[]> {
+  return Promise.race([
+    lookup(host, { all: true }),
+    setTimeout(DNS_TIMEOUT_MS, [], { ref: false }),
+  ]);
 }
 
 export function invalidUrlError(where: string, urlKind: string): RenderError {

@@ -56,7 +56,7 @@ export class Downloader {
   async get(download: Download): Promise<DownloadResponse> {
     let { url, via = [] } = download;
     for (let hops = 0; hops <= REDIRECTS_MAX; hops += 1) {
-      this.#access.check(url, download.where);
+      this.#access.check(url, download.where, via);
       const response = await this.#sendAuthorized({ ...download, url, via });
       const { location } = response.headers;
       if (Math.floor(response.status / 100) !== 3 || typeof location !== "string") return response;
@@ -99,6 +99,7 @@ export class Downloader {
       ...this.#network,
       caFile,
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      checkAddresses: async (target, route) => this.#access.checkAddresses(target, route),
     });
     const timeout = AbortSignal.timeout(this.#network.timeoutMs);
     const signal = AbortSignal.any([timeout, download.signal ?? timeout]);
@@ -112,6 +113,10 @@ export class Downloader {
       return { url, via, status: response.status, headers: response.headers, body };
     } catch (error) {
       if (error instanceof RenderError) throw error;
+      if (error instanceof SourceError) {
+        if (error.code === "forbidden") throw downloadError({ url, where }, error.message);
+        throw new SourceError(error.code, `${where}: ${describeFailure(url, error.message)}`);
+      }
       if (error instanceof CaFileError) {
         throw downloadError({ url, where }, `cannot read the CA file ${caFile}`);
       }

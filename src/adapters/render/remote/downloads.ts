@@ -4,7 +4,7 @@ import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { TreeFile } from "../build/tree.ts";
 import { invalidUrlError, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
-import type { ChartPuller, RemoteChart } from "./charts/puller.ts";
+import type { ChartPuller, RemoteChart } from "./chart-puller.ts";
 import type { Downloader } from "./downloader.ts";
 
 const CONCURRENT_PULLS_MAX = 4;

@@ -103,6 +103,7 @@ export class Repositories {
         ...options,
         workDir: cloneOptions.workDir,
         token: credentials === source ? options.token : cloneOptions.token,
+        checkAddresses: async (target, route) => access.checkAddresses(target, route),
         checkRedirect(target) {
           if (access.allows(target)) return;
           throw new SourceError(

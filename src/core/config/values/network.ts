@@ -56,6 +56,17 @@ export function checkExternalHost(text: string): Checked<RemoteHost> {
   return { ok: true, value };
 }
 
+/** Validates an entry of `source.allowHosts`: a host, `*.domain` or `*`, with an optional port. */
+export function checkHostPattern(text: string): Checked<RemoteHost> {
+  const isWildcard = /^\*(?:[.:]|$)/.test(text);
+  const checked = checkExternalHost(isWildcard ? `a${text.slice(1)}` : text);
+  if (!checked.ok) {
+    return invalid(checked.what, 'host, *.domain or "*", with an optional :port');
+  }
+  const { host, port } = checked.value;
+  return { ok: true, value: { host: isWildcard ? `*${host.slice(1)}` : host, port } };
+}
+
 /** Returns a valid host name or IPv4 address unchanged, and otherwise the empty string. */
 function validHostOrEmpty(name: string): string {
   const isName = NUMERIC_END.test(name) ? DOTTED_QUAD.test(name) : !name.includes("..");

@@ -3,7 +3,7 @@ import { parseGate } from "../../rollout/graph/model/edge.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { checkBranch } from "./git.ts";
 import type { ListenAddress } from "./network.ts";
-import { checkExternalHost, LOOPBACK_HOSTS, parseListen } from "./network.ts";
+import { checkExternalHost, checkHostPattern, LOOPBACK_HOSTS, parseListen } from "./network.ts";
 
 /**
  * Checks for string values, by the type of value. `label` is a DNS label, `skipLabel` a label key,
@@ -25,6 +25,7 @@ export const STRING_CHECKS = {
   pathPattern: checkPathPattern,
   branchPattern: checkBranchPattern,
   externalHost: checkExternalHost,
+  hostPattern: checkHostPattern,
 } as const;
 
 /** @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#dns-label-names */

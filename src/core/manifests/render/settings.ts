@@ -34,7 +34,7 @@ export interface DecryptionSettings {
 }
 
 export interface RemoteHost {
-  /** Lower case; an IPv6 address has no brackets. */
+  /** Lower case; an IPv6 address has no brackets. In `allowHosts`, it may start with `*`. */
   readonly host: string;
   /** `undefined` matches any port. */
   readonly port: number | undefined;

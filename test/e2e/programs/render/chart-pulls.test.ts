@@ -5,7 +5,7 @@ import { sha256Hex } from "../../../../src/adapters/digest/digests.ts";
 import { HELM } from "../../../../src/adapters/render/helm/program.ts";
 import { RemoteAccess } from "../../../../src/adapters/render/remote/access.ts";
 import { DownloadCache } from "../../../../src/adapters/render/remote/cache.ts";
-import { ChartPuller } from "../../../../src/adapters/render/remote/charts/puller.ts";
+import { ChartPuller } from "../../../../src/adapters/render/remote/chart-puller.ts";
 import { Downloader } from "../../../../src/adapters/render/remote/downloader.ts";
 import { Downloads } from "../../../../src/adapters/render/remote/downloads.ts";
 import {

@@ -1,4 +1,5 @@
-import type { RenderError } from "../../../../core/manifests/render/error.ts";
+import type { RenderError } from "../../../core/manifests/render/error.ts";
+import { PROXIED_HOST, type ProxyRequest, type ProxyResponse } from "./chart-proxy.ts";
 import {
   BODY_MIB_MAX,
   bearerChallengeOf,
@@ -9,8 +10,7 @@ import {
   downloadError,
   resolveLink,
   statusError,
-} from "../downloader.ts";
-import { PROXIED_HOST, type ProxyRequest, type ProxyResponse } from "./proxy.ts";
+} from "./downloader.ts";
 
 const REQUESTS_MAX = 200;
 /** The response headers that Helm needs and that hold no address. */

@@ -1,8 +1,8 @@
 import { parse } from "yaml";
-import { isJsonObject, type Json, listAt, textAt } from "../../../../core/model/object/json.ts";
-import { sha256Hex } from "../../../digest/digests.ts";
-import { type Download, downloadError } from "../downloader.ts";
-import { PROXIED_HOST } from "./proxy.ts";
+import { isJsonObject, type Json, listAt, textAt } from "../../../core/model/object/json.ts";
+import { sha256Hex } from "../../digest/digests.ts";
+import { PROXIED_HOST } from "./chart-proxy.ts";
+import { type Download, downloadError } from "./downloader.ts";
 
 export interface IndexEntry {
   readonly version: string;

@@ -1,17 +1,17 @@
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { findProgram, type Host, type Program, runProgram } from "../../process/program.ts";
-import { withScratchFolder } from "../../process/scratch.ts";
-import type { RemoteAccess } from "../access.ts";
+import { findProgram, type Host, type Program, runProgram } from "../process/program.ts";
+import { withScratchFolder } from "../process/scratch.ts";
+import type { RemoteAccess } from "./access.ts";
+import { PROXIED_HOST, type Relay, withProxy } from "./chart-proxy.ts";
 import {
   bodyOf,
   type Download,
   type Downloader,
   downloadError,
   resolveLink,
-} from "../downloader.ts";
+} from "./downloader.ts";
 import { checkDigest, filterIndex, type IndexEntry } from "./index-filter.ts";
-import { PROXIED_HOST, type Relay, withProxy } from "./proxy.ts";
 import { RegistryRelay } from "./registry-relay.ts";
 
 /** Helm gets longer than one download, so that a server that hangs is named in the error. */

@@ -1,0 +1,81 @@
+/** A public registry or file host that sends its clients on to other hosts. */
+interface DownloadService {
+  /** Its host names. Allowing one that has no `*` allows the others too. */
+  readonly names: readonly string[];
+  /** Its token services and storage. A `*` stands for any text. */
+  readonly leadsTo: readonly string[];
+  readonly sources: readonly string[];
+}
+
+/** The hosts that `source.allowHosts` need not list, when an allowed service leads to them. */
+export const DOWNLOAD_SERVICES: readonly DownloadService[] = [
+  {
+    names: ["docker.io", "registry-1.docker.io"],
+    leadsTo: [
+      "auth.docker.io",
+      "production.cloudflare.docker.com",
+      "production.cloudfront.docker.com",
+      "docker-images-prod.*.r2.cloudflarestorage.com",
+    ],
+    sources: [
+      "https://github.com/docker/docs/blob/HEAD/content/manuals/desktop/setup/allow-list.md",
+      "https://github.com/docker/docs/pull/25122",
+    ],
+  },
+  {
+    names: ["charts.bitnami.com"],
+    leadsTo: ["repo.broadcom.com", "registry-1.docker.io"],
+    sources: [
+      "https://github.com/bitnami/charts/issues/27470",
+      "https://github.com/bitnami/charts/issues/16945",
+    ],
+  },
+  {
+    names: ["ghcr.io"],
+    leadsTo: ["pkg-containers.githubusercontent.com"],
+    sources: [
+      "https://github.com/github/docs/blob/HEAD/data/reusables/actions/runner-essential-communications.md",
+    ],
+  },
+  {
+    names: ["*.github.io"],
+    leadsTo: ["github.com"],
+    sources: ["https://github.com/helm/chart-releaser"],
+  },
+  {
+    names: ["github.com"],
+    leadsTo: ["*.githubusercontent.com"],
+    sources: [
+      "https://github.com/github/docs/blob/HEAD/data/reusables/actions/runner-essential-communications.md",
+    ],
+  },
+  {
+    names: ["quay.io"],
+    leadsTo: ["cdn*.quay.io", "quayio-production-s3.s3.amazonaws.com"],
+    sources: [
+      "https://access.redhat.com/node/7001746",
+      "https://github.com/openshift/openshift-docs",
+    ],
+  },
+  {
+    names: ["public.ecr.aws"],
+    leadsTo: ["d2glxqk2uabbnd.cloudfront.net", "d5l0dvt14r5h8.cloudfront.net"],
+    sources: ["https://github.com/docker/sbx-releases/issues/525"],
+  },
+  {
+    // The project promises no stable list, so this one may fall behind.
+    names: ["registry.k8s.io"],
+    leadsTo: [
+      "*-docker.pkg.dev",
+      "cdn.registry.k8s.io",
+      "prod-registry-k8s-io-*.s3.dualstack.*.amazonaws.com",
+      "d39mqg4b1dx9z1.cloudfront.net",
+    ],
+    sources: [
+      "https://github.com/kubernetes/registry.k8s.io/blob/HEAD/cmd/archeio/app/buckets.go",
+      "https://github.com/kubernetes/registry.k8s.io/issues/291",
+      "https://github.com/kubernetes/registry.k8s.io/pull/328",
+      "https://github.com/kubernetes/ingress-nginx/issues/13602",
+    ],
+  },
+];
