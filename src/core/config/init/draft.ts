@@ -1,6 +1,6 @@
-import { stringify } from "yaml";
 import { isJsonObject, type Json, type JsonObject } from "../../model/object/json.ts";
 import { dnsLabelOf } from "../../model/object/resource-names.ts";
+import { stringifyConfig } from "../parsing/helm-values.ts";
 
 /** A stack for a new configuration file. */
 export interface StackDraft {
@@ -55,22 +55,17 @@ export function renderDraft(cluster: ClusterDraft, stacks: readonly StackDraft[]
   // Cloud providers put the cluster's name at the end of a long context name.
   const name =
     dnsLabelOf(cluster.context?.split(/[/_@]/).at(-1) ?? "", NAME_LENGTH_MAX) || "default";
-  const yamlOptions = {
-    lineWidth: 0,
-    compat: "yaml-1.1",
-    blockQuote: false,
-    aliasDuplicateObjects: false,
-  } as const;
+  const yamlOptions = { lineWidth: 0, blockQuote: false };
   const entries = stacks.map(({ settings, notes }) => {
     const comments = notes.map((note) => `# ${note.replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, " ")}\n`);
-    return (comments.join("") + stringify([settings], yamlOptions)).replaceAll(
+    return (comments.join("") + stringifyConfig([settings], yamlOptions)).replaceAll(
       /(^|\n)(?=[^\n])/g,
       "$1  ",
     );
   });
   const text = [
     "# Test this file with lockstep check. docs/reference/configuration.md lists every key.\n",
-    stringify({ cluster: { name, connect: "kubeconfig", ...cluster } }, yamlOptions),
+    stringifyConfig({ cluster: { name, connect: "kubeconfig", ...cluster } }, yamlOptions),
     "stacks:\n",
     ...entries,
   ].join("");

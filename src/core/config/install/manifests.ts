@@ -1,7 +1,7 @@
-import { stringify } from "yaml";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { dnsLabelOf } from "../../model/object/resource-names.ts";
 import type { AgentConfig } from "../agent-config.ts";
+import { stringifyConfig } from "../parsing/helm-values.ts";
 import { CREDENTIALS_FOLDER, POD_PORTS, type PodConfig } from "./pod-config.ts";
 import { RBAC_GROUP } from "./rbac.ts";
 
@@ -38,7 +38,7 @@ export function installManifests(install: Installation): readonly JsonObject[] {
       // The agent's name as a prefix keeps tenants from writing this ConfigMap. The dot prevents a
       // collision with any stack's state ConfigMap.
       metadata: { ...metadata, name: `${name}-agent.config` },
-      data: { "agent.config.yaml": stringify(config, { compat: "yaml-1.1" }) },
+      data: { "agent.config.yaml": stringifyConfig(config) },
     },
     { apiVersion: "v1", kind: "Service", metadata, spec: { selector, ports } },
     {
@@ -68,7 +68,7 @@ export function helmValuesOf(install: Installation): JsonObject {
     },
     // The configuration is passed as a string, because Helm drops null values and rounds large
     // numbers.
-    config: stringify(config, { compat: "yaml-1.1" }),
+    config: stringifyConfig(config),
   };
 }
 

@@ -1,4 +1,3 @@
-import { parse } from "yaml";
 import type { Problem } from "../../model/base/problem.ts";
 import {
   isJsonList,
@@ -10,6 +9,7 @@ import {
 import { dnsLabelOf } from "../../model/object/resource-names.ts";
 import type { AgentConfig } from "../agent-config.ts";
 import { isRemoteUrl, isSshUrl } from "../git/address.ts";
+import { locateYaml } from "../parsing/locations.ts";
 
 /** A file or variable that the configuration names. In the pod it comes from a key of one Secret. */
 interface Credential {
@@ -33,9 +33,9 @@ const FREE_FORM_SECTIONS: ReadonlySet<string> = new Set(["values", "vars"]);
 /** Rewrites the text of a valid configuration for the pod: its connection, addresses and paths. */
 export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodConfig {
   const credentials: Credential[] = [];
-  const parsed: unknown = parse(text);
+  const parsed = locateYaml(text, "");
   const rewrittenConfig = objectAt(
-    moveCredentials(isJsonObject(parsed) ? parsed : {}, credentials),
+    moveCredentials(parsed.ok ? parsed.value.json : {}, credentials),
   );
   const hooks = objectAt(rewrittenConfig, "agent", "hooks");
   const config = {

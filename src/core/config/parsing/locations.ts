@@ -14,6 +14,7 @@ import {
 import { findPastedLines } from "../../manifests/yaml/pasted-text.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
 import { isJsonObject, type Json, type Step } from "../../model/object/json.ts";
+import { isHelmValuesPath, readHelmValues } from "./helm-values.ts";
 
 /** A YAML document as JSON, with the location of each value. */
 export interface LocatedYaml {
@@ -60,7 +61,7 @@ const DEPTH_MAX = 64;
 /**
  * Parses one YAML 1.2 document, in which `off` and `yes` are strings. Errors never quote the text,
  * which may contain a secret. Aliases are rejected, so that each stack's settings are all in one
- * place.
+ * place. Only `helm.values` is read as Helm reads it, with aliases of its own anchors.
  */
 export function locateYaml(rawText: string, file: string): Parsed<LocatedYaml> {
   // A lone CR ends a line in YAML, but not for the library.
@@ -128,6 +129,7 @@ function readNode(node: unknown, position: Position, walk: WalkState): Json {
     key: position.keyOffset,
     value: offsetOf(node) ?? position.keyOffset,
   });
+  if (isHelmValuesPath(position.path)) return readValues(node, position, walk);
   if (isMap(node)) {
     return Object.fromEntries(node.items.map((pair) => readPair(pair, position, walk)));
   }
@@ -149,6 +151,20 @@ function readNode(node: unknown, position: Position, walk: WalkState): Json {
     );
   }
   return isScalar(node) ? readScalar(node.value, offsetOf(node) ?? position.keyOffset, walk) : null;
+}
+
+function readValues(node: unknown, position: Position, walk: WalkState): Json {
+  const { value, problems } = readHelmValues(node);
+  for (const { offset, what, expected } of problems) reportError(offset, what, expected, walk);
+  if (!isDeeperThan(DEPTH_MAX, value)) return value;
+  const expected = `at most ${DEPTH_MAX} levels`;
+  return reportError(position.keyOffset, "the values are nested too deeply", expected, walk);
+}
+
+/** Aliases can nest a value deeper than its text. */
+function isDeeperThan(depthMax: number, value: Json): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  return depthMax === 0 || Object.values(value).some((each) => isDeeperThan(depthMax - 1, each));
 }
 
 function readScalar(value: unknown, offset: number, walk: WalkState): Json {

@@ -1,0 +1,50 @@
+import { Document, isNode, Scalar, type ToStringOptions, visit } from "yaml";
+import { type ContentProblem, convertYaml } from "../../manifests/yaml/conversion.ts";
+import { parseScalar, parseTaggedScalar } from "../../manifests/yaml/scalars.ts";
+import type { Json, Step } from "../../model/object/json.ts";
+
+/** The most characters that the aliases in one stack's values may expand to. */
+const ALIASED_LENGTH_MAX = 4 * 1024 * 1024;
+
+/** Whether the path is `stacks[].helm.values`. */
+export function isHelmValuesPath(path: readonly Step[]): boolean {
+  return path.length === 4 && path[0] === "stacks" && path[2] === "helm" && path[3] === "values";
+}
+
+/**
+ * Reads a node of the configuration as Helm reads a values file. Helm uses kubectl's YAML library,
+ * but holds every number as a double, so it rounds large integers.
+ */
+export function readHelmValues(node: unknown): {
+  readonly value: Json;
+  readonly problems: readonly ContentProblem[];
+} {
+  if (!isNode(node)) return { value: null, problems: [] };
+  const unresolved = node.clone();
+  visit(isNode(unresolved) ? unresolved : null, {
+    Scalar(position, scalar) {
+      scalar.value = scalar.source;
+      const parsed = parseTaggedScalar(scalar);
+      if (position === "key" || parsed.kind !== "refused" || parsed.rounded === undefined) return;
+      scalar.value = parsed.rounded.toExponential();
+      delete scalar.tag;
+      scalar.type = Scalar.PLAIN;
+    },
+  });
+  const { value, problems } = convertYaml(unresolved, ALIASED_LENGTH_MAX);
+  return { value, problems: problems.filter(({ isHarmless }) => isHarmless !== true) };
+}
+
+/** Writes configuration as YAML. It quotes every string that Helm would read as something else. */
+export function stringifyConfig(config: unknown, options: ToStringOptions = {}): string {
+  const document = new Document(config, { compat: "yaml-1.1", aliasDuplicateObjects: false });
+  visit(document, {
+    Scalar(_, scalar) {
+      const { value } = scalar;
+      if (typeof value === "string" && (value === "<<" || parseScalar(value).kind !== "text")) {
+        scalar.type = Scalar.QUOTE_DOUBLE;
+      }
+    },
+  });
+  return document.toString(options);
+}
