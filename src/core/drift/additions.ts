@@ -8,6 +8,7 @@ import {
   textAt,
   valueAt,
 } from "../model/object/json.ts";
+import { isCrd } from "../model/object/kind-family.ts";
 import {
   type DriftAnalysis,
   type FoundDrift,
@@ -309,16 +310,32 @@ function isFullyAdded(value: Json, node: FieldNode): boolean {
 /**
  * Whether an addition is certainly not a default, for use when no dry-run create is available.
  *
- * `kubectl-client-side-apply` and `before-first-apply` also own defaults. Their fields count only
- * if the last-applied annotation has them. For kubectl, labels and annotations count too, because
- * those have no defaults.
+ * `kubectl-client-side-apply`, Helm 3 and `before-first-apply` also own defaults. Their fields count
+ * only if the last-applied annotation has them. For kubectl and Helm, labels and annotations count
+ * too, because those have no defaults.
  */
 export function isCertainlyAdded({ drift, location }: FoundDrift, live: JsonObject): boolean {
   const lastApplied = readLastApplied(live);
   if (lastApplied !== undefined && setsPath(lastApplied, location)) return true;
-  if (drift.attribution === "unknown") return false;
+  if (drift.attribution === "unknown" || isCrdDefault(drift, live)) return false;
   const isMetadata = drift.path.startsWith("/metadata/");
-  return isMetadata || drift.manager !== "kubectl-client-side-apply";
+  return isMetadata || !["kubectl-client-side-apply", "helm"].includes(drift.manager);
+}
+
+/**
+ * Whether the value is a default of a CRD. A dry-run create cannot show those, because a CRD's name
+ * follows from its spec.
+ */
+function isCrdDefault({ id, path, live: value }: FoundDrift["drift"], live: JsonObject): boolean {
+  if (!isCrd(id)) return false;
+  const kind = textAt(live, "spec", "names", "kind") ?? "";
+  const defaults = new Map<string, Json>([
+    ["/spec/conversion", { strategy: "None" }],
+    ["/spec/conversion/webhook/clientConfig/service/port", 443],
+    ["/spec/names/listKind", `${kind}List`],
+    ["/spec/names/singular", kind.toLowerCase()],
+  ]);
+  return isJsonEqual(defaults.get(path), value);
 }
 
 function readLastApplied(live: JsonObject): JsonObject | undefined {

@@ -1,4 +1,10 @@
-import { isJsonList, isJsonObject, type Json, type JsonObject } from "../model/object/json.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../model/object/json.ts";
 import {
   type Allowance,
   findChangeAllowance,
@@ -43,6 +49,7 @@ export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
   const changes = changesByDryRun(analysis, shape) ?? rawChanges;
   return {
     drifts: managedChanges(analysis, changes)
+      .filter((change) => !isOnlyNormalized(analysis, change))
       .filter((change) => findAllowance(analysis, change) === undefined)
       .map((change) => ({
         drift: describeChange(analysis, change),
@@ -59,6 +66,16 @@ export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
       return [{ drift, location: change.path, by: allowance.by }];
     }),
   };
+}
+
+/**
+ * Whether, before Lockstep's first apply, a value differs from Git only by what the server does to
+ * it: defaults inside an atomic value, or `1000m` stored as `1`. A dry-run create then has it too.
+ */
+function isOnlyNormalized({ input, ownEntry }: DriftAnalysis, { path, live }: Change): boolean {
+  const { dryRunCreated, dryRunApplied } = input;
+  if (ownEntry !== undefined || dryRunApplied !== undefined) return false;
+  return dryRunCreated !== undefined && isJsonEqual(valueIn(dryRunCreated, path), live);
 }
 
 function managedChanges(analysis: DriftAnalysis, changes: readonly Change[]): readonly Change[] {

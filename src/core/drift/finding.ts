@@ -16,7 +16,7 @@ export interface DriftFinding {
   /** Differences at ignored paths, which are reported but not reverted. */
   readonly ignored: readonly Drift[];
   /**
-   * A probe is needed: a dry-run create (`dryRunCreated`) that shows which additions are only
+   * A probe is needed: a dry-run create (`dryRunCreated`) that shows which differences are only
    * server defaults. Additions must not be transferred before it.
    */
   readonly needsProbe: boolean;
@@ -35,7 +35,9 @@ export function findDrift(input: DriftInput): DriftFinding {
   );
   const ownershipDrift = findOwnershipDrift(analysis);
   const mayBeDefaults =
-    added.length > 0 || (isOwnEntryLost(analysis) && analysis.entries.length > 0);
+    added.length > 0 ||
+    (analysis.ownEntry === undefined && changed.drifts.length > 0) ||
+    (isOwnEntryLost(analysis) && analysis.entries.length > 0);
   return {
     found: [...added, ...changesOutsideAdditions, ...ownershipDrift].toSorted((a, b) =>
       compareDrifts(a.drift, b.drift),

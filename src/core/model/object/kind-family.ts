@@ -137,3 +137,7 @@ export const ROLLING_KINDS: ReadonlySet<string> = new Set([
   "Deployment.apps",
   "StatefulSet.apps",
 ]);
+
+export function isCrd({ group, kind }: { readonly group: string; readonly kind: string }): boolean {
+  return group === "apiextensions.k8s.io" && kind === "CustomResourceDefinition";
+}

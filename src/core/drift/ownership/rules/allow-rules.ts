@@ -212,6 +212,14 @@ const BUILT_IN_RULES: readonly AllowRule[] = [
   controllerRule("cloud-controller-manager"),
   // Taints and annotations on nodes and pods.
   controllerRule("cluster-autoscaler"),
+  // The label that Helm adds with its release annotations, and needs to take the object back. Its
+  // manager name is that of the program, so the annotation identifies it.
+  {
+    ...controllerRule("helm"),
+    manager: compilePattern("*"),
+    marker: "meta.helm.sh/release-name",
+    paths: ["/metadata/labels/app.kubernetes.io~1managed-by"],
+  },
 ];
 
 /**

@@ -115,6 +115,9 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
       `/metadata/annotations/${escapePathComponent(key)}`,
     ]),
   },
+  // Helm's record of the release. Without it, Helm refuses to take the object back.
+  // https://github.com/helm/helm/blob/main/pkg/action/validate.go
+  { paths: ["/metadata/annotations/meta.helm.sh~1release-*"] },
   // Restart annotations left on a released workload. Removing them would restart its pods.
   { paths: inTemplates(`/metadata/annotations/${escapePathComponent(CONTROL_PREFIXES.content)}*`) },
   // Set by `kubectl rollout restart`. Reverting it would start another rollout (k9s#3285).
