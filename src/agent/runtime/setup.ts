@@ -146,33 +146,7 @@ export function createSetup(
     config: stack,
     policy: new AccessPolicy(config, stack),
     clusterFor,
-    rules: {
-      name: stack.name,
-      ...ids,
-      manager: config.agent.name,
-      renamedFrom: config.agent.renamedFrom,
-      mode: stack.mode,
-      modes: new Map(stack.modes.map(({ kind, mode }) => [kind, mode])),
-      allowSkip: stack.allowSkip,
-      skipLabels: stack.skipLabels,
-      isPreflighted: stack.apply.preflight,
-      proposesPermissions: stack.reports.pullRequest?.includeRights === true,
-      progressDeadlineMs: stack.gates.progressDeadlineMs,
-      unknownVersion: stack.gates.unknownVersion,
-      allow: stack.ownership.allow.map(compileAllowRule),
-      isStrict: stack.ownership.isStrict === true,
-      // Further field manager names that count as people.
-      people: stack.reports.people.map(compilePattern),
-      revertPaths: stack.ownership.revert,
-      ignore: stack.ignore.map(compileIgnoreRule),
-      associations: stack.associations,
-      ...compileHealth(stack.health),
-      autoscalers: stack.ownership.autoscalers,
-      neverRecreate: stack.apply.neverRecreate,
-      fights: stack.fights,
-      restarts: compileRestarts(stack.secrets),
-      prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },
-    },
+    rules: compileRules(stack, config.agent, ids),
     idsOf,
     otherStacks: config.stacks.filter(
       (each) => each.name !== stack.name && mayOverlap(stack, each),
@@ -201,6 +175,42 @@ export function createSetup(
       applySetId(stateConfigMapId(name, config.agent.namespace), options.sha256),
     ports: { ...options.ports, cluster: clusterFor(stack), agentCluster: options.ports.cluster },
     renderers: options.openRenderers(stack),
+  };
+}
+
+function compileRules(
+  stack: StackConfig,
+  agent: AgentConfig["agent"],
+  ids: Pick<StackIds, "applySetId" | "earlierApplySetIds">,
+): StackRules {
+  return {
+    name: stack.name,
+    ...ids,
+    manager: agent.name,
+    renamedFrom: agent.renamedFrom,
+    mode: stack.mode,
+    modes: new Map(stack.modes.map(({ kind, mode }) => [kind, mode])),
+    allowSkip: stack.allowSkip,
+    skipLabels: stack.skipLabels,
+    isPreflighted: stack.apply.preflight,
+    proposesPermissions: stack.reports.pullRequest?.includeRights === true,
+    progressDeadlineMs: stack.gates.progressDeadlineMs,
+    unknownVersion: stack.gates.unknownVersion,
+    allow: stack.ownership.allow.map(compileAllowRule),
+    isStrict: stack.ownership.isStrict === true,
+    // Further field manager names that count as people.
+    people: stack.reports.people.map(compilePattern),
+    revertPaths: stack.ownership.revert,
+    ignore: stack.ignore.map(compileIgnoreRule),
+    associations: stack.associations,
+    ...compileHealth(stack.health),
+    autoscalers: stack.ownership.autoscalers,
+    neverRecreate: stack.apply.neverRecreate,
+    skipsCrds: stack.helm.skipCrds,
+    takesOverCrds: stack.takesOverCrds,
+    fights: stack.fights,
+    restarts: compileRestarts(stack.secrets),
+    prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },
   };
 }
 

@@ -8,6 +8,7 @@ const OBJECT_ANNOTATIONS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.revision,
   CONTROL_KEYS.rendered,
   CONTROL_KEYS.filledBy,
+  CONTROL_KEYS.shared,
 ]);
 
 /**

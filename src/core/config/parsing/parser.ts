@@ -64,17 +64,19 @@ function normaliseStack(input: ConfigFileStack, cluster: string): StackConfig {
   const { strict, ...ownership } = input.ownership;
   // `offer` is how long a reverted change stays proposed in the pull request.
   const { every, offer, ...reports } = input.reports;
+  const { takeOverCrds, ...helm } = input.helm;
   const { allowHosts, credentials, ...source } = input.source;
   return {
     ...input,
     source: { ...source, githubApp: normaliseGitHubApp(input) },
     helm: {
-      ...input.helm,
+      ...helm,
       releaseName: input.helm.releaseName ?? input.name,
       ...(input.helm.releaseName === undefined && input.renamedFrom.length > 0
         ? { needsReleaseName: true }
         : {}),
     },
+    ...(takeOverCrds === true && { takesOverCrds: true }),
     remotes: { allowHosts, credentials },
     promote: input.promote && {
       branch: input.promote.branch,

@@ -114,6 +114,8 @@ const helm = section({
   releaseName: dnsLabel.optional(),
   valuesFiles: z.array(plainString).default([]),
   values: z.record(z.string(), z.json()).default({}),
+  skipCrds: z.boolean().optional(),
+  takeOverCrds: z.boolean().optional(),
 });
 
 const source = section({

@@ -24,6 +24,7 @@ import {
   type ScopeOf,
   type Warning,
 } from "../manifest.ts";
+import { withoutCrdCopies } from "./crd-copies.ts";
 
 /** The most objects in one revision. */
 export const OBJECTS_MAX = 100_000;
@@ -82,7 +83,7 @@ export function assembleManifests(
     .toSorted((a, b) => compareLocations(a.location, b.location))
     .map((manifest) => withNamespace(manifest, scopeOf, options.defaultNamespace));
   const { manifests, skipped, ...hooks } = expandHooks(
-    namespaceResults.map(({ manifest }) => manifest),
+    withoutCrdCopies(namespaceResults.map(({ manifest }) => manifest)),
   );
   const problems = [
     ...hooks.problems,

@@ -7,6 +7,7 @@ import {
   assembleManifests,
   combineScopes,
 } from "./assembly.ts";
+import { mayHaveCopies } from "./crd-copies.ts";
 
 /** The objects of the files that differ between two revisions. */
 interface Edit {
@@ -45,13 +46,13 @@ export function reassemble(
 
 /**
  * Assembles manifests in isolation, or returns `undefined` if that is unsafe: a CRD sets the scope
- * of other objects, and a hook's generated name depends on all other names.
+ * of other objects and may have copies, and a hook's generated name depends on all other names.
  */
 function assembleInIsolation(
   parsedManifests: readonly ParsedManifest[],
   options: AssembleOptions,
 ): AssembledManifests | undefined {
-  if (parsedManifests.some(({ id }) => id.kind === "CustomResourceDefinition")) return undefined;
+  if (parsedManifests.some(mayHaveCopies)) return undefined;
   const assembly = assembleManifests(parsedManifests, options);
   return assembly.ok && assembly.value.manifests.every(({ hook }) => hook?.keyInGit === undefined)
     ? assembly.value

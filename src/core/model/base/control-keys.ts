@@ -22,6 +22,8 @@ export const CONTROL_KEYS = {
   rendered: "lockstep.dev/rendered",
   /** Annotation on a Secret or ConfigMap: a JSON list of the field managers that filled it before Git gave it data. */
   filledBy: "lockstep.dev/filled-by",
+  /** Annotation on a chart's CRD that someone else installed. Lockstep never narrows or prunes it. */
+  shared: "lockstep.dev/shared",
   /** Label on every applied object: the ApplySet's id. */
   partOf: "applyset.kubernetes.io/part-of",
 } as const;

@@ -202,16 +202,25 @@ export function findDataWriters(
   return [...new Set(writerEntries.map(({ manager }) => manager))].toSorted();
 }
 
-/**
- * Adds the annotation that names the data writers. The hash stays the same, because the annotation
- * alone is no reason to apply.
- */
+/** Adds the annotation that names the data writers. */
 export function withDataWriters(
   desired: DesiredObject,
   dataWriters: readonly string[],
 ): DesiredObject {
   if (dataWriters.length === 0) return desired;
-  const annotations = { [CONTROL_KEYS.filledBy]: JSON.stringify(dataWriters) };
+  return withNotes(desired, { [CONTROL_KEYS.filledBy]: JSON.stringify(dataWriters) });
+}
+
+/** Adds the annotation of a CRD that someone else installed. */
+export function withSharedMark(desired: DesiredObject, isMarked: boolean): DesiredObject {
+  return isMarked ? withNotes(desired, { [CONTROL_KEYS.shared]: "true" }) : desired;
+}
+
+/** Adds annotations that alone are no reason to apply, so the hash stays the same. */
+function withNotes(
+  desired: DesiredObject,
+  annotations: Readonly<Record<string, string>>,
+): DesiredObject {
   return {
     ...desired,
     body: withMetadata(desired.body, "annotations", annotations),

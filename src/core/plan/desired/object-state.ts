@@ -21,6 +21,7 @@ import {
   objectKey,
 } from "../../model/object/object-id.ts";
 import type { Observation } from "../../model/object/observation.ts";
+import { findSharedCrd, type SharedCrd } from "../crds/sharing.ts";
 import { findOwners, isMember, metadataPath } from "../inventory/membership.ts";
 import { type ChosenMode, modeOf } from "../model/mode.ts";
 import type { Query } from "../model/plan.ts";
@@ -42,7 +43,12 @@ import {
   type TakeOver,
 } from "../policy/owner.ts";
 import { findRevertRequest, type RevertRequest } from "../policy/revert-request.ts";
-import { type DesiredObject, findDataWriters, withDataWriters } from "./desired-object.ts";
+import {
+  type DesiredObject,
+  findDataWriters,
+  withDataWriters,
+  withSharedMark,
+} from "./desired-object.ts";
 import type { HookProgress } from "./hook-progress.ts";
 import { findDeletedJobOutcome, recordDeletedJob } from "./job-end.ts";
 import { type ManagedObject, withoutUnmanagedPaths } from "./unmanaged-paths.ts";
@@ -76,10 +82,12 @@ export interface ObjectState {
   /** Another stack owns it, and Git has no unused take-over annotation for it. */
   readonly isOwnedByOther: boolean;
   readonly takeOver: TakeOver;
+  /** Set for a chart's CRD that someone else installed or changed. */
+  readonly sharedCrd: SharedCrd | undefined;
   readonly wanted: DesiredObject;
   readonly lastApplied: LastApplied;
   readonly unmanaged: UnmanagedPaths;
-  /** Warnings about its unmanaged paths. */
+  /** Warnings about what the stack leaves to others. */
   readonly warnings: ManagedObject["warnings"];
   /** Our Apply entry still owns unmanaged paths. */
   readonly ownsUnmanagedPaths: boolean;
@@ -161,11 +169,12 @@ export function buildObjectState(
   const owner = ownerOf(key, { live, history: stored }, snapshot);
   const mode = modeOf(manifest, snapshot.rules);
   const takeOver = findTakeOver(manifest, { live, owner, history: stored }, snapshot);
+  const sharedCrd = findSharedCrd(manifest, { live, owner, history: stored, takeOver }, snapshot);
   const revision = findAppliedRevision({ live, owner, history: stored }, snapshot);
   const digest = readAppliedDigest(live, stored, snapshot.rules);
   const applied = findAppliedManifest(manifest, { revision, digest }, snapshot);
   const { wanted, lastApplied, unmanaged, warnings, ownsUnmanagedPaths } = buildDesiredObjects(
-    { manifest, applied, live },
+    { manifest, applied, live, sharedCrd },
     snapshot,
     inputs,
   );
@@ -192,13 +201,15 @@ export function buildObjectState(
     isMember: live !== undefined && snapshot.memos.call(isMember, live, snapshot.rules),
     isOwnedByOther: owner.kind === "other" && takeOver.kind !== "wanted",
     takeOver,
+    sharedCrd,
     wanted,
     lastApplied: lastApplied ?? { kind: "none" },
     unmanaged,
     warnings,
     ownsUnmanagedPaths,
     jobOutcome,
-    isPending: jobOutcome === undefined && needsApply(wanted, { live, lastApplied, mode }),
+    isPending:
+      jobOutcome === undefined && needsApply(wanted, { live, lastApplied, mode, sharedCrd }),
     isRecreated: history.uid !== "" && (live === undefined || uidOf(live) !== history.uid),
     history,
     watchedEdits: findWatchedEdits(key, live, snapshot),
@@ -222,13 +233,14 @@ interface DesiredObjects
 }
 
 function buildDesiredObjects(
-  object: Pick<ObjectState, "manifest" | "live"> & {
+  object: Pick<ObjectState, "manifest" | "live" | "sharedCrd"> & {
     readonly applied: AppliedManifest | undefined;
   },
   { rules, desired: { revision }, digest, memos }: Snapshot,
   inputs: UnmanagedPathInputs,
 ): DesiredObjects {
-  const { manifest, applied, live } = object;
+  const { manifest, applied, live, sharedCrd } = object;
+  const isMarked = sharedCrd?.isMarked === true;
   const appliedBody = applied?.kind === "known" ? applied.manifest.body : undefined;
   const dataWriters = findDataWriters(
     { live, manifestBody: manifest.body, applied: appliedBody },
@@ -242,9 +254,9 @@ function buildDesiredObjects(
     { live, unmanaged },
   );
   const current = {
-    wanted: withDataWriters(desired, dataWriters),
+    wanted: withSharedMark(withDataWriters(desired, dataWriters), isMarked),
     unmanaged,
-    warnings,
+    warnings: sharedCrd === undefined ? warnings : [...warnings, ...sharedCrd.warnings],
     ownsUnmanagedPaths,
   };
   if (applied?.kind !== "known") return { ...current, lastApplied: applied };
@@ -260,7 +272,10 @@ function buildDesiredObjects(
     ...current,
     lastApplied: {
       kind: "known",
-      desired: withDataWriters(lastAppliedObject.desired, readDataWriters(live)),
+      desired: withSharedMark(
+        withDataWriters(lastAppliedObject.desired, readDataWriters(live)),
+        isMarked,
+      ),
     },
   };
 }
@@ -294,22 +309,24 @@ function ownerOf(
 /** Whether a change from Git or a restart is still to be applied. */
 export function needsApply(
   wanted: DesiredObject,
-  {
-    live,
-    lastApplied,
-    mode,
-  }: Pick<ObjectState, "live" | "mode"> & Pick<DesiredObjects, "lastApplied">,
+  item: Pick<ObjectState, "live" | "mode" | "sharedCrd"> & Pick<DesiredObjects, "lastApplied">,
 ): boolean {
   return (
-    live === undefined || (!isTreatedAsExternal({ live, mode }) && !wasApplied(lastApplied, wanted))
+    item.live === undefined || (!isTreatedAsExternal(item) && !wasApplied(item.lastApplied, wanted))
   );
 }
 
 /**
  * Whether a live object is treated like one outside the stack, because mode `create-only` or `off`
- * never updates it. Gates use its live state, and do not wait for its pending change.
+ * never updates it, or it is a shared CRD that is left alone. Gates use its live state, and do not
+ * wait for its pending change.
  */
-export function isTreatedAsExternal({ live, mode }: Pick<ObjectState, "live" | "mode">): boolean {
+export function isTreatedAsExternal({
+  live,
+  mode,
+  sharedCrd,
+}: Pick<ObjectState, "live" | "mode" | "sharedCrd">): boolean {
+  if (sharedCrd?.isLeftAlone === true) return true;
   return live !== undefined && (mode.mode === "create-only" || mode.mode === "off");
 }
 

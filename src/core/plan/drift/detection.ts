@@ -26,7 +26,12 @@ import type { Observation } from "../../model/object/observation.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { DesiredObject } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { dryRunBody, probeBody, withPreconditions } from "../desired/request-body.ts";
+import {
+  dryRunBody,
+  probeBody,
+  withoutAllocatedAddresses,
+  withPreconditions,
+} from "../desired/request-body.ts";
 import { ownEntryOf } from "../inventory/membership.ts";
 import type { Verification } from "../inventory/receipts.ts";
 import type { Query } from "../model/plan.ts";
@@ -121,6 +126,7 @@ export function decideDrift(
     isReportable(each, {
       isNew: item.lastApplied.kind === "none",
       isVerified: result === "verified",
+      isSharedCrd: item.sharedCrd !== undefined,
     }),
   );
   const isChecked = result === "verified" || applied !== undefined;
@@ -176,14 +182,16 @@ export function needsRevert({ concerns, isRevertible }: FoundDrift): boolean {
 
 /**
  * Whether a difference is reported. A field that a never applied object lacks is a pending change,
- * not a removal. If our Apply entry is still missing (`lost`) after our write, as when a proxy
- * strips `managedFields`, that is ignored, because rewriting would loop.
+ * not a removal, and so are the schemas that a chart adds to a shared CRD. If our Apply entry is
+ * still missing (`lost`) after our write, as when a proxy strips `managedFields`, that is ignored,
+ * because rewriting would loop.
  */
 function isReportable(
   { concerns, drift }: FoundDrift,
-  object: { readonly isNew: boolean; readonly isVerified: boolean },
+  object: { readonly isNew: boolean; readonly isVerified: boolean; readonly isSharedCrd: boolean },
 ): boolean {
   if (object.isNew && drift.class === "removed") return false;
+  if (object.isNew && object.isSharedCrd && drift.path === "/spec/versions") return false;
   return !(object.isVerified && concerns === "lost");
 }
 
@@ -328,11 +336,12 @@ function findConfirmedDrift(
   return { found: certainDrift, ignored, allowedPaths, byVersion };
 }
 
-function findProbe({ item, base, context }: DriftSubject): ProbeResult | PendingQueries {
+function findProbe({ item, base, live, context }: DriftSubject): ProbeResult | PendingQueries {
   const key = `${item.key}\n${base.hash}`;
   const probe = context.snapshot.probes.get(key);
   if (probe !== undefined) return probe;
-  return { queries: [{ type: "probe", ref: item.ref, key, body: probeBody(base.created) }] };
+  const body = probeBody(withoutAllocatedAddresses(base.created, live));
+  return { queries: [{ type: "probe", ref: item.ref, key, body }] };
 }
 
 /**

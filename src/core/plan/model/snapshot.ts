@@ -58,6 +58,10 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly versionPaths: VersionPaths;
   readonly autoscalers?: readonly AutoscalerEntry[] | undefined;
   readonly neverRecreate?: readonly RecreateEntry[] | undefined;
+  /** `helm.skipCrds`: the charts' CRDs are not rendered, so a CRD that is gone from Git is kept. */
+  readonly skipsCrds?: boolean | undefined;
+  /** `helm.takeOverCrds`: a chart's CRD is applied even if that narrows one of someone else. */
+  readonly takesOverCrds?: boolean | undefined;
   readonly fights: FightRules;
   readonly restarts: RestartRules;
   readonly prune: {

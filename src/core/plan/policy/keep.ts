@@ -3,6 +3,7 @@ import type { Effect } from "../../catalogue/protections/protections.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../model/base/masking.ts";
 import type { JsonObject } from "../../model/object/json.ts";
+import { isCrd } from "../../model/object/kind-family.ts";
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { explainSkip } from "../../report/messages/outcomes.ts";
@@ -29,6 +30,10 @@ export function findKeepReason(
     return `in the last commit that had it, ${unappliedMark}; delete it by hand`;
   }
   if (!rules.prune.isEnabled) return "pruning is off (prune.enabled)";
+  if (isCrd(id) && rules.skipsCrds === true) return "no CRD is pruned while helm.skipCrds is set";
+  if (isCrd(id) && annotationOf(object, CONTROL_KEYS.shared) !== undefined) {
+    return "someone else installed it";
+  }
   const kind = kindKey(id);
   if (isProtectedKind(id) && !rules.prune.unprotected.has(kind)) {
     return `a ${id.kind} is only pruned when prune.allowKinds lists ${kind}`;

@@ -106,7 +106,7 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
     lastApplied,
     isPending:
       item.jobOutcome === undefined &&
-      needsApply(wanted, { live: item.live, lastApplied: withRecordedMarks, mode: item.mode }),
+      needsApply(wanted, { ...item, lastApplied: withRecordedMarks }),
     restart: {
       ...describeTiming(inputs, timing, context),
       changedSources: keysOf(item, reportedDecision.changed),

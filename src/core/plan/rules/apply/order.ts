@@ -15,6 +15,7 @@ import { checkReadable } from "./readable.ts";
 import { checkReplacement } from "./replacement.ts";
 import { checkRestartLimit } from "./restart-limit.ts";
 import { checkRevertibleDrift } from "./revertible-drift.ts";
+import { checkCrdRevert, checkSharedCrd } from "./shared-crd.ts";
 import { checkStackDependencies } from "./stack-dependencies.ts";
 import type {
   ApplyHold,
@@ -36,6 +37,7 @@ export const OBJECT_RULES: RuleList<ObjectSubject, ApplyHold> = {
     checkManifest,
     checkKindServed,
     checkReadable,
+    checkSharedCrd,
     checkOwner,
     checkTerminating,
   ],
@@ -50,7 +52,7 @@ export const HOOK_RULES: RuleList<ObjectSubject, ApplyHold> = {
 /** Checked for each change or revert, before its gates. */
 export const WRITE_RULES: RuleList<WriteSubject, ApplyHold> = {
   stopAt: ["hold"],
-  rules: [checkClaimTemplates, checkWriteBackoff],
+  rules: [checkClaimTemplates, checkCrdRevert, checkWriteBackoff],
 };
 
 /**

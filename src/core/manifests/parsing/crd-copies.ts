@@ -1,0 +1,28 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import { isJsonEqual } from "../../model/object/json.ts";
+import { isCrd } from "../../model/object/kind-family.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import type { Manifest, ParsedManifest } from "../manifest.ts";
+
+/** Whether the manifest is a CRD, or another object from a chart's `crds/` folder. */
+export function mayHaveCopies({ id, rendering }: ParsedManifest): boolean {
+  return isCrd(id) || rendering?.isChartCrd === true;
+}
+
+/**
+ * Drops the identical copies of a chart's CRDs, which Helm renders once for each alias of a
+ * dependency. A copy from `crds/` is the one that stays. Copies that differ stay too, and are
+ * reported as duplicates.
+ */
+export function withoutCrdCopies(manifests: readonly Manifest[]): readonly Manifest[] {
+  const groups = groupBy(manifests.filter(mayHaveCopies), ({ id }) => objectKey(id));
+  const copies = new Set(
+    [...groups.values()].flatMap((group) => {
+      const kept =
+        group.find(({ rendering }) => rendering?.isChartCrd === true) ??
+        group.find(({ rendering }) => rendering?.isInRelease === true);
+      return group.filter((each) => each !== kept && isJsonEqual(each.body, kept?.body));
+    }),
+  );
+  return copies.size === 0 ? manifests : manifests.filter((each) => !copies.has(each));
+}

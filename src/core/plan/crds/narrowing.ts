@@ -1,0 +1,158 @@
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
+
+/**
+ * Names the first thing that the CRD `before` stores, serves or accepts and that `after` may not.
+ * A difference counts unless it is known to be harmless, because a lost field loses its data.
+ *
+ * @returns `undefined` if replacing `before` with `after` takes nothing away.
+ * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#field-pruning
+ */
+export function findNarrowing(before: JsonObject, after: JsonObject): string | undefined {
+  const [old, next] = [objectAt(before, "spec"), objectAt(after, "spec")];
+  const setting =
+    SETTINGS.find((path) => !isJsonEqual(valueAt(old, ...path), valueAt(next, ...path))) ??
+    NAME_LISTS.find((path) => !isSubset(listAt(old, ...path), listAt(next, ...path)));
+  if (setting !== undefined) return `spec.${setting.join(".")}`;
+  return firstOf(listAt(old, "versions"), (version) => {
+    const name = textAt(version, "name");
+    const counterpart = listAt(next, "versions").find((each) => textAt(each, "name") === name);
+    if (counterpart === undefined) return `version ${name}`;
+    const part = findInVersion(version, counterpart);
+    return part && `${part} in version ${name}`;
+  });
+}
+
+/** Settings that must stay the same. None has a default, so a live CRD compares with a manifest. */
+const SETTINGS: readonly (readonly string[])[] = [
+  ["scope"],
+  ["names", "kind"],
+  ["conversion", "webhook", "clientConfig", "url"],
+  ...["namespace", "name", "path"].map((key) => [
+    "conversion",
+    "webhook",
+    "clientConfig",
+    "service",
+    key,
+  ]),
+];
+
+const NAME_LISTS: readonly (readonly string[])[] = [
+  ["names", "shortNames"],
+  ["names", "categories"],
+];
+
+function findInVersion(old: Json, next: Json): string | undefined {
+  const flag = ["served", "storage"].find(
+    (key) => valueAt(old, key) === true && valueAt(next, key) !== true,
+  );
+  if (flag !== undefined) return `the flag ${flag}`;
+  if (!isJsonEqual(objectAt(old, "subresources") ?? {}, objectAt(next, "subresources") ?? {})) {
+    return "the subresources";
+  }
+  if (!isSubset(listAt(old, "selectableFields"), listAt(next, "selectableFields"))) {
+    return "the selectable fields";
+  }
+  const path = ["schema", "openAPIV3Schema"];
+  return findInSchema(valueAt(old, ...path), valueAt(next, ...path), "");
+}
+
+const KEEPS_UNKNOWN = "x-kubernetes-preserve-unknown-fields";
+
+function findInSchema(
+  old: Json | undefined,
+  next: Json | undefined,
+  field: string,
+): string | undefined {
+  if (isJsonEqual(old, next)) return undefined;
+  const name = field === "" ? "the schema" : `the field ${field}`;
+  if (!isJsonObject(old) || !isJsonObject(next)) return name;
+  return firstOf([...new Set([...Object.keys(old), ...Object.keys(next)])], (keyword) => {
+    if (keyword === "properties") return findInProperties(old, next, field);
+    if (keyword === "items" || keyword === "additionalProperties") {
+      return findInSchema(old[keyword], next[keyword], `${field}[*]`);
+    }
+    const [was, is] = [keywordOf(old, keyword), keywordOf(next, keyword)];
+    const isHarmless = isJsonEqual(was, is) || HARMLESS_CHANGES.get(keyword)?.(was, is) === true;
+    return isHarmless ? undefined : `the ${keyword} rule of ${name}`;
+  });
+}
+
+/** A new property restricts its values if the old schema kept unknown fields. */
+function findInProperties(old: JsonObject, next: JsonObject, field: string): string | undefined {
+  const names = (old[KEEPS_UNKNOWN] === true ? [old, next] : [old]).flatMap((schema) =>
+    Object.keys(objectAt(schema, "properties") ?? {}),
+  );
+  return firstOf([...new Set(names)], (name) =>
+    findInSchema(
+      valueAt(old, "properties", name),
+      valueAt(next, "properties", name),
+      field === "" ? name : `${field}.${name}`,
+    ),
+  );
+}
+
+/** A keyword's value as the API server stores it, which omits empty values except in `default`. */
+function keywordOf(schema: JsonObject, keyword: string): Json | undefined {
+  const value = valueAt(schema, keyword) ?? undefined;
+  const isEmpty = value === false || value === "" || (isJsonList(value) && value.length === 0);
+  return isEmpty && keyword !== "default" ? undefined : value;
+}
+
+type IsHarmless = (was: Json | undefined, is: Json | undefined) => boolean;
+
+function forKeywords(keywords: string, isHarmless: IsHarmless): [string, IsHarmless][] {
+  return keywords.split(" ").map((keyword) => [keyword, isHarmless]);
+}
+
+/** The changes of a schema keyword after which every valid object stays valid and whole. */
+const HARMLESS_CHANGES: ReadonlyMap<string, IsHarmless> = new Map([
+  ...forKeywords("description title example externalDocs", () => true),
+  ...forKeywords(`nullable ${KEEPS_UNKNOWN}`, (_, is) => is === true),
+  ...forKeywords(
+    "pattern format multipleOf exclusiveMinimum exclusiveMaximum allOf anyOf oneOf not",
+    (_, is) => is === undefined,
+  ),
+  ...forKeywords(
+    "maximum maxLength maxItems maxProperties",
+    (was, is) => Number(is ?? Infinity) >= Number(was ?? Infinity),
+  ),
+  ...forKeywords(
+    "minimum minLength minItems minProperties",
+    (was, is) => Number(is ?? -Infinity) <= Number(was ?? -Infinity),
+  ),
+  ["enum", (was, is) => is === undefined || (isJsonList(was) && isSubset(was, listAt(is)))],
+  ["required", (was, is) => isSubset(listAt(is), listAt(was))],
+  ["x-kubernetes-validations", (was, is) => isSubset(rulesOf(is), rulesOf(was))],
+]);
+
+function rulesOf(validations: Json | undefined): readonly Json[] {
+  return listAt(validations).map((each) => [
+    textAt(each, "rule") ?? "",
+    valueAt(each, "optionalOldSelf") === true,
+  ]);
+}
+
+function isSubset(part: readonly Json[], whole: readonly Json[]): boolean {
+  return part.every((item) => whole.some((other) => isJsonEqual(item, other)));
+}
+
+function firstOf<Item>(
+  items: readonly Item[],
+  find: (item: Item) => string | undefined,
+): string | undefined {
+  for (const item of items) {
+    const found = find(item);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}

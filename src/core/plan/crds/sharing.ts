@@ -1,0 +1,102 @@
+import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
+import { fieldPath } from "../../drift/ownership/fields/path.ts";
+import { wasReleased } from "../../drift/ownership/release.ts";
+import { fileAndLine, type Manifest, type Warning } from "../../manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { isCrd } from "../../model/object/kind-family.ts";
+import { annotationOf, isTerminating, uidOf } from "../../model/object/live-object.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import { findOwners } from "../inventory/membership.ts";
+import type { Snapshot, StackRules } from "../model/snapshot.ts";
+import type { OwnedObject, TakeOver } from "../policy/owner.ts";
+import { findNarrowing } from "./narrowing.ts";
+
+/** How a stack treats a chart's CRD that someone else installed or changed. No write narrows it. */
+export interface SharedCrd {
+  /** The stack uses the live CRD as it is, and neither writes it nor reports its drift. */
+  readonly isLeftAlone: boolean;
+  /** Writes set `lockstep.dev/shared`, because `managedFields` forgets who installed the CRD. */
+  readonly isMarked: boolean;
+  readonly warnings: readonly Warning[];
+}
+
+type ExistingObject = OwnedObject & { readonly live: JsonObject };
+
+/**
+ * Decides what happens to an existing CRD of a chart. Helm never updates one from `crds/`. Lockstep
+ * does if it installed the CRD, or if the update only adds to it.
+ *
+ * @returns `undefined` if the object is managed like any other.
+ */
+export function findSharedCrd(
+  manifest: Manifest,
+  subject: OwnedObject & { readonly takeOver: TakeOver },
+  snapshot: Snapshot,
+): SharedCrd | undefined {
+  const { live, owner, takeOver } = subject;
+  const { rendering } = manifest;
+  if (rendering?.isInRelease !== true || !isCrd(manifest.id)) return undefined;
+  if (live === undefined || isTerminating(live)) return undefined;
+  if (owner.kind === "other" && takeOver.kind !== "wanted") {
+    return shareWithStack(manifest, { live, stack: owner.name }, snapshot);
+  }
+  const isGuarded = rendering.isChartCrd === true && snapshot.rules.takesOverCrds !== true;
+  return isGuarded ? guardAgainstNarrowing(manifest, { ...subject, live }, snapshot) : undefined;
+}
+
+/** A CRD in `templates/` that differs from the other stack's is a conflict, as it is under Helm. */
+function shareWithStack(
+  manifest: Manifest,
+  { live, stack }: { readonly live: JsonObject; readonly stack: string },
+  { memos }: Snapshot,
+): SharedCrd | undefined {
+  if (memos.call(areEquivalent, live, manifest.body)) return leftAlone(manifest);
+  const reason = `stack ${stack} manages it, and the chart's copy differs; change it there, or set helm.skipCrds there to move it to this stack`;
+  return manifest.rendering?.isChartCrd === true ? leftAlone(manifest, reason) : undefined;
+}
+
+function guardAgainstNarrowing(
+  manifest: Manifest,
+  subject: ExistingObject,
+  { rules, memos }: Snapshot,
+): SharedCrd | undefined {
+  const { live, owner } = subject;
+  const isOurs = wasAppliedByStack(subject, rules);
+  const hasMark = annotationOf(live, CONTROL_KEYS.shared) !== undefined;
+  if (isOurs && !hasMark && ownsVersions(live, rules)) return undefined;
+  const lost = memos.call(findNarrowing, live, manifest.body);
+  if (lost !== undefined) {
+    const reason = `someone else installed or changed it, and the chart's copy would remove or restrict ${lost}; to apply that copy, set helm.takeOverCrds: true`;
+    return leftAlone(manifest, reason);
+  }
+  const isForeign = !isOurs && owner.kind === "nobody";
+  if (isForeign && memos.call(areEquivalent, live, manifest.body)) return leftAlone(manifest);
+  return { isLeftAlone: false, isMarked: hasMark || isForeign, warnings: [] };
+}
+
+function areEquivalent(a: JsonObject, b: JsonObject): boolean {
+  return (findNarrowing(a, b) ?? findNarrowing(b, a)) === undefined;
+}
+
+function leftAlone({ id, location }: Manifest, reason?: string): SharedCrd {
+  const where = fileAndLine(location);
+  const warnings =
+    reason === undefined ? [] : [{ where, what: `${objectKey(id)} is left as it is: ${reason}` }];
+  return { isLeftAlone: true, isMarked: false, warnings };
+}
+
+/** Also true under an earlier name of the stack, and after a client removed the labels. */
+function wasAppliedByStack({ live, owner, history }: ExistingObject, rules: StackRules): boolean {
+  if (owner.kind === "other") return rules.earlierApplySetIds.has(owner.partOf);
+  return owner.kind === "ours" || (history.uid === uidOf(live) && !wasReleased(live));
+}
+
+const VERSIONS_PATH = fieldPath(["spec", "versions"]);
+
+/** The list of versions is atomic, so any client that changes a schema takes it from Lockstep. */
+function ownsVersions(live: JsonObject, { manager, renamedFrom }: StackRules): boolean {
+  return findOwners(live, VERSIONS_PATH).some((entry) =>
+    [manager, ...renamedFrom].some((name) => isOwnEntry(entry, name)),
+  );
+}

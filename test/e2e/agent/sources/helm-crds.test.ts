@@ -1,0 +1,130 @@
+import { randomBytes } from "node:crypto";
+import { expect, test } from "vitest";
+import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
+import { labelOf, resourceVersionOf } from "../../../../src/core/model/object/live-object.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { IS_SOAK } from "../../../support/runner/soak.ts";
+import { configMap } from "../../../support/stack/render-stack.ts";
+import { runPasses } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+
+const CHART = "apiVersion: v2\nname: shop\nversion: 1.0.0\n";
+const PRUNES_CRDS = "prune: { allowKinds: [CustomResourceDefinition.apiextensions.k8s.io] }";
+
+/** A kind `Route` in a group of its own. */
+function newRouteKind() {
+  const group = `g${randomBytes(4).toString("hex")}.example.org`;
+  const type = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };
+  const target = { ...type, name: `routes.${group}` };
+  function crd(...fields: readonly string[]): JsonObject {
+    const properties = Object.fromEntries(fields.map((name) => [name, { type: "string" }]));
+    const spec = { type: "object", properties };
+    const schema = { openAPIV3Schema: { type: "object", properties: { spec } } };
+    const versions = [{ name: "v1", served: true, storage: true, schema }];
+    const names = { kind: "Route", plural: "routes" };
+    const metadata = { name: target.name };
+    return { ...type, metadata, spec: { group, scope: "Namespaced", names, versions } };
+  }
+  function chart(...fields: readonly string[]) {
+    return {
+      "Chart.yaml": CHART,
+      "crds/routes.yaml": JSON.stringify(crd(...fields)),
+      "templates/route.yaml": `{ apiVersion: ${group}/v1, kind: Route, metadata: { name: web }, spec: { host: a } }`,
+    };
+  }
+  async function liveFields(): Promise<readonly string[]> {
+    const schema = objectAt(await admin().get(target), "spec", "versions", 0, "schema");
+    const spec = objectAt(schema, "openAPIV3Schema", "properties", "spec", "properties");
+    return Object.keys(spec ?? {});
+  }
+  return { target, crd, chart, liveFields };
+}
+
+describeReal("the CRDs of a chart", () => {
+  test("a newer CRD of someone else is left as it is, until helm.takeOverCrds asks", async () => {
+    const { target, crd, chart, liveFields } = newRouteKind();
+    await admin().create(crd("auth", "host"));
+    const stack = await openTestStack();
+    await stack.commit(chart("host"));
+    const status = await stack.sync();
+    expect(status).toMatchObject({ inSync: true, drift: [], refusals: [] });
+    expect(JSON.stringify(status.lints)).toMatch(/spec\.auth in version v1.*helm\.takeOverCrds/);
+    expect(await liveFields()).toEqual(["auth", "host"]);
+    const restarted = await openTestStack({ reuseFrom: stack });
+    expect(await restarted.preview()).toMatchObject({ inSync: true });
+    expect(labelOf(await admin().get(target), "lockstep.dev/stack")).toBeUndefined();
+
+    const asked = await openTestStack({
+      reuseFrom: stack,
+      config: ["helm: { takeOverCrds: true }"],
+    });
+    expect(await asked.sync()).toMatchObject({ inSync: true, lints: [] });
+    expect(await liveFields()).toEqual(["host"]);
+  });
+
+  test.runIf(IS_SOAK).each(["someone else", "the stack"])(
+    "a CRD that %s installed gains fields, and drift correction does not narrow it",
+    async (installer) => {
+      const { crd, chart, liveFields } = newRouteKind();
+      const stack = await openTestStack();
+      if (installer === "someone else") await admin().create(crd("host"));
+      await stack.commit(chart("host", "path"));
+      expect(await stack.sync()).toMatchObject({ inSync: true, drift: [] });
+      expect(await liveFields()).toEqual(["host", "path"]);
+
+      await stack.commit(chart("host"));
+      const restarted = await openTestStack({ reuseFrom: stack });
+      expect(await restarted.sync()).toMatchObject({ inSync: true });
+      expect(await liveFields()).toEqual(installer === "the stack" ? ["host"] : ["host", "path"]);
+
+      await admin().apply(crd("auth", "host", "path"), { as: "other-team", force: true });
+      const again = await openTestStack({ reuseFrom: stack });
+      expect(JSON.stringify((await again.sync()).lints)).toContain("spec.auth");
+      expect(await liveFields()).toEqual(["auth", "host", "path"]);
+    },
+  );
+
+  test("two stacks share a CRD that two aliases render, and it outlives its first owner", async () => {
+    const { target, chart } = newRouteKind();
+    const { "crds/routes.yaml": crd, ...parent } = chart("host");
+    const files = {
+      ...parent,
+      "Chart.yaml": `${CHART}dependencies: [{ name: dns, alias: a, version: 1.0.0 }, { name: dns, alias: b, version: 1.0.0 }]`,
+      "charts/dns/Chart.yaml": CHART.replace("shop", "dns"),
+      "charts/dns/crds/routes.yaml": crd,
+      "charts/dns/templates/map.yaml": configMap("{{ .Chart.Name }}"),
+    };
+    const names = ["first", "second"].map((name) => `${name}-${randomBytes(4).toString("hex")}`);
+    const repositories = new Map<string, string>();
+    const agentStacks = { names, repositories, registry: new StackRegistry() };
+    const first = await openTestStack({ name: names[0], agentStacks, config: [PRUNES_CRDS] });
+    const { agentNamespace } = first;
+    const second = await openTestStack({ name: names[1], agentStacks, agentNamespace });
+    await Promise.all([first.commit(files), second.commit(files)]);
+    expect(await first.sync()).toMatchObject({ inSync: true, problems: [] });
+    const installed = resourceVersionOf(await admin().get(target));
+    expect(await second.sync()).toMatchObject({ inSync: true, lints: [], refusals: [] });
+    await runPasses(first, 2);
+    expect(resourceVersionOf(await admin().get(target))).toBe(installed);
+
+    await first.commit({ "charts/dns/crds/routes.yaml": "" });
+    expect(await first.sync()).toMatchObject({ inSync: true });
+    expect(await second.sync()).toMatchObject({ inSync: true, refusals: [] });
+    expect(labelOf(await admin().get(target), "lockstep.dev/stack")).toBe(second.name);
+  });
+
+  test.runIf(IS_SOAK)(
+    "turning helm.skipCrds on deletes no CRD, even if prune.allowKinds lists CRDs",
+    async () => {
+      const { chart, liveFields } = newRouteKind();
+      const stack = await openTestStack({ config: [PRUNES_CRDS] });
+      await stack.commit(chart("host"));
+      await stack.sync();
+      const config = [PRUNES_CRDS, "helm: { skipCrds: true }"];
+      const status = await (await openTestStack({ reuseFrom: stack, config })).sync();
+      expect(status).toMatchObject({ inSync: true, refusals: [], orphans: [{ action: "keep" }] });
+      expect(await liveFields()).toEqual(["host"]);
+    },
+  );
+});

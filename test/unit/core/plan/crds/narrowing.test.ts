@@ -1,0 +1,62 @@
+import { expect, test } from "vitest";
+import { findNarrowing } from "../../../../../src/core/plan/crds/narrowing.ts";
+import { yaml } from "../../../../support/plan/graph-builders.ts";
+
+function withField(schema: string) {
+  return yaml(
+    `spec: {versions: [{name: v1, schema: {openAPIV3Schema: {properties: {a: {${schema}}}}}}]}`,
+  );
+}
+
+const OPEN = "x-kubernetes-preserve-unknown-fields: true";
+
+test.each([
+  ["properties: {b: {}}", "", "the field a.b"],
+  ["items: {properties: {b: {}}}", "items: {}", "the field a[*].b"],
+  ["additionalProperties: {}", "additionalProperties: {maxLength: 1}", "the maxLength rule"],
+  ["enum: [x, z]", "enum: [x]", "the enum rule of the field a"],
+  ["", "enum: [x]", "the enum rule"],
+  ["required: [x]", "required: [x, z]", "the required rule"],
+  ["maximum: 2", "maximum: 1", "the maximum rule"],
+  ["", "minimum: 0", "the minimum rule"],
+  ["", "pattern: x", "the pattern rule"],
+  ["nullable: true", "nullable: false", "the nullable rule"],
+  [OPEN, "", "the x-kubernetes-preserve-unknown-fields rule"],
+  ["", "x-kubernetes-validations: [{rule: x}]", "the x-kubernetes-validations rule"],
+])("{%s} is narrowed by {%s}, and not the other way round", (wide, narrow, what) => {
+  expect(findNarrowing(withField(wide), withField(narrow))).toContain(what);
+  expect(findNarrowing(withField(narrow), withField(wide))).toBeUndefined();
+});
+
+test.each([
+  ["type: string", "type: integer"],
+  ["default: false", ""],
+  ["pattern: x", "pattern: z"],
+  ["x-kubernetes-list-type: set", "x-kubernetes-list-type: atomic"],
+  [OPEN, `${OPEN}, properties: {b: {type: string}}`],
+])("{%s} and {%s} narrow each other", (one, other) => {
+  expect(findNarrowing(withField(one), withField(other))).toBeDefined();
+  expect(findNarrowing(withField(other), withField(one))).toBeDefined();
+});
+
+test("descriptions, order and the empty values that the server drops do not count", () => {
+  const stored = withField("description: x, enum: [p, q]");
+  const written = withField("enum: [q, p], required: [], nullable: false, default: null");
+  expect([findNarrowing(stored, written), findNarrowing(written, stored)]).toEqual([
+    undefined,
+    undefined,
+  ]);
+});
+
+test.each([
+  ["versions: [{name: v1}, {name: v2}]", "versions: [{name: v1}]", "version v2"],
+  ["versions: [{name: v1, served: true}]", "versions: [{name: v1}]", "the flag served"],
+  ["versions: [{name: v1, storage: true}]", "versions: [{name: v1}]", "the flag storage"],
+  ["versions: [{name: v1, subresources: {status: {}}}]", "versions: [{name: v1}]", "subresources"],
+  ["versions: [{name: v1, selectableFields: [x]}]", "versions: [{name: v1}]", "selectable"],
+  ["names: {shortNames: [r]}", "", "spec.names.shortNames"],
+  ["scope: Cluster", "scope: Namespaced", "spec.scope"],
+  ["conversion: {webhook: {clientConfig: {service: {name: a}}}}", "", "spec.conversion"],
+])("the spec {%s} is narrowed by {%s}", (before, after, what) => {
+  expect(findNarrowing(yaml(`spec: {${before}}`), yaml(`spec: {${after}}`))).toContain(what);
+});
