@@ -1,7 +1,9 @@
 import type { SelectedFile } from "../core/manifests/files/selection.ts";
 import type { TreeEntry } from "../core/manifests/files/source-tree.ts";
+import type { LookupRequest } from "../core/manifests/render/lookup.ts";
 import type { Capabilities, RenderedFile } from "../core/manifests/render/rendered-file.ts";
 import type { HelmSettings } from "../core/manifests/render/settings.ts";
+import type { JsonObject } from "../core/model/object/json.ts";
 import type { SourcePort } from "./source-port.ts";
 
 /** Turns files of a commit into manifests. Methods throw `RenderError`, or `SourceError` for an outage. */
@@ -23,6 +25,26 @@ export interface RenderContext {
   readonly helm: HelmSettings;
   /** The cluster's version and APIs. `undefined` without a cluster. */
   readonly capabilities: () => Promise<Capabilities | undefined>;
+  /** Without a cluster: the APIs to assume besides Helm's built-in ones. */
+  readonly assumedApiVersions?: readonly string[] | undefined;
+}
+
+/** One revision of a stack's Helm release. */
+export interface Release {
+  /** `.Release.Revision`. Revision 1 is the install, and all others are upgrades. */
+  readonly revision: number;
+  /** If absent, `lookup` finds nothing. */
+  readonly lookups?: LookupPort | undefined;
+}
+
+/** Serves Helm's `lookup`. */
+export interface LookupPort {
+  /** Identifies the responses. Renders with the same id may share a cache entry. */
+  readonly id: string;
+  /** @throws {RenderError} for a denial. @throws {SourceError} for an outage. */
+  read(request: LookupRequest): Promise<readonly JsonObject[]>;
+  /** Whether an object belongs to the release itself. */
+  isOwn(object: JsonObject): boolean;
 }
 
 export interface RenderJob {
@@ -30,5 +52,8 @@ export interface RenderJob {
   readonly key: string;
   /** The paths that the job reads. A chart among them is part of this job and is not rendered on its own. */
   readonly reads?: ReadonlySet<string>;
-  run(): Promise<readonly RenderedFile[]>;
+  /** Set for a chart. It identifies the chart and its values, but nothing from the cluster. */
+  readonly chartKey?: string;
+  /** @param release For a chart. The default is an install in an empty cluster. */
+  run(release?: Release): Promise<readonly RenderedFile[]>;
 }

@@ -53,7 +53,7 @@ export interface Execution {
 
 interface ExecutorDependencies {
   readonly state: StateStore;
-  readonly source: Pick<SourceTracker, "inputs" | "isCurrent">;
+  readonly source: Pick<SourceTracker, "inputs" | "isCurrent" | "isRendering">;
   readonly cache: Pick<ClusterCache, "recordWrite" | "recordDelete">;
   readonly requests: SlowRequests;
 }
@@ -135,10 +135,15 @@ export class Executor {
     const { source, state } = this.#dependencies;
     if (isLeader()) await state.read();
     if (!isLeader() || !state.allowsWrites) return NOTHING_SENT;
+    // The revision that is being rendered may undo a pending change or prune, but not a revert.
+    const onlyReverts = source.isRendering;
     function mayWrite(): boolean {
-      return isLeader() && state.allowsWrites && source.isCurrent(plan.revision);
+      const isCurrent = onlyReverts ? source.isRendering : source.isCurrent(plan.revision);
+      return isLeader() && state.allowsWrites && isCurrent;
     }
-    const steps = plan.active.flatMap(({ step }) => step ?? []);
+    const steps = plan.active.flatMap((each) =>
+      onlyReverts && !isRevert(each) ? [] : (each.step ?? []),
+    );
     await source.inputs.record(steps.length > 0);
     const orphans = scopeOf(
       plan.orphans.map(({ ref }) => ref.id),
@@ -149,6 +154,7 @@ export class Executor {
         revision: plan.revision,
         scope: steps.length > 0 ? unionScopes(scope, orphans) : undefined,
         hooks: plan.hookState,
+        release: source.inputs.storedRelease?.revision.toString(),
       },
       mayWrite,
     );
@@ -162,7 +168,7 @@ export class Executor {
     const writeOutcomes = await executeSteps(steps, options);
     const acknowledgements = await acknowledgeRevertRequests(plan.active, writeOutcomes, options);
     const deleteOutcomes = await executeSteps(
-      plan.orphans.flatMap(({ step }) => step ?? []),
+      onlyReverts ? [] : plan.orphans.flatMap(({ step }) => step ?? []),
       options,
     );
     return { results: new Map([...writeOutcomes, ...deleteOutcomes]), acknowledgements };
@@ -218,6 +224,11 @@ export class Executor {
     }
     return outcome;
   }
+}
+
+/** Whether the object's step only undoes an edit or a deletion. */
+function isRevert({ step, drifts }: ObjectPlan): boolean {
+  return step?.why === "revert" || (step?.why === "create" && drifts.length > 0);
 }
 
 function hasSteps({ active, orphans }: Plan): boolean {

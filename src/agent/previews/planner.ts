@@ -32,6 +32,7 @@ import { selectSource } from "../source/render/files.ts";
 import { readInputKeys } from "../source/render/outputs.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
 import { StackRegistry } from "../stacks/registry.ts";
+import { PreviewRelease } from "./release.ts";
 
 /**
  * The maximum number of concurrent requests. It is low so that a preview does not slow the sync.
@@ -75,7 +76,8 @@ export class PreviewPlanner {
   readonly #options: CheckOutOptions;
   readonly #tip: string;
   readonly #activeState: DesiredState | undefined;
-  #activeRender: RenderResult | undefined;
+  readonly #release: PreviewRelease;
+  readonly #activeRenders = new Map<CheckOutOptions["release"], RenderResult | undefined>();
   #tipInputKey: string | undefined;
 
   constructor(stack: PreviewedStack, ports: PreviewPorts, source: SourcePort) {
@@ -87,12 +89,14 @@ export class PreviewPlanner {
     this.#ports = ports;
     this.#tip = stack.source.tip;
     this.#activeState = stack.source.desired;
+    this.#release = new PreviewRelease(stack.source.inputs.release, digest);
     this.#options = {
       ...buildCheckOutOptions(
         { ...setup, renderers: ports.openRenderers(setup.config) },
         { ...setup.ports, source, cache: openSourceCache() },
       ),
       capabilities,
+      release: this.#release.next,
       variables: withPlaceholders(variables, digest),
       digests: async () => ({ plain: digest, keyed: digest }),
     };
@@ -115,10 +119,41 @@ export class PreviewPlanner {
   async preview(merge: Merge): Promise<Preview> {
     const { config, ports } = this.#stack.setup;
     ports.log.info("rendering a pull request preview", { stack: config.name, commit: merge.head });
+    let renders = await this.#renderBoth(merge, this.#release.next);
+    const isInstall = this.#release.hasLookups && renders.some((each) => each?.ok === false);
+    if (isInstall) renders = await this.#renderBoth(merge, this.#release.install);
+    const preview = await this.#compare(merge, ...renders);
+    if (!this.#release.hasLookups) return preview;
+    const review = preview.review ?? {
+      ...reviewOf([]),
+      summary: "no change that a preview can show",
+    };
+    const note = `**Not shown:** the chart uses \`lookup\`, which finds nothing in a preview${isInstall ? ", and is rendered as a first install" : ""}. Run \`lockstep plan --ref <branch>\` for the real result.`;
+    return { ...preview, review: { ...review, notes: [...review.notes, note] } };
+  }
+
+  /** Renders the active revision, if there is one, and the merge. */
+  async #renderBoth(
+    merge: Merge,
+    release: CheckOutOptions["release"],
+  ): Promise<readonly [RenderResult | undefined, RenderResult]> {
     const { source, path } = this.#options;
-    this.#activeRender ??=
-      this.#activeState && (await this.#render(this.#activeState.revision, source));
-    const activeRender = this.#activeRender;
+    const activeRender =
+      this.#activeRenders.get(release) ??
+      (this.#activeState && (await this.#render(this.#activeState.revision, { source, release })));
+    this.#activeRenders.set(release, activeRender);
+    if (activeRender?.ok === false) return [activeRender, activeRender];
+    return [
+      activeRender,
+      await this.#render(merge.head, { source: merge.sourceAt(path), release }),
+    ];
+  }
+
+  async #compare(
+    merge: Merge,
+    activeRender: RenderResult | undefined,
+    mergedRender: RenderResult,
+  ): Promise<Preview> {
     if (activeRender?.ok === false) {
       const notes = [
         "**No preview:** this stack cannot be rendered without its secrets. Run `lockstep plan --ref <branch>`.",
@@ -128,7 +163,6 @@ export class PreviewPlanner {
         isTransient: activeRender.retryAtMs !== undefined,
       };
     }
-    const mergedRender = await this.#render(merge.head, merge.sourceAt(path));
     if (!mergedRender.ok) {
       return {
         review: reviewOf(mergedRender.problems),
@@ -170,12 +204,15 @@ export class PreviewPlanner {
     }
   }
 
-  async #render(commit: string, source: SourcePort): Promise<RenderResult> {
+  async #render(
+    commit: string,
+    options: Pick<CheckOutOptions, "source" | "release">,
+  ): Promise<RenderResult> {
     let placeholders: readonly string[] = [];
     try {
       const result = await checkOut(commit, {
         ...this.#options,
-        source,
+        ...options,
         onSecrets: (values) => {
           placeholders = values;
         },

@@ -36,6 +36,9 @@ import { StatusTracker } from "./status-tracker.ts";
  */
 const RETRY_MS = 5_000;
 
+/** The most plans in one pass. */
+const PLANS_MAX = 4;
+
 export interface PassOutcome {
   readonly status: StackStatus;
   readonly startedAtMs: number;
@@ -112,6 +115,7 @@ export class Reconciler {
     this.requests = new SlowRequests(setup, queue, this.watchdog);
     this.state = new StateStore(setup, () => this.cache.relist());
     this.source = new SourceTracker(setup, {
+      requests: this.requests,
       state: this.state,
       errors: this.errors,
       queue,
@@ -195,6 +199,7 @@ export class Reconciler {
   get hasFinished(): boolean {
     const { errors, source, status } = this;
     if (this.planning.hasSlowObjects || this.executor.slowKeys.length > 0) return false;
+    if (source.isRendering) return false;
     if (errors.get("cluster")?.code === "throttled") return false;
     if (errors.has("cluster") || errors.has("source")) return true;
     if (status.problems.length > 0 && source.desired === undefined) return true;
@@ -349,16 +354,9 @@ export class Reconciler {
     this.requests.throwInternalError();
     await this.restore();
     planning.history.mergeFights((await state.read()).content);
-    await source.activate();
-    const { active } = source;
-    if (active === undefined) return this.#passWithoutRevision(isLeader);
-
-    const planned = await planning.plan(active, {
-      mayWrite: isLeader() && state.allowsWrites,
-      isSinglePass: isSinglePass || isPreview,
-      slowWriteKeys: executor.slowKeys,
-    });
-    if (planned.plan.queries.length > 0) {
+    const planned = await this.#plan(isLeader, isSinglePass || isPreview);
+    if (planned === undefined) return this.#passWithoutRevision(isLeader);
+    if (!planned.isComplete) {
       errors.clear("cluster");
       this.#status.markUnknown({ reconciling: true });
       return {
@@ -398,6 +396,29 @@ export class Reconciler {
       requeueAtMs: this.#nextRequeueAtMs(plan.requeueAtMs, planned.snapshot.nowMs),
       waits: findWaits(plan, planned.snapshot, this.#dependencies.awaitedStacks),
     };
+  }
+
+  /**
+   * Activates a revision and plans it. What the plan finds in the cluster may call for another
+   * revision of the Helm release, which is then planned instead.
+   */
+  async #plan(
+    isLeader: () => boolean,
+    isSinglePass: boolean,
+  ): Promise<(PlannedPass & { readonly isComplete: boolean }) | undefined> {
+    const { executor, planning, source, state } = this;
+    for (let attempt = 1; ; attempt += 1) {
+      await source.activate();
+      if (source.active === undefined) return undefined;
+      const planned = await planning.plan(source.active, {
+        mayWrite: isLeader() && state.allowsWrites,
+        isSinglePass,
+        slowWriteKeys: executor.slowKeys,
+      });
+      if (planned.plan.queries.length > 0) return { ...planned, isComplete: false };
+      const isComplete = await source.confirmRelease(planned.snapshot);
+      if (isComplete || attempt === PLANS_MAX) return { ...planned, isComplete };
+    }
   }
 
   /**

@@ -155,7 +155,7 @@ export class StatusTracker {
       ...status,
       ...source.inputs.secrets.maskMessages({ refusals, lints }),
       objects: source.inputs.secrets.maskEach(objects),
-      ...((isFullyObserved || rollout === "incomplete") && { rollout }),
+      ...this.#progress(rollout, isFullyObserved),
       ...(promotion && { promotion }),
       inSync:
         status.inSync &&
@@ -164,6 +164,14 @@ export class StatusTracker {
         source.isCurrent(plan.revision),
     });
     return summary;
+  }
+
+  #progress(
+    rollout: ReturnType<typeof assessRollout>,
+    isFullyObserved: boolean,
+  ): Pick<StackStatus, "rollout" | "reconciling"> {
+    if (this.#parts.source.isRendering) return { reconciling: true };
+    return isFullyObserved || rollout === "incomplete" ? { rollout } : {};
   }
 }
 

@@ -16,7 +16,7 @@ interface Reader {
 }
 
 /**
- * Reads the manifests that were applied at a commit. The commit is rendered with the current
+ * Reads the manifests that were applied at a commit. The commit is rendered with the active
  * inputs, then with earlier ones, until each object has the wanted digest.
  * @param commit Untrusted, because it comes from an annotation.
  * @param wantedDigests By object; `undefined` accepts any digest.
@@ -42,7 +42,7 @@ export async function readEarlierManifests(
   try {
     await setup.ports.source.readTree(commit);
     isInGit = true;
-    await search(reader.inputs.current);
+    await search(reader.inputs.applied);
     const hasHistory =
       setup.config.substitute !== undefined ||
       [...wantedDigests.values()].some((digest) => digest !== undefined);

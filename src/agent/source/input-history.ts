@@ -6,17 +6,27 @@ import type { Digest } from "../../core/model/base/digest.ts";
 import { takeFitting } from "../../core/model/base/encoding.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
-import { labelOf } from "../../core/model/object/live-object.ts";
-import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
 import { withPreconditions } from "../../core/plan/desired/request-body.ts";
+import {
+  INPUTS_LABEL,
+  inputsSecretId,
+  isInputsSecret,
+} from "../../core/plan/inventory/inputs-secret.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
+import { releaseSchema, type StoredRelease } from "./release/release.ts";
 
 /** Everything besides the commit that a render depends on. */
 export interface Inputs {
   readonly helm: HelmSettings;
   readonly variables?: Variables | undefined;
   readonly capabilities?: Capabilities | undefined;
+  /**
+   * The revision of the stack's Helm release. `null` if none has been applied. Absent if the stack
+   * has no chart, or if the entry is from a version of Lockstep that rendered only installs.
+   */
+  readonly release?: StoredRelease | null | undefined;
 }
 
 const ENTRIES_MAX = 10;
@@ -24,7 +34,6 @@ const ENTRIES_MAX = 10;
 /** The maximum size of the history. It is stored in a Secret, which holds at most 1 MiB. */
 const BYTES_MAX = 900_000;
 
-const LABEL = "lockstep.dev/inputs-of";
 const HISTORY_KEY = "inputs.json";
 
 const historySchema = z.array(
@@ -41,17 +50,9 @@ const historySchema = z.array(
     capabilities: z
       .object({ kubeVersion: z.string(), apiVersions: z.array(z.string()) })
       .optional(),
+    release: releaseSchema.nullish(),
   }),
 );
-
-/** The id of the Secret that stores a stack's input history. */
-export function inputsSecretId(state: ObjectId): ObjectId {
-  return { ...state, kind: "Secret", name: `${state.name}-inputs` };
-}
-
-export function isInputsSecret(secret: JsonObject): boolean {
-  return labelOf(secret, LABEL) !== undefined;
-}
 
 export type InputsSetup = Pick<StackSetup, "config" | "stateId" | "earlierStateIds" | "ports">;
 
@@ -69,6 +70,11 @@ export class InputHistory {
 
   constructor(setup: InputsSetup) {
     this.#setup = setup;
+  }
+
+  /** Whether the last `read` found that the history can be stored. */
+  get isAccessible(): boolean {
+    return this.#accessError === undefined;
   }
 
   /** Reads the history. Without access to the Secret, it returns only what this process applied. */
@@ -140,7 +146,7 @@ export class InputHistory {
     const metadata = {
       name: ref.id.name,
       namespace: ref.id.namespace,
-      labels: { [LABEL]: config.name },
+      labels: { [INPUTS_LABEL]: config.name },
     };
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
     try {

@@ -9,6 +9,9 @@ import type { Parsed } from "../../core/model/base/problem.ts";
 import type { DesiredState } from "../../core/plan/model/snapshot.ts";
 import type { CheckOutOptions } from "./checkout.ts";
 import { InputHistory, type Inputs, type InputsSetup } from "./input-history.ts";
+import { LookupReader } from "./release/lookup-reader.ts";
+import { type ReleaseRevision, toStoredRelease } from "./release/release.ts";
+import { Revisions } from "./release/revisions.ts";
 import { VariableSources } from "./variable-sources.ts";
 
 /** The maximum number of secret values that stay masked. The oldest are forgotten first. */
@@ -17,11 +20,14 @@ const SECRETS_MAX = 20_000;
 /** The inputs of one checkout. */
 export type InputOptions = Pick<
   CheckOutOptions,
-  "helm" | "capabilities" | "variables" | "digests" | "onSecrets"
+  "helm" | "capabilities" | "variables" | "digests" | "onSecrets" | "release"
 >;
 
 interface ActiveInputs {
   readonly options: InputOptions;
+  readonly release: ReleaseRevision | undefined;
+  /** `options`, with the charts rendered at `release`. */
+  readonly pinnedOptions: InputOptions;
   /** Whether any manifest depends on the inputs. */
   readonly isUsed: boolean;
   /** The digest of a fixed text, which shows whether the key is still the same. */
@@ -32,6 +38,7 @@ interface ActiveInputs {
 
 /** Tracks what the desired state of a stack depends on besides the commit. Async methods throw `ClusterError`. */
 export class StackInputs {
+  readonly revisions: Revisions;
   readonly #setup: InputsSetup;
   readonly #sources: VariableSources;
   readonly #history: InputHistory;
@@ -40,6 +47,7 @@ export class StackInputs {
   #active: ActiveInputs | undefined;
   /** The cluster's version and APIs. `undefined` until a renderer needs them. */
   #capabilities: Capabilities | undefined;
+  #storedRelease: ReleaseRevision | undefined;
   #tip = "";
   #keyFingerprint: string | undefined;
   #secretStrings: ReadonlySet<string> = new Set();
@@ -49,12 +57,14 @@ export class StackInputs {
     manifests.flatMap(({ digest }) => digest ?? []),
   );
 
-  constructor(setup: InputsSetup, onChange: () => void, sharedSecrets?: StackSecrets) {
+  constructor(setup: InputsSetup, onChange?: () => void, sharedSecrets?: StackSecrets) {
     this.#sharedSecrets = sharedSecrets;
     this.#secretValues = new SecretValues([], sharedSecrets);
     this.#setup = setup;
     this.#sources = new VariableSources(setup.config, setup.ports.cluster, onChange);
     this.#history = new InputHistory(setup);
+    const reader = new LookupReader(setup.config, setup.ports.cluster);
+    this.revisions = new Revisions(setup.config, reader);
     this.#current = this.#optionsOf({ helm: setup.config.helm });
   }
 
@@ -64,7 +74,21 @@ export class StackInputs {
 
   /** The inputs that the active revision was rendered with. */
   get applied(): InputOptions {
-    return this.#active?.options ?? this.#current;
+    return this.#active?.pinnedOptions ?? this.#current;
+  }
+
+  /** The Helm release of the active revision. */
+  get release(): ReleaseRevision | undefined {
+    return this.#active?.release;
+  }
+
+  /** The same release, once it is stored. */
+  get storedRelease(): ReleaseRevision | undefined {
+    return this.#storedRelease;
+  }
+
+  get isHistoryAccessible(): boolean {
+    return this.#history.isAccessible;
   }
 
   /** Whether the active revision was rendered with the current inputs. */
@@ -109,6 +133,14 @@ export class StackInputs {
     return (await this.#history.read()).map((inputs) => this.#optionsOf(inputs));
   }
 
+  /** The inputs that the stack was last applied with. */
+  async readNewest(): Promise<
+    (Pick<Inputs, "release"> & { readonly options: InputOptions }) | undefined
+  > {
+    const [newest] = await this.#history.read();
+    return newest && { release: newest.release, options: this.#optionsOf(newest) };
+  }
+
   /** The inputs of the last good revision, for use while the tip cannot be rendered. */
   async readLastGood(): Promise<InputOptions> {
     if (this.#active !== undefined) return this.#active.options;
@@ -120,13 +152,16 @@ export class StackInputs {
     return (hasInputs ? (await this.readHistory())[0] : undefined) ?? this.#current;
   }
 
-  activate({ manifests }: DesiredState, options: InputOptions): void {
+  activate({ manifests }: DesiredState, options: InputOptions, release?: ReleaseRevision): void {
     const digests = this.#digestsOf(manifests);
     const keyFingerprint = digests.some((digest) => isSensitive(digest))
       ? this.#keyFingerprint
       : undefined;
+    this.#storedRelease = undefined;
     this.#active = {
       options,
+      release,
+      pinnedOptions: release === undefined ? options : { ...options, release: async () => release },
       isUsed: digests.length > 0,
       keyFingerprint,
       recordedLevel: "nothing",
@@ -136,6 +171,7 @@ export class StackInputs {
   /** Forgets the active inputs, because another process may have applied different ones. */
   deactivate(): void {
     this.#active = undefined;
+    this.#storedRelease = undefined;
   }
 
   /** Stores the active inputs before a pass writes. A change of the cluster's APIs that changes no object is not stored. */
@@ -150,8 +186,10 @@ export class StackInputs {
     const [newest] = await this.#history.read();
     const usedCapabilities =
       this.#capabilities === undefined ? newest?.capabilities : await capabilities();
+    const release = this.#releaseToStore(active.release, newest, hasWrites);
     try {
       await this.#history.add({
+        release,
         helm,
         variables: valueOf(variables),
         capabilities: hasWrites ? usedCapabilities : (newest?.capabilities ?? usedCapabilities),
@@ -168,6 +206,30 @@ export class StackInputs {
       });
     }
     active.recordedLevel = requiredLevel;
+    this.#markStored(active.release, release);
+  }
+
+  #markStored(release: ReleaseRevision | undefined, stored: Inputs["release"]): void {
+    if (release === undefined || !isSameRelease(stored, release)) return;
+    this.#storedRelease = release;
+    this.revisions.reset(release);
+  }
+
+  /**
+   * A revision is stored once it counts as applied: with its first write, or at once if it follows
+   * another in a stack that may write. An install by an earlier version of Lockstep is never stored.
+   */
+  #releaseToStore(
+    release: ReleaseRevision | undefined,
+    newest: Inputs | undefined,
+    hasWrites: boolean,
+  ): Inputs["release"] {
+    if (release === undefined) return undefined;
+    const stored = newest?.release;
+    if (isSameRelease(stored, release)) return stored;
+    if (release.lookups === undefined) return stored;
+    const isObserved = ["observe", "off"].includes(this.#setup.config.mode);
+    return hasWrites || (stored && !isObserved) ? toStoredRelease(release) : (stored ?? null);
   }
 
   close(): void {
@@ -196,10 +258,11 @@ export class StackInputs {
     );
   }
 
-  #optionsOf({ helm, variables, capabilities }: Inputs): InputOptions {
+  #optionsOf({ helm, variables, capabilities, release }: Inputs): InputOptions {
     let cachedCapabilities = capabilities;
     return {
       helm,
+      ...(release && { release: async () => this.revisions.restore(release) }),
       variables: { ok: true, value: variables },
       capabilities: async () => {
         cachedCapabilities ??= this.#capabilities ?? (await this.#readCapabilities(false));
@@ -251,6 +314,11 @@ export class StackInputs {
 
 function valueOf(variables: Parsed<Variables | undefined> | undefined): Variables | undefined {
   return variables?.ok === true ? variables.value : undefined;
+}
+
+function isSameRelease(stored: Inputs["release"], release: ReleaseRevision): boolean {
+  const fields = ["revision", "key", "outputDigest"] as const;
+  return fields.every((field) => stored?.[field] === release[field]);
 }
 
 function isSame(a: unknown, b: unknown): boolean {

@@ -2,16 +2,17 @@ import type { SourceConfig } from "../../core/config/agent-config.ts";
 import { followsBranch } from "../../core/config/git/ref.ts";
 import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
+import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import { confirmsPrune } from "../../core/plan/inventory/state-config-map.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
+import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { StateStore } from "../state/store.ts";
@@ -24,9 +25,17 @@ import {
 } from "./checkout.ts";
 import { type EarlierManifests, readEarlierManifests } from "./earlier-manifests.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
+import { ReleaseRenderer, type Rendered } from "./release-renderer.ts";
 import { openSourceCache } from "./render/source-cache.ts";
 
+/**
+ * How long the first render may take before the last good revision is rendered beside it. It is
+ * longer than for later renders, so that a large stack is not rendered twice at each start.
+ */
+const FIRST_RENDER_MS = 10_000;
+
 interface Parts {
+  readonly requests: Pick<SlowRequests, "run" | "isEnabled">;
   readonly state: Pick<StateStore, "read">;
   readonly errors: StackErrors;
   readonly queue: WorkQueue;
@@ -47,6 +56,15 @@ interface RejectedTip {
   readonly retryAtMs: number | undefined;
 }
 
+/** A checkout of the tip that has not been activated yet. */
+interface TipRender {
+  readonly commit: string;
+  readonly inputs: InputOptions;
+  readonly rendered: Promise<Rendered>;
+  readonly epoch: number;
+  readonly isSettled: boolean;
+}
+
 /** Tracks the tip of a stack's source and the active revision, which is the last one without errors. */
 export class SourceTracker {
   readonly inputs: StackInputs;
@@ -61,6 +79,11 @@ export class SourceTracker {
       return new PrivateValues(manifests, secrets, Object.values(values ?? {}));
     },
   );
+  readonly #renderer: ReleaseRenderer;
+  /** The checkout that passes no longer wait for, because it is slow. */
+  #tipRender: TipRender | undefined;
+  /** Whether the tip must be checked out again, because a looked-up object may have changed. */
+  #areLookupsDue = false;
   #tip = "";
   #fetchedAtMs: number | undefined;
   #active: ActiveRevision | undefined;
@@ -86,6 +109,12 @@ export class SourceTracker {
     this.#setup = setup;
     this.#parts = parts;
     this.inputs = new StackInputs(setup, () => parts.queue.requestPass(), parts.secrets);
+    this.#renderer = new ReleaseRenderer(setup, {
+      inputs: this.inputs,
+      readState: async () => (await parts.state.read()).content,
+      checkOut: async (commit, inputs) => parts.checkOut(commit, this.#optionsOf(inputs)),
+      readManifests: async (commit, inputs) => parts.readManifests(commit, this.#optionsOf(inputs)),
+    });
   }
 
   /** The newest fetched commit. Empty until the first successful fetch. */
@@ -119,9 +148,14 @@ export class SourceTracker {
     return this.#rejectedTip?.retryAtMs;
   }
 
+  /** Whether the tip is being rendered in the background. Meanwhile only drift is reverted. */
+  get isRendering(): boolean {
+    return this.#tipRender !== undefined;
+  }
+
   /** Whether a revision may still be applied. A newer tip supersedes it, unless that tip is invalid or unreadable. */
   isCurrent(revision: string): boolean {
-    if (this.desired?.revision !== revision) return false;
+    if (this.desired?.revision !== revision || this.isRendering) return false;
     return (
       ["", revision, this.#rejectedTip?.commit].includes(this.#tip) ||
       this.#parts.errors.has("source")
@@ -137,9 +171,8 @@ export class SourceTracker {
     this.#tip = "";
     this.#lastComparedRevision = "";
     this.#hasCaughtUpWithCluster = false;
-    this.#active = undefined;
-    this.#rejectedTip = undefined;
-    this.inputs.deactivate();
+    this.#deactivate();
+    this.#renderer.reset();
     this.fetchTrigger.fire();
   }
 
@@ -148,6 +181,10 @@ export class SourceTracker {
    */
   async fetch(): Promise<boolean> {
     const epoch = this.#epoch;
+    if (this.#renderer.readsForeignObjects) {
+      this.#areLookupsDue = true;
+      this.#parts.queue.requestPass();
+    }
     try {
       const tip = await this.#setup.ports.source.findTip();
       return epoch === this.#epoch && this.observeTip(tip);
@@ -182,6 +219,40 @@ export class SourceTracker {
   async activate(): Promise<void> {
     this.#activation = this.#activation.catch(() => undefined).then(async () => this.#activate());
     await this.#activation;
+  }
+
+  /**
+   * Checks the Helm release of the active revision against the cluster.
+   *
+   * @returns false if the snapshot's revision must not be applied, and another must be activated.
+   */
+  async confirmRelease(snapshot: Snapshot): Promise<boolean> {
+    const { release, storedRelease } = this.inputs;
+    const active = this.#active;
+    if (release === undefined || active === undefined) return true;
+    if (snapshot.desired !== active.desired) return false;
+    const verdict = this.#renderer.review(release, storedRelease, snapshot);
+    if (verdict === "wrong") {
+      this.#deactivate();
+      return false;
+    }
+    if (verdict === "missing" && this.#rejectedTip !== undefined) {
+      this.#rejectedTip = undefined;
+      return false;
+    }
+    const inputs = await this.inputs.readLastGood();
+    const edited = await this.#renderer
+      .followEdits(release, inputs, snapshot)
+      .catch((error: unknown) => {
+        if (!(error instanceof SourceError)) throw error;
+        throw new ClusterError("unreachable", error.message);
+      });
+    if (edited?.result.ok !== true) return true;
+    if (this.#active === active) {
+      this.#active = { ...active, ...edited.result.value };
+      this.inputs.activate(edited.result.value.desired, inputs, edited.release);
+    }
+    return false;
   }
 
   /**
@@ -291,16 +362,36 @@ export class SourceTracker {
     if (await this.#isUnknownKindServed()) {
       const lastGoodInputs = await inputs.readLastGood();
       if (this.desired !== undefined) {
-        await this.#tryActivate(this.desired.revision, lastGoodInputs);
+        await this.#tryActivateApplied(this.desired.revision, lastGoodInputs);
       }
     }
-    if (this.#tip === this.desired?.revision && inputs.areActive) {
+    if (this.#isTipActive()) {
       // The branch may have been reset from a rejected commit.
       this.#rejectedTip = undefined;
+      this.#tipRender = undefined;
       return;
     }
-    if (this.#tip !== "") await this.#tryActivate(this.#tip, inputs.current);
+    if (this.#tip !== "") await this.#tryActivateTip(this.#tip, inputs.current);
     if (this.#active === undefined) await this.#tryActivateRecorded();
+    if (this.#active === undefined && this.#tipRender !== undefined) {
+      // There is no drift to revert meanwhile.
+      await this.#finishTipRender(this.#tipRender);
+    }
+  }
+
+  /** Whether the active revision is the tip with the current inputs, and need not be checked again. */
+  #isTipActive(): boolean {
+    const doubtfulCommits = [
+      this.#rejectedTip?.commit,
+      this.#unreadableTip,
+      this.#tipRender?.commit,
+    ];
+    return (
+      this.#tip === this.desired?.revision &&
+      this.inputs.areActive &&
+      !this.#areLookupsDue &&
+      !doubtfulCommits.includes(this.#tip)
+    );
   }
 
   async #tryActivateRecorded(): Promise<void> {
@@ -309,37 +400,87 @@ export class SourceTracker {
     if (revision === "") return;
     const lastGoodInputs = await this.inputs.readLastGood();
     const wasTried = revision === this.#tip && lastGoodInputs === this.inputs.current;
-    if (!wasTried && epoch === this.#epoch) await this.#tryActivate(revision, lastGoodInputs);
+    if (!wasTried && epoch === this.#epoch) {
+      await this.#tryActivateApplied(revision, lastGoodInputs);
+    }
   }
 
-  /**
-   * Checks out a commit, and activates it if it is valid. Validation errors are reported for the
-   * tip only.
-   */
-  async #tryActivate(commit: string, inputs: InputOptions): Promise<void> {
+  /** Checks out the tip. If that is slow, it continues in the background, for a later call. */
+  async #tryActivateTip(commit: string, inputs: InputOptions): Promise<void> {
+    const { requests } = this.#parts;
+    const previous = this.#tipRender;
+    if (previous?.commit === commit && previous.inputs === inputs) {
+      if (previous.isSettled || !requests.isEnabled) await this.#finishTipRender(previous);
+      return;
+    }
+    this.#tipRender = undefined;
+    const isRetryDue = this.#setup.ports.clock.now() >= (this.retryAtMs ?? Infinity);
+    if (this.isTipRejected && !isRetryDue && !this.#areLookupsDue) return;
+    this.#areLookupsDue = false;
+    const rendered = this.#renderer.checkOutTip(commit, inputs);
+    const render = { commit, inputs, rendered, epoch: this.#epoch, isSettled: false };
+    await requests.run({
+      keys: [],
+      waitMs: this.#active === undefined ? FIRST_RENDER_MS : undefined,
+      async send() {
+        await Promise.allSettled([rendered]);
+        render.isSettled = true;
+      },
+    });
+    if (render.isSettled) await this.#finishTipRender(render);
+    else if (render.epoch === this.#epoch) this.#tipRender = render;
+  }
+
+  async #finishTipRender({ commit, inputs, rendered, epoch }: TipRender): Promise<void> {
+    try {
+      if (epoch === this.#epoch) await this.#tryActivate(commit, inputs, rendered, true);
+    } catch (error) {
+      // A failed read of the cluster leaves the lookups unchecked.
+      this.#areLookupsDue = true;
+      throw error;
+    } finally {
+      this.#tipRender = undefined;
+    }
+  }
+
+  async #tryActivateApplied(commit: string, inputs: InputOptions): Promise<void> {
+    await this.#tryActivate(commit, inputs, this.#renderer.checkOutApplied(commit, inputs), false);
+  }
+
+  /** Activates a checkout if it is valid. Validation errors are reported for the tip only. */
+  async #tryActivate(
+    commit: string,
+    inputs: InputOptions,
+    rendered: Promise<Rendered>,
+    isTip: boolean,
+  ): Promise<void> {
     const { config, ports } = this.#setup;
-    const isTip = commit === this.#tip && inputs === this.inputs.current;
-    if (isTip && this.isTipRejected && ports.clock.now() < (this.retryAtMs ?? Infinity)) return;
     const epoch = this.#epoch;
     try {
-      const result = await this.#parts.checkOut(commit, this.#optionsOf(inputs));
+      const { result, release } = await rendered;
       const message = result.ok ? (await ports.source.readCommit(commit)).message : "";
       if (epoch !== this.#epoch) return;
       if (result.ok) {
         this.#active = { ...result.value, confirmsPrune: confirmsPrune(message, config.name) };
-        this.inputs.activate(result.value.desired, inputs);
+        this.inputs.activate(result.value.desired, inputs, release);
       }
-      if (isTip) {
-        this.#rejectedTip = result.ok
-          ? undefined
-          : { commit, problems: result.problems, retryAtMs: result.retryAtMs };
-      }
+      if (!isTip) return;
+      this.#rejectedTip = result.ok
+        ? undefined
+        : { commit, problems: result.problems, retryAtMs: result.retryAtMs };
       if (commit === this.#unreadableTip) this.#clearError();
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       if (isTip) this.#unreadableTip = commit;
       this.#parts.errors.set("source", error);
     }
+  }
+
+  #deactivate(): void {
+    this.#active = undefined;
+    this.#rejectedTip = undefined;
+    this.#tipRender = undefined;
+    this.inputs.deactivate();
   }
 
   #optionsOf(inputs: InputOptions): CheckOutOptions {

@@ -3,12 +3,24 @@ import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
+import { EMPTY_STORED_STATE, readStoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import type { ScopedCluster } from "../runtime/access/scoped-cluster.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { buildCheckOutOptions, type Checkout, checkOut } from "../source/checkout.ts";
+import {
+  buildCheckOutOptions,
+  type CheckOutOptions,
+  type CheckOutResult,
+  type Checkout,
+  checkOut,
+  readManifests,
+} from "../source/checkout.ts";
+import { StackInputs } from "../source/inputs.ts";
+import { ReleaseRenderer } from "../source/release-renderer.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
 import { VariableSources } from "../source/variable-sources.ts";
+import { readStateObject } from "../state/store.ts";
 import type { SecretCollector } from "./secrets.ts";
 
 /** The checkout of a stack that is in the configuration but does not run in this process. */
@@ -19,6 +31,7 @@ export class StackCheckout {
   readonly #secrets: SecretCollector;
   readonly #cache = openSourceCache();
   #checkout: Checkout | undefined;
+  #inputs: StackInputs | undefined;
   #lastWarning = "";
 
   constructor(setup: StackSetup, stack: StackConfig, secrets: SecretCollector) {
@@ -67,7 +80,7 @@ export class StackCheckout {
       { source, cache: this.#cache, cluster, clock },
     );
     let values: readonly string[] = [];
-    const result = await checkOut(tip, {
+    const result = await this.#checkOut(tip, cluster, {
       ...options,
       variables,
       onSecrets: (secretValues) => {
@@ -82,6 +95,28 @@ export class StackCheckout {
     }
     this.#lastWarning = "";
     return result.value;
+  }
+
+  /** Renders the charts at the revision that the stack's leader would choose. */
+  async #checkOut(
+    tip: string,
+    cluster: ScopedCluster,
+    options: CheckOutOptions,
+  ): Promise<CheckOutResult> {
+    if (this.#setup.isUnmerged === true) return checkOut(tip, options);
+    const ports = { ...this.#setup.ports, cluster };
+    const setup = { ...this.#setup.idsOf(this.#stack), config: this.#stack, ports };
+    this.#inputs ??= new StackInputs(setup);
+    const renderer = new ReleaseRenderer(setup, {
+      inputs: this.#inputs,
+      async readState() {
+        const live = await readStateObject(ports.agentCluster, setup.stateId);
+        return live === undefined ? EMPTY_STORED_STATE : readStoredState(live);
+      },
+      checkOut: async (commit, inputs) => checkOut(commit, { ...options, ...inputs }),
+      readManifests: async (commit, inputs) => readManifests(commit, { ...options, ...inputs }),
+    });
+    return (await renderer.checkOutTip(tip, options)).result;
   }
 
   #warn(code: string, message: string): void {

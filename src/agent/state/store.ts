@@ -34,11 +34,12 @@ import { CONFLICTS_MAX, liveOrThrow } from "../runtime/errors.ts";
 import { hasCaughtUp, isNewer, memberLabelSelector } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
-/** What `writeAhead` stores: the revision, the inventory (`scope`) and the hook outcomes. */
+/** What `writeAhead` stores: the revisions, the inventory (`scope`) and the hook outcomes. */
 interface WriteAhead {
   readonly revision: string;
   readonly scope: ApplySetScope | undefined;
   readonly hooks?: string | undefined;
+  readonly release?: string | undefined;
 }
 
 /** Reads, caches and writes a stack's state ConfigMap. Async methods throw `ClusterError`. */
@@ -133,17 +134,21 @@ export class StateStore {
    * Before a plan's steps, stores what must survive a crash:
    * - the inventory, so that no object escapes pruning;
    * - hook outcomes, because their objects may be deleted;
-   * - the revision, so that no later leader starts from an older one.
+   * - the revision, so that no later leader starts from an older one;
+   * - the revision of the Helm release, for the same reason.
    * @returns false if a write was needed but not allowed.
    */
   async writeAhead(
-    { revision, scope, hooks }: WriteAhead,
+    { revision, scope, hooks, release }: WriteAhead,
     mayWrite: () => boolean,
   ): Promise<boolean> {
     const { content } = await this.read();
     const isCovered =
       scope === undefined || (isWithinScope(scope, content.scope) && content.revision === revision);
-    if (isCovered && (hooks ?? content.hooks) === content.hooks) return true;
+    const isStored =
+      (hooks ?? content.hooks) === content.hooks &&
+      (release ?? content.release) === content.release;
+    if (isCovered && isStored) return true;
     let isAllowed = false;
     await this.write((newest) => {
       isAllowed = mayWrite();
@@ -151,6 +156,7 @@ export class StateStore {
       return {
         ...withRevision(newest, revision),
         hooks: hooks ?? newest.hooks,
+        release: release ?? newest.release,
         scope: unionScopes(newest.scope, scope ?? newest.scope),
       };
     });

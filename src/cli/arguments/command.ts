@@ -152,4 +152,6 @@ type SpecificOptions =
        * is needed.
        */
       readonly isConfigOptional: boolean;
+      /** The APIs that charts see besides Helm's built-in ones. */
+      readonly apiVersions: readonly string[];
     };

@@ -206,7 +206,13 @@ function addControlCommands(program: Program): void {
   program
     .command("validate")
     .description("check the configuration and the manifests; needs no cluster")
-    .argument("[path]", "a manifest file or folder to check instead of the stacks' sources");
+    .argument("[path]", "a manifest file or folder to check instead of the stacks' sources")
+    .option(
+      "--api-versions <list>",
+      "APIs that charts may assume, such as monitoring.coreos.com/v1/ServiceMonitor; comma-separated or repeated",
+      (list: string, earlier: string | undefined) =>
+        earlier === undefined ? list : `${earlier},${list}`,
+    );
   program
     .command("suspend")
     .description("suspend a stack: keep watching it, but apply no changes")

@@ -115,7 +115,7 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         format: values["output"] === "mermaid" ? "mermaid" : options.output,
       };
     case "validate":
-      return { ...options, name, ...pathOf(command, options) };
+      return { ...options, name, ...pathOf(command, options), apiVersions: apiVersionsOf(values) };
     case "wait":
       return {
         ...options,
@@ -161,6 +161,12 @@ function pathOf(
   const [path] = command.args;
   const hasConfig = hasConfigOption(command);
   return { path, isConfigOptional: path !== undefined && !hasConfig && stack === undefined };
+}
+
+/** The value of `--api-versions`. A kind implies its API version, as in a cluster. */
+function apiVersionsOf(values: OptionValues): readonly string[] {
+  const names = stringOption(values, "apiVersions")?.match(/[^\s,]+/g) ?? [];
+  return [...new Set(names.flatMap((name) => [name.replace(/\/[A-Z]\w*$/, ""), name]))];
 }
 
 function optionsOf(values: OptionValues): CommandOptions {

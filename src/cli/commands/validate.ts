@@ -35,7 +35,10 @@ export async function validateManifests(
       return [{ ...stack, source }, opened?.source];
     }),
   );
-  const checkouts = await checkOutAll([...localSources.keys()], config, context, localSources);
+  const checkouts = await checkOutAll([...localSources.keys()], config, context, {
+    localSources,
+    apiVersions: command.apiVersions,
+  });
   const manifestWarnings = checkouts.flatMap((each, index) => {
     if (!each.ok) return [];
     const { warnings: stackWarnings, desired } = each.value;

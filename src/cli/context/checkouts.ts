@@ -1,3 +1,5 @@
+import { checkOutAllRevisions } from "../../agent/operations/install/charts.ts";
+import { ScopedCluster } from "../../agent/runtime/access/scoped-cluster.ts";
 import {
   type CheckOutOptions,
   type CheckOutResult,
@@ -16,6 +18,13 @@ import { compileTemplates } from "../../core/rollout/restart/rules.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { CommandContext } from "./command-context.ts";
 
+interface OfflineOptions {
+  /** Folders to read instead of the stacks' sources. */
+  readonly localSources?: ReadonlyMap<StackConfig, SourcePort | undefined>;
+  /** The APIs that charts see besides Helm's built-in ones. */
+  readonly apiVersions?: readonly string[];
+}
+
 /**
  * Checks out each stack's tip without a cluster. The scope of a kind is inferred from the
  * manifests.
@@ -24,7 +33,7 @@ export async function checkOutAll(
   stacks: readonly StackConfig[],
   config: AgentConfig,
   context: CommandContext,
-  localSources?: ReadonlyMap<StackConfig, SourcePort | undefined>,
+  { localSources, apiVersions }: OfflineOptions = {},
 ): Promise<readonly CheckOutResult[]> {
   return Promise.all(
     stacks.map(async (stack) => {
@@ -35,61 +44,79 @@ export async function checkOutAll(
           { stack: stack.name },
         );
       }
-      return checkOutTip(stack, config, context, {
-        source: localSources?.get(stack) ?? context.openSource(config, stack),
+      const source = localSources?.get(stack) ?? context.openSource(config, stack);
+      const options = optionsOf(stack, config, context, {
+        source,
         variables: { ok: true, value: variables },
         capabilities: async () => undefined,
+        assumedApiVersions: apiVersions,
         findScopes: async () => () => undefined,
       });
+      return withTip(source, async (tip) => checkOut(tip, options));
     }),
   );
 }
 
-/** Renders a stack with the variables and APIs of the cluster. @throws {AgentError} */
+/** Renders a stack with the variables, APIs and objects of the cluster. @throws {AgentError} */
 export async function checkOutForCluster(
   stack: StackConfig,
   config: AgentConfig,
   context: CommandContext,
-): Promise<CheckOutResult> {
+): ReturnType<typeof checkOutAllRevisions> {
   const inspector = await context.inspect(config);
   const resources = await inspector.listResources();
   const scopes = new Map(
     resources.map((each) => [kindKey(each), each.isNamespaced ? "namespaced" : "cluster"] as const),
   );
-  return checkOutTip(stack, config, context, {
+  const options = optionsOf(stack, config, context, {
     variables: await new VariableSources(stack, inspector.clusterAs(stack.serviceAccount)).read(),
     source: context.openSource(config, stack),
     capabilities: async () => inspector.cluster.readCapabilities(false),
     findScopes: async () => (kind) => scopes.get(kindKey(kind)),
   });
+  const cluster = new ScopedCluster(inspector.cluster, new AccessPolicy(config, stack), []);
+  return withTip(options.source, async (tip) =>
+    checkOutAllRevisions(stack, cluster, async (release) => checkOut(tip, { ...options, release })),
+  );
 }
 
-async function checkOutTip(
+/** Runs `use` with the source's tip, and closes the source. */
+async function withTip<Result>(
+  source: SourcePort,
+  use: (tip: string) => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await use(await source.findTip());
+  } finally {
+    await source.close();
+  }
+}
+
+function optionsOf(
   stack: StackConfig,
   config: AgentConfig,
   context: CommandContext,
-  inputs: Pick<CheckOutOptions, "source" | "variables" | "capabilities" | "findScopes">,
-): Promise<CheckOutResult> {
-  try {
-    return await checkOut(await inputs.source.findTip(), {
-      ...inputs,
-      cache: openSourceCache(),
-      renderers: context.openRenderers(config, stack),
-      helm: stack.helm,
-      now: context.now,
-      path: stack.source.path,
-      conventions: stack.source.conventions,
-      reportsPath: stack.reports.path,
-      defaultNamespace: stack.namespace,
-      associations: stack.associations,
-      versionPaths: compileHealth(stack.health).versionPaths,
-      templates: compileTemplates(stack.secrets),
-      policy: new AccessPolicy(config, stack),
-      ownObjects: new Set(),
-    });
-  } finally {
-    await inputs.source.close();
-  }
+  inputs: Pick<
+    CheckOutOptions,
+    "source" | "variables" | "capabilities" | "assumedApiVersions" | "findScopes"
+  >,
+): CheckOutOptions {
+  return {
+    ...inputs,
+    cache: openSourceCache(),
+    renderers: context.openRenderers(config, stack),
+    helm: stack.helm,
+    now: context.now,
+    path: stack.source.path,
+    conventions: stack.source.conventions,
+    reportsPath: stack.reports.path,
+    defaultNamespace: stack.namespace,
+    associations: stack.associations,
+    versionPaths: compileHealth(stack.health).versionPaths,
+    templates: compileTemplates(stack.secrets),
+    policy: new AccessPolicy(config, stack),
+    ownObjects: new Set(),
+  };
 }
 
 /** The mode that the annotation, the kind or the stack gives to a manifest. */

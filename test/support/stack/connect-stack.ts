@@ -149,7 +149,10 @@ export function connectStack(settings: ConnectStackOptions): {
     settings.registry,
     {
       async checkOut(commit, options) {
-        const result = await checkOut(commit, options);
+        const release =
+          options.release &&
+          settings.installation?.grantReads(config, stackConfig, options.release);
+        const result = await checkOut(commit, { ...options, release: release ?? options.release });
         if (result.ok) {
           await settings.installation?.install(config.agent, stackConfig, result.value.desired);
         }

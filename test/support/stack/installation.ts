@@ -1,7 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { sha256Base64Url } from "../../../src/adapters/digest/digests.ts";
 import { connectKubernetes } from "../../../src/adapters/kubernetes/connection.ts";
+import type { ChartReads } from "../../../src/agent/operations/install/charts.ts";
 import { findOrphans } from "../../../src/agent/operations/install/orphans.ts";
 import {
   permissionsOf,
@@ -16,8 +18,10 @@ import {
   RBAC_GROUP,
   rulesByNamespace,
 } from "../../../src/core/config/install/rbac.ts";
+import type { LookupRequest } from "../../../src/core/manifests/render/lookup.ts";
 import { type JsonObject, textAt, valueAt } from "../../../src/core/model/object/json.ts";
 import type { ClusterInspector } from "../../../src/ports/inspector.ts";
+import type { Release } from "../../../src/ports/renderer.ts";
 import { KubeError } from "../cluster/kube-client.ts";
 import { admin, realCluster, type TestUser } from "../cluster/real-cluster.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
@@ -66,6 +70,8 @@ export class Installation {
   readonly #stacks = new Map<string, StackConfig>();
   /** The newest commit of each stack, by name. */
   readonly #contents = new Map<string, StackContent>();
+  /** What the charts of each stack have read, by name. */
+  readonly #chartReads = new Map<string, ChartReads>();
   #granted: ReadonlySet<string> = new Set();
   #queue = Promise.resolve();
 
@@ -85,6 +91,36 @@ export class Installation {
     });
     this.#queue = task.catch(() => undefined);
     await task;
+  }
+
+  /** Wraps the choice of a Helm release, so that each of its reads is granted before it is sent. */
+  grantReads(
+    { agent }: AgentConfig,
+    stack: StackConfig,
+    chooseRelease: (chartsKey: string) => Promise<Release>,
+  ): (chartsKey: string) => Promise<Release> {
+    const grant = async (reads: ChartReads) => {
+      const before = this.#chartReads.get(stack.name);
+      if (isDeepStrictEqual(before, reads)) return;
+      this.#chartReads.set(stack.name, { ...before, ...reads });
+      this.#stacks.delete(JSON.stringify(stack));
+      await this.install(agent, stack);
+    };
+    return async (chartsKey) => {
+      const { namespace } = stack;
+      const secrets = await admin().list({ apiVersion: "v1", kind: "Secret", namespace });
+      await grant({
+        lookups: this.#chartReads.get(stack.name)?.lookups ?? [],
+        hasHelmRecords: secrets.some((each) => each["type"] === "helm.sh/release.v1"),
+      });
+      const { revision, lookups } = await chooseRelease(chartsKey);
+      if (lookups === undefined) return { revision };
+      const read = async (request: LookupRequest) => {
+        await grant({ lookups: [...(this.#chartReads.get(stack.name)?.lookups ?? []), request] });
+        return lookups.read(request);
+      };
+      return { revision, lookups: { id: lookups.id, read, isOwn: (each) => lookups.isOwn(each) } };
+    };
   }
 
   async #install(
@@ -107,7 +143,11 @@ export class Installation {
     const resources = await findResources(contents, inspector, { log: SILENT_LOG });
     this.#stacks.set(key, stack);
     const permissions = [...this.#stacks.values()].flatMap((each) => {
-      const latest = { ...(this.#contents.get(each.name) ?? EMPTY_CONTENT), stack: each };
+      const latest = {
+        ...(this.#contents.get(each.name) ?? EMPTY_CONTENT),
+        ...this.#chartReads.get(each.name),
+        stack: each,
+      };
       return permissionsOf(latest, agent, resources, contents).agent;
     });
     await this.#grant(permissions);

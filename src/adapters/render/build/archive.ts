@@ -5,6 +5,26 @@ import { RenderError } from "../../../core/manifests/render/error.ts";
 /** Helm's own limit for an unpacked chart. */
 const UNPACKED_MIB_MAX = 100;
 
+const DEPENDENCY_ARCHIVE = /\/charts\/[^/]+\.tgz$/;
+
+/** How deep archives are unpacked inside other archives. */
+const NESTING_MAX = 8;
+
+/** The files with each archive in a `charts/` folder replaced by its content. */
+export function unpackCharts(
+  files: ReadonlyMap<string, Buffer>,
+  depth = 0,
+): ReadonlyMap<string, Buffer> {
+  const entries = [...files].flatMap(([path, bytes]): readonly (readonly [string, Buffer])[] => {
+    if (!DEPENDENCY_ARCHIVE.test(path) || depth === NESTING_MAX) return [[path, bytes]];
+    const content = [...unpackChart(bytes, path)].map(
+      ([name, part]) => [`${path}/${name}`, part] as const,
+    );
+    return [...unpackCharts(new Map(content), depth + 1)];
+  });
+  return new Map(entries);
+}
+
 /** The regular files of a chart archive, by their path below its top folder. */
 export function unpackChart(archive: Buffer, where: string): ReadonlyMap<string, Buffer> {
   const files = new Map<string, Buffer>();

@@ -10,10 +10,11 @@ import {
   type Program,
   type ProgramResult,
   runProgram,
+  type Variables,
 } from "../process/program.ts";
 import { withScratchFolder } from "../process/scratch.ts";
 import type { Sops } from "../sops/sops.ts";
-import { unpackChart } from "./archive.ts";
+import { unpackCharts } from "./archive.ts";
 import { type BuildInputs, type Files, REPOSITORY_FOLDER } from "./inputs.ts";
 import { rejectRenderedPointers } from "./lfs.ts";
 
@@ -36,6 +37,33 @@ interface Build {
   readonly hasTemplates: boolean;
   /** The file and line that an error message of the program names. */
   readonly locate?: (message: string) => string | undefined;
+  /**
+   * Connects the program to a cluster, if its templates need one.
+   *
+   * @param hidesSecrets Whether to serve placeholders instead of the data of Secrets.
+   */
+  readonly connect?: (files: Files, hidesSecrets: boolean) => Promise<Connection | undefined>;
+}
+
+/** A program's access to a cluster, for the duration of one build. */
+export interface Connection {
+  readonly args: readonly string[];
+  readonly env: Variables;
+  /** The values of the Secrets that the program has read. */
+  readonly secrets: ReadonlySet<string>;
+  /** Whether it has read a Secret that is not part of its own output. */
+  readonly hasForeignSecrets: boolean;
+  /** The first error in serving the program. It explains a failure better than the program does. */
+  readonly error: Error | undefined;
+  close(): Promise<void>;
+}
+
+/** A build with its files loaded. */
+interface LoadedBuild extends Build {
+  /** The files as they are stored. */
+  readonly files: Files;
+  readonly decrypted: Files;
+  readonly connection?: Connection | undefined;
 }
 
 /** Runs a program on a copy of its inputs, without the agent's environment. */
@@ -55,17 +83,15 @@ export class Builder {
 
   async build(build: Build): Promise<RenderedFile> {
     return this.#queue(async () => {
-      const { files, decrypted, secrets, lfsPointers } = await build.inputs.load(this.#sops);
-      const hasDecryptedInputs = decrypted.size > 0;
-      const results = await this.#runAll(build, files, decrypted);
+      const { lfsPointers, ...loaded } = await build.inputs.load(this.#sops);
+      const { results, connection } = await this.#runConnected({ ...build, ...loaded }, false);
+      if (connection?.error !== undefined) throw connection.error;
+      const secrecy = describeSecrets(loaded, connection);
       const texts: string[] = [];
       for (const result of results) {
         if (!result.ok) {
-          throw await this.#buildError(
-            build,
-            result.stderr,
-            hasDecryptedInputs ? files : undefined,
-          );
+          const isShown = !secrecy || (await this.#failsAlike(build, loaded.files, result.stderr));
+          throw buildError(build, result.stderr, isShown);
         }
         texts.push(result.output.toString());
       }
@@ -75,41 +101,40 @@ export class Builder {
         path: build.where,
         text,
         isBuilt: true,
-        hasExternalInputs: hasDecryptedInputs || build.hasTemplates,
+        hasExternalInputs: secrecy !== undefined || build.hasTemplates,
         ...(secondText === text ? {} : { secondText }),
-        ...(hasDecryptedInputs ? { secrets } : {}),
+        ...secrecy,
       };
     });
   }
 
   /**
-   * The error for a failed build. With decrypted inputs, the program's message is shown only if the
-   * encrypted inputs produce the same one, because it may quote a secret in a form that masking
-   * misses: truncated, escaped or encoded.
+   * Whether the build fails with the same message without its secrets. If not, the message may quote
+   * a secret in a form that masking misses: truncated, escaped or encoded.
    */
-  async #buildError(
-    build: Build,
-    message: string,
-    encrypted: Files | undefined,
-  ): Promise<RenderError> {
-    const name = basename(build.program);
-    let shownMessage = message.slice(-MESSAGE_LENGTH_MAX);
-    if (encrypted !== undefined) {
-      const [result] = await this.#runAll({ ...build, hasTemplates: false }, encrypted, new Map());
-      if (result?.ok !== false || result.stderr !== message) {
-        shownMessage = "the message is hidden because it may contain decrypted values";
-      }
-    }
-    return new RenderError({
-      where: build.locate?.(message) ?? build.where,
-      what: `${name} failed: ${shownMessage}`,
-      expected: `files that "${name} ${build.args[0]}" accepts`,
-    });
+  async #failsAlike(build: Build, files: Files, message: string): Promise<boolean> {
+    const withoutSecrets = { ...build, hasTemplates: false, files, decrypted: new Map() };
+    const [result] = (await this.#runConnected(withoutSecrets, true)).results;
+    return result?.ok === false && result.stderr === message;
   }
 
-  async #runAll(build: Build, stored: Files, decrypted: Files): Promise<readonly ProgramResult[]> {
+  async #runConnected(
+    build: LoadedBuild,
+    hidesSecrets: boolean,
+  ): Promise<Pick<LoadedBuild, "connection"> & { readonly results: readonly ProgramResult[] }> {
+    const files = new Map([...build.files, ...build.decrypted]);
+    const connection = await build.connect?.(files, hidesSecrets);
+    try {
+      return { results: await this.#runAll({ ...build, connection }), connection };
+    } finally {
+      await connection?.close();
+    }
+  }
+
+  async #runAll(build: LoadedBuild): Promise<readonly ProgramResult[]> {
+    const { decrypted } = build;
     const { secretScratchParents, scratchParents } = this.#host;
-    const files = new Map([...stored, ...decrypted]);
+    const files = new Map([...build.files, ...decrypted]);
     return withScratchFolder(
       decrypted.size > 0 ? secretScratchParents : scratchParents,
       async (folder) => {
@@ -131,7 +156,7 @@ export class Builder {
    * timestamps are detected as generated values.
    */
   async #runAgain(
-    build: Build,
+    build: LoadedBuild,
     folder: string,
     files: Files,
     firstRun: Promise<ProgramResult>,
@@ -149,7 +174,8 @@ export class Builder {
     return shiftedResult.ok ? shiftedResult : this.#run(build, folder, "UTC");
   }
 
-  async #run({ program, args, where }: Build, cwd: string, zone: string): Promise<ProgramResult> {
+  async #run(build: LoadedBuild, cwd: string, zone: string): Promise<ProgramResult> {
+    const { program, args, where, connection } = build;
     const home = join(cwd, "home");
     const env = {
       PATH: home,
@@ -158,10 +184,11 @@ export class Builder {
       TZ: zone,
       HTTP_PROXY: UNREACHABLE_PROXY,
       HTTPS_PROXY: UNREACHABLE_PROXY,
+      ...connection?.env,
     };
     const result = await runProgram({
       path: program,
-      args,
+      args: [...args, ...(connection?.args ?? [])],
       cwd,
       env,
       where,
@@ -169,6 +196,28 @@ export class Builder {
     });
     return result.ok ? result : { ok: false, stderr: normalizeStderr(result.stderr, cwd) };
   }
+}
+
+/** The secrets that went into a build, or `undefined` if nothing was decrypted or looked up. */
+function describeSecrets(
+  loaded: { readonly decrypted: Files; readonly secrets: readonly string[] },
+  connection: Connection | undefined,
+): Pick<RenderedFile, "secrets" | "areSecretsGenerated"> | undefined {
+  const secrets = [...loaded.secrets, ...(connection?.secrets ?? [])];
+  if (loaded.decrypted.size > 0 || connection?.hasForeignSecrets === true) return { secrets };
+  return secrets.length === 0 ? undefined : { secrets, areSecretsGenerated: true };
+}
+
+function buildError(build: Build, message: string, isShown: boolean): RenderError {
+  const name = basename(build.program);
+  const shownMessage = isShown
+    ? message.slice(-MESSAGE_LENGTH_MAX)
+    : "the message is hidden because it may contain decrypted values or the data of a Secret";
+  return new RenderError({
+    where: build.locate?.(message) ?? build.where,
+    what: `${name} failed: ${shownMessage}`,
+    expected: `files that "${name} ${build.args[0]}" accepts`,
+  });
 }
 
 /**
@@ -196,10 +245,7 @@ const ZONE_OFFSET_SECONDS = 400 * 86_400 + 3_661;
 
 /** How a chart's templates read the time. `local` times follow the time zone; `absolute` ones do not. */
 function findClockUse(files: Files): "none" | "local" | "absolute" {
-  const templatesCallingNow = [...files]
-    .flatMap(([path, bytes]) =>
-      /\/charts\/[^/]+\.tgz$/.test(path) ? [...unpackChart(bytes, path).values()] : [bytes],
-    )
+  const templatesCallingNow = [...unpackCharts(files).values()]
     .filter((bytes) => bytes.includes("now") && bytes.includes("{{"))
     .map(String)
     .filter((text) => CALLS_NOW.test(text));

@@ -11,10 +11,13 @@ const ASSUMED_MINOR = 34;
  * The capabilities to use without a cluster: the version nearest to `ASSUMED_MINOR` that the
  * chart's `kubeVersion` allows.
  */
-export function assumeCapabilities(constraint = ""): Capabilities {
+export function assumeCapabilities(
+  apiVersions: readonly string[] = [],
+  constraint = "",
+): Capabilities {
   const allowedVersion = Array.from({ length: 100 }, (_, minor) => minor)
     .toSorted((a, b) => Math.abs(a - ASSUMED_MINOR) - Math.abs(b - ASSUMED_MINOR))
     .flatMap((minor) => [`v1.${minor}.0`, `v1.${minor}.99`])
     .find((version) => isInRange(version, constraint) ?? true);
-  return { kubeVersion: allowedVersion ?? `v1.${ASSUMED_MINOR}.0`, apiVersions: [] };
+  return { kubeVersion: allowedVersion ?? `v1.${ASSUMED_MINOR}.0`, apiVersions };
 }

@@ -53,7 +53,8 @@ async function prepare(where: string, context: RenderContext, tools: Tools): Pro
 }
 
 async function helmOptions(context: RenderContext): Promise<readonly string[]> {
-  const { kubeVersion, apiVersions } = (await context.capabilities()) ?? assumeCapabilities();
+  const { kubeVersion, apiVersions } =
+    (await context.capabilities()) ?? assumeCapabilities(context.assumedApiVersions);
   return [
     "--enable-helm",
     `--helm-kube-version=${kubeVersion}`,

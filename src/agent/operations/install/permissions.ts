@@ -3,6 +3,7 @@ import type { AgentConfig, StackConfig } from "../../../core/config/agent-config
 import { type Permission, RBAC_GROUP } from "../../../core/config/install/rbac.ts";
 import { autoscalerKindsOf } from "../../../core/drift/unmanaged/autoscalers.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
+import { lookupId } from "../../../core/manifests/render/lookup.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { Mode } from "../../../core/model/base/mode.ts";
@@ -17,6 +18,7 @@ import {
   parseKind,
 } from "../../../core/model/object/object-id.ts";
 import type { ResourceNames } from "../../../core/model/object/resource-names.ts";
+import { inputsSecretId } from "../../../core/plan/inventory/inputs-secret.ts";
 import { stateConfigMapId } from "../../../core/plan/inventory/state-config-map.ts";
 import { chooseMode, modeInManifest } from "../../../core/plan/model/mode.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
@@ -39,13 +41,13 @@ import {
 } from "../../../core/rollout/restart/rules.ts";
 import { findConfigSources, findOperatorSources } from "../../../core/rollout/restart/sources.ts";
 import { kindKeyOf } from "../../runtime/selections.ts";
-import { inputsSecretId } from "../../source/input-history.ts";
+import type { ChartReads } from "./charts.ts";
 import type { StackOrphans } from "./orphans.ts";
 
 type Kind = Pick<ObjectId, "group" | "kind">;
 
 /** The inputs from which a stack's permissions are computed. */
-export interface StackContent extends StackOrphans {
+export interface StackContent extends StackOrphans, ChartReads {
   readonly stack: StackConfig;
   readonly desired: Pick<DesiredState, "manifests" | "graph">;
 }
@@ -111,6 +113,7 @@ export function permissionsOf(
     ...downgradeAccess(content),
     ...tenantDependentAccess(content, otherStacks),
     ...policyParameterAccess(content),
+    ...chartAccess(content),
   ];
   if (stack.serviceAccount === undefined) {
     return { agent: toPermissions([...own, ...objectRules], resources), tenant: [] };
@@ -145,13 +148,14 @@ function toPermissions(
 }
 
 function stateAccess(
-  { stack, desired }: StackContent,
+  { stack, desired, lookups }: StackContent,
   namespace: string,
   hasRestarts: boolean,
 ): readonly AccessRule[] {
   const state = stateConfigMapId(stack.name, namespace);
   const hasInputs =
     stack.substitute !== undefined ||
+    lookups !== undefined ||
     desired.manifests.some(({ rendering }) => rendering !== undefined);
   const accessRules: AccessRule[] = [
     { ...state, verbs: [...READ, ...APPLY] },
@@ -394,6 +398,15 @@ function dependencyAccess({ stack, desired }: StackContent): readonly AccessRule
       name,
       verbs: READ,
     })),
+  ];
+}
+
+/** Access to what the charts look up, and to Helm's records of a release that is taken over. */
+function chartAccess({ stack, lookups = [], hasHelmRecords }: StackContent): readonly AccessRule[] {
+  const records = { ...SECRET, namespace: stack.namespace, verbs: ["list"], isOptional: true };
+  return [
+    ...lookups.map(lookupId).map((id) => ({ ...id, verbs: [id.name === "" ? "list" : "get"] })),
+    ...(hasHelmRecords === true ? [records] : []),
   ];
 }
 

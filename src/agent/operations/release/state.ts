@@ -2,6 +2,7 @@ import { ClusterError } from "../../../core/model/base/errors.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../../core/model/object/object-id.ts";
+import { inputsSecretId, isInputsSecret } from "../../../core/plan/inventory/inputs-secret.ts";
 import {
   isForeignApplySet,
   isStateConfigMapOf,
@@ -13,7 +14,6 @@ import type { ReleasedObject } from "../../../core/report/documents/release-docu
 import type { LeasePort } from "../../../ports/lease-port.ts";
 import { liveOrThrow, retryConflicts } from "../../runtime/errors.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
-import { inputsSecretId, isInputsSecret } from "../../source/input-history.ts";
 import { failedRelease } from "./object.ts";
 
 /** A stack that is released in whole or in part. It may already have left the configuration. */

@@ -33,8 +33,8 @@ const NAMES_MAX = 500;
  * stack's own namespaces instead.
  */
 export class ScopedCluster implements ClusterPort {
+  readonly policy: AccessPolicy;
   readonly #cluster: ClusterPort;
-  readonly #policy: AccessPolicy;
   /** Namespaces that may hold members although neither Git nor the inventory names them. */
   readonly #likelyNamespaces: readonly string[];
   #recordedNamespaces: readonly string[] = [];
@@ -50,7 +50,7 @@ export class ScopedCluster implements ClusterPort {
 
   constructor(cluster: ClusterPort, policy: AccessPolicy, likelyNamespaces: readonly string[]) {
     this.#cluster = cluster;
-    this.#policy = policy;
+    this.policy = policy;
     this.#likelyNamespaces = [...likelyNamespaces, ...policy.namespaces];
   }
 
@@ -106,7 +106,7 @@ export class ScopedCluster implements ClusterPort {
     const partialWatches = [...this.#watches].filter(
       (watch) => watch instanceof FallbackWatch && watch.isPartial,
     );
-    if (partialWatches.length === 0 || this.#policy.namespaces.length > 0) return [];
+    if (partialWatches.length === 0 || this.policy.namespaces.length > 0) return [];
     const kinds = [...new Set(partialWatches.map(({ selection }) => selection.kind))]
       .toSorted()
       .join(", ");
@@ -236,16 +236,16 @@ export class ScopedCluster implements ClusterPort {
       // Look up the kind's real scope before checking the policy: the server ignores the namespace
       // of a cluster-scoped object.
       const servedKind =
-        this.#policy.namespaces.length === 0
+        this.policy.namespaces.length === 0
           ? undefined
           : await this.findKind({ group: id.group, kind: id.kind });
-      if (this.#policy.namespaces.length > 0 && servedKind === undefined) {
+      if (this.policy.namespaces.length > 0 && servedKind === undefined) {
         throw new ClusterError(
           "unknown-kind",
           `${objectKey(id)}: the cluster does not serve ${id.kind}`,
         );
       }
-      const reason = this.#policy.denyWrite(
+      const reason = this.policy.denyWrite(
         servedKind?.isNamespaced === false ? { ...id, namespace: "" } : id,
       );
       if (reason !== undefined) throw new ClusterError("forbidden", describeDenial(id, reason));
@@ -258,9 +258,9 @@ export class ScopedCluster implements ClusterPort {
     const lacksNamespace =
       id.namespace === "" &&
       id.name !== "" &&
-      this.#policy.namespaces.length > 0 &&
+      this.policy.namespaces.length > 0 &&
       this.#isNamespaced.get(kindKey(id)) === true;
-    const reason = lacksNamespace ? "it names no namespace" : this.#policy.denyRead(id);
+    const reason = lacksNamespace ? "it names no namespace" : this.policy.denyRead(id);
     return reason === undefined ? undefined : describeDenial(id, reason);
   }
 
@@ -286,7 +286,7 @@ export class ScopedCluster implements ClusterPort {
 
   #mayListAll(selection: Selection): boolean {
     return (
-      this.#policy.namespaces.length === 0 ||
+      this.policy.namespaces.length === 0 ||
       this.#isClusterScoped(kindKey(idOfSelection(selection)))
     );
   }
@@ -319,7 +319,7 @@ export class ScopedCluster implements ClusterPort {
   #namespaces(extraNamespaces: readonly string[] = []): readonly string[] {
     return [
       ...new Set([...this.#knownNamespaces(), ...this.#likelyNamespaces, ...extraNamespaces]),
-    ].filter((each) => each !== "" && this.#policy.allowsNamespace(each));
+    ].filter((each) => each !== "" && this.policy.allowsNamespace(each));
   }
 
   #rescope(): void {

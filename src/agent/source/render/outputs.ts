@@ -6,7 +6,7 @@ import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { once } from "../../../core/model/base/memoize.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
-import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
+import type { Release, RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import type { SourceCache } from "./source-cache.ts";
 
@@ -15,12 +15,19 @@ const CONCURRENCY = 32;
 /** Git errors that concern one file, not the repository. */
 const FILE_ERROR_CODES: ReadonlySet<string> = new Set(["too-large", "unsupported"]);
 
-export interface RenderOptions extends Pick<RenderContext, "helm" | "capabilities"> {
+export interface RenderOptions
+  extends Pick<RenderContext, "helm" | "capabilities" | "assumedApiVersions"> {
   readonly source: Pick<SourcePort, "readRepositoryTree" | "readBytes">;
   readonly cache: SourceCache;
   readonly renderers: readonly Renderer[];
   readonly defaultNamespace: string;
   readonly now: () => number;
+  /**
+   * Chooses the revision of the Helm release. It is called only if the stack has charts.
+   *
+   * @param chartsKey Identifies the charts and their values.
+   */
+  readonly release?: ((chartsKey: string) => Promise<Release>) | undefined;
 }
 
 export interface Outputs {
@@ -48,6 +55,7 @@ async function prepareJobs(
     namespace: options.defaultNamespace,
     entries: once(async () => source.readRepositoryTree(commit)),
     capabilities: once(options.capabilities),
+    assumedApiVersions: options.assumedApiVersions,
   };
   return mapAll(selectedFiles, async (file) => ({
     path: file.path,
@@ -78,9 +86,12 @@ export async function renderFiles(
   options: RenderOptions,
 ): Promise<Outputs> {
   const { cache } = options;
-  const preparedJobs = await prepareJobs(commit, selectedFiles, options);
-  const results = await mapAll(withoutNestedBuilds(preparedJobs), async ({ path, job }) =>
-    job instanceof RenderError ? job : catchRenderError(path, runCached(path, job, options)),
+  const jobs = withoutNestedBuilds(await prepareJobs(commit, selectedFiles, options));
+  const release = once(async () => chooseRelease(jobs, options));
+  const results = await mapAll(jobs, async ({ path, job }) =>
+    job instanceof RenderError
+      ? job
+      : catchRenderError(path, runCached(path, job, release, options)),
   );
   const errors = results.filter((each) => each instanceof RenderError);
   return {
@@ -112,13 +123,24 @@ function withoutNestedBuilds(preparedJobs: readonly PreparedJob[]): readonly Pre
   return preparedJobs.filter(({ path }) => !nestedPaths.has(path));
 }
 
+async function chooseRelease(
+  jobs: readonly PreparedJob[],
+  { release }: RenderOptions,
+): Promise<Release | undefined> {
+  const chartsKey = jobs.flatMap(({ job }) => ("chartKey" in job ? [job.chartKey] : [])).join();
+  return release?.(chartsKey);
+}
+
 async function runCached(
   path: string,
   job: RenderJob,
+  getRelease: () => Promise<Release | undefined>,
   { cache, now }: RenderOptions,
 ): Promise<readonly RenderedFile[]> {
-  return cache.renders.get(path, job.key, async () =>
-    cache.failures.attempt(job.key, now, async () => job.run()),
+  const release = job.chartKey === undefined ? undefined : await getRelease();
+  const key = release ? `${job.key} ${release.revision} ${release.lookups?.id}` : job.key;
+  return cache.renders.get(path, key, async () =>
+    cache.failures.attempt(key, now, async () => job.run(release)),
   );
 }
 

@@ -36,10 +36,10 @@ export async function readStackContent(
   const { cluster } = await context.inspect(config);
   const checkout = await checkOutForCluster(stack, config, context);
   if (!checkout.ok) return checkout;
-  const { desired } = checkout.value;
+  const { desired, ...chartReads } = checkout.value;
   const options = { agent: config.agent, cluster, sha256: context.sha256 };
   const found = await findOrphans(stack, desired, options);
-  return { ok: true, value: { stack, desired, ...found } };
+  return { ok: true, value: { stack, desired, ...chartReads, ...found } };
 }
 
 /** The cluster's resources, and those that the stacks define or use. @throws {ClusterError} */

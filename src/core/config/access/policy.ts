@@ -63,6 +63,30 @@ export class AccessPolicy {
     return this.#denyNamespaceOrName(id);
   }
 
+  /**
+   * Checks a chart's `lookup`. It can copy what it reads into the stack's objects, so it has the
+   * limits of a write, and never reads the agent's Secrets. An empty name stands for a list.
+   */
+  denyLookup(id: ObjectId, isNamespaced: boolean): string | undefined {
+    const spansNamespaces = isNamespaced
+      ? id.namespace === ""
+      : kindKey(id) === "Namespace" && id.name === "";
+    if (spansNamespaces && this.namespaces.length > 0) {
+      return "it reads all namespaces, and the stack has allow.namespaces";
+    }
+    return this.#isAgentSecret(id) ? "the Secret belongs to the agent" : this.denyWrite(id);
+  }
+
+  #isAgentSecret(id: ObjectId): boolean {
+    const { namespace } = this.#config.agent;
+    if (kindKey(id) !== "Secret" || id.namespace !== namespace) return false;
+    return this.#stack.namespace !== namespace || this.#hasAgentPrefix(id.name);
+  }
+
+  #hasAgentPrefix(name: string): boolean {
+    return ["lockstep", this.#config.agent.name].some((each) => `${name}-`.startsWith(`${each}-`));
+  }
+
   readonly checkManifests: (manifests: readonly Manifest[]) => readonly Problem[] = memoizeScan(
     (manifests) =>
       manifests.flatMap(({ id, location }) => {
@@ -91,9 +115,7 @@ export class AccessPolicy {
   #isReserved(id: ObjectId): boolean {
     const { agent, stacks } = this.#config;
     if (id.namespace !== agent.namespace) return false;
-    if (isTenant(this.#stack)) {
-      return ["lockstep", agent.name].some((name) => `${id.name}-`.startsWith(`${name}-`));
-    }
+    if (isTenant(this.#stack)) return this.#hasAgentPrefix(id.name);
     // A stack's inputs Secret has the name of its state ConfigMap and Lease, plus `-inputs`.
     const suffix = id.kind === "Secret" ? "-inputs" : "";
     return (

@@ -43,7 +43,7 @@ export function withRenderingInfo(
       secrets !== undefined &&
       (file.isEncrypted === true ||
         kindKey(manifest.id) === "Secret" ||
-        values.occursIn(manifest.body));
+        values.occursIn(manifest.body, file.areSecretsGenerated !== true));
     const isSensitive = holdsSecret || manifest.rendering?.isSensitive === true;
     return {
       ...stable,

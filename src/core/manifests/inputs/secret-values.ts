@@ -61,12 +61,12 @@ export class SecretValues {
   }
 
   /** Whether a value holds a secret: as it is, in base64, or possibly as a checksum. */
-  occursIn(value: Json): boolean {
-    if (isJsonList(value)) return value.some((item) => this.occursIn(item));
-    if (isJsonObject(value)) return this.occursIn(Object.values(value));
+  occursIn(value: Json, countsChecksums = true): boolean {
+    if (isJsonList(value)) return value.some((item) => this.occursIn(item, countsChecksums));
+    if (isJsonObject(value)) return this.occursIn(Object.values(value), countsChecksums);
     const text = String(value);
     return (
-      CHECKSUM.test(text) ||
+      (countsChecksums && CHECKSUM.test(text)) ||
       this.#containsSecret(text) ||
       this.#containsSecret(decodeBytes(text) ?? "")
     );

@@ -15,8 +15,10 @@ export interface RenderedFile extends SourceFile {
   readonly isInRelease?: boolean;
   /** Whether it comes from the `crds/` folder of a chart. */
   readonly isChartCrd?: boolean;
-  /** The decrypted values that went into the render. Absent when nothing was decrypted. */
+  /** The decrypted and looked-up secret values that went into the render, if there are any. */
   readonly secrets?: readonly string[];
+  /** Whether the chart generated all of `secrets` itself, so that a checksum reveals nothing. */
+  readonly areSecretsGenerated?: boolean;
 }
 
 /** The cluster's capabilities, as a chart sees them. */

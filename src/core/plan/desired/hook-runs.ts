@@ -125,7 +125,7 @@ function findOperation(
  * Whether a live object shows that the stack was installed before. Namespaces, CRDs and volumes do
  * not, because they outlive an uninstall. Nor do objects that are applied before the install hooks.
  */
-function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
+export function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
   const object = findLive(key, snapshot);
   if (object === undefined) return false;
   if (isProtectedKind(idOf(object)) || hookEventsOf(object).length > 0) return false;

@@ -34,6 +34,8 @@ export interface StoredState {
   readonly restarts: string;
   /** The latest run of each hook (`renderHookState`); empty if the stack has no hooks. */
   readonly hooks: string;
+  /** The revision of the stack's Helm release, in case its inputs are lost; empty without one. */
+  readonly release: string;
   /** Digests of the objects that need no dry run after the agent restarts (`Receipts`). */
   readonly receipts: string;
 }
@@ -56,6 +58,7 @@ export const EMPTY_STORED_STATE: StoredState = {
   queue: "",
   restarts: "",
   hooks: "",
+  release: "",
   receipts: "",
 };
 
@@ -106,6 +109,7 @@ export function renderStateConfigMap(
       ...(state.fights === "" ? {} : { fights: state.fights }),
       ...(state.offers === "" ? {} : { offers: state.offers }),
       ...(state.hooks === "" ? {} : { hooks: state.hooks }),
+      ...(state.release === "" ? {} : { release: state.release }),
       ...(state.queue === "" ? {} : { queue: state.queue }),
       ...(state.restarts === "" ? {} : { restarts: state.restarts }),
     }),
@@ -144,6 +148,7 @@ export function readStoredState(live: JsonObject): StoredState {
     offers: text("offers"),
     receipts: text("receipts"),
     hooks: text("hooks"),
+    release: text("release"),
     queue: text("queue"),
     restarts: text("restarts"),
   };
@@ -287,7 +292,15 @@ export function withRevision(
   return { revision, confirmedPrune: hasEnded ? "" : state.confirmedPrune };
 }
 
-const TEXT_FIELDS = ["fights", "restarts", "offers", "queue", "hooks", "receipts"] as const;
+const TEXT_FIELDS = [
+  "fights",
+  "restarts",
+  "offers",
+  "queue",
+  "hooks",
+  "release",
+  "receipts",
+] as const;
 
 export function isSameStoredState(a: StoredState, b: StoredState): boolean {
   return (

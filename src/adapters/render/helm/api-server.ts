@@ -1,0 +1,162 @@
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { devNull } from "node:os";
+import { dataEntriesOf, isSecret } from "../../../core/manifests/render/lookup.ts";
+import type { Capabilities } from "../../../core/manifests/render/rendered-file.ts";
+import { groupBy } from "../../../core/model/base/group-by.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
+import { groupOf, versionOf } from "../../../core/model/object/object-id.ts";
+import type { LookupPort } from "../../../ports/renderer.ts";
+import type { Connection } from "../build/builder.ts";
+
+/** How much of a Secret's value is used to recognize it in the output. */
+const SECRET_LENGTH_MAX = 8 * 1024;
+
+const PLACEHOLDER = Buffer.from("placeholder").toString("base64");
+
+/** Matches a request's path: the API version, then optionally a namespace, resource and name. */
+const API_PATH =
+  /^\/(?:api\/(v1)|apis\/([^/]+\/[^/]+))(?:(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?)?$/;
+
+interface Options {
+  readonly capabilities: Capabilities;
+  readonly lookups: LookupPort;
+  /** Whether a value is written in the chart or its values files, and so is no secret. */
+  readonly isInChart: (value: string) => boolean;
+  readonly hidesSecrets: boolean;
+}
+
+/**
+ * A read-only Kubernetes API on loopback, from which Helm gets its capabilities and the results of
+ * `lookup`. Helm never receives the agent's credentials, and reads only what `lookups` returns.
+ */
+export class HelmApiServer implements Connection {
+  readonly args = ["--dry-run=server"];
+  readonly secrets = new Set<string>();
+  hasForeignSecrets = false;
+  env: Connection["env"] = {};
+  error: Error | undefined;
+  readonly #options: Options;
+  readonly #kindsByVersion: ReadonlyMap<string, readonly string[]>;
+  /** Keeps out other local processes. Helm sends no token over plain HTTP, so it is in the path. */
+  readonly #prefix = `/${randomUUID()}`;
+  readonly #server = createServer(({ method, url = "" }, response) => {
+    const [path = ""] = url.split("?");
+    const isAllowed = method === "GET" && path.startsWith(`${this.#prefix}/`);
+    function send(status: number, body?: JsonObject): void {
+      response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
+    }
+    if (!isAllowed) return send(403);
+    this.#respond(path.slice(this.#prefix.length)).then(
+      (body) => send(body === undefined ? 404 : 200, body),
+      (error: Error) => {
+        this.error ??= error;
+        send(403);
+      },
+    );
+  });
+
+  static async start(options: Options): Promise<HelmApiServer> {
+    const api = new HelmApiServer(options);
+    await once(api.#server.listen(0, "127.0.0.1"), "listening");
+    const address = api.#server.address();
+    const port = typeof address === "object" ? address?.port : undefined;
+    api.env = {
+      HELM_KUBEAPISERVER: `http://127.0.0.1:${port}${api.#prefix}`,
+      // Helm sends one discovery request for each API version, and would throttle them.
+      HELM_BURST_LIMIT: "10000",
+      HELM_QPS: "10000",
+      // With this driver Helm reads no release records, and does not compare its output with the
+      // cluster. See `loadReleasesInMemory` in Helm's source.
+      HELM_DRIVER: "memory",
+      HELM_MEMORY_DRIVER_DATA: devNull,
+    };
+    return api;
+  }
+
+  private constructor(options: Options) {
+    this.#options = options;
+    this.#kindsByVersion = indexKinds(options.capabilities.apiVersions);
+  }
+
+  async close(): Promise<void> {
+    const closed = once(this.#server.close(), "close");
+    this.#server.closeAllConnections();
+    await closed;
+  }
+
+  /** The body of the response to a GET, or `undefined` for "not found". */
+  async #respond(path: string): Promise<JsonObject | undefined> {
+    if (path === "/version") return describeVersion(this.#options.capabilities.kubeVersion);
+    if (path === "/api") return { kind: "APIVersions", versions: ["v1"] };
+    if (path === "/apis") return describeGroups([...this.#kindsByVersion.keys()]);
+    const [, coreVersion, apiVersion = coreVersion ?? "", namespace = "", resource, name = ""] =
+      API_PATH.exec(path) ?? [];
+    const kinds = this.#kindsByVersion.get(apiVersion);
+    if (resource === undefined) return kinds && describeResources(apiVersion, kinds);
+    const kind = kinds?.find((each) => each.toLowerCase() === resource);
+    if (kind === undefined) return undefined;
+    const objects = await this.#options.lookups.read({
+      apiVersion,
+      kind,
+      namespace: decodeURIComponent(namespace),
+      name: decodeURIComponent(name),
+    });
+    const items = objects.map((each) => (isSecret(each) ? this.#serveSecret(each) : each));
+    return name === "" ? { apiVersion, kind: `${kind}List`, metadata: {}, items } : items[0];
+  }
+
+  #serveSecret(secret: JsonObject): JsonObject {
+    const entries = dataEntriesOf(secret);
+    const { hidesSecrets, lookups, isInChart } = this.#options;
+    if (hidesSecrets) {
+      return { ...secret, data: Object.fromEntries(entries.map(([key]) => [key, PLACEHOLDER])) };
+    }
+    const isOwn = lookups.isOwn(secret);
+    this.hasForeignSecrets ||= !isOwn;
+    for (const [, value] of entries) {
+      // Binary data stays in base64, because it does not survive decoding as text.
+      const encoded = value.slice(0, SECRET_LENGTH_MAX);
+      const text = Buffer.from(encoded, "base64").toString();
+      if (!isOwn || !isInChart(text)) this.secrets.add(text.includes("\uFFFD") ? encoded : text);
+    }
+    return secret;
+  }
+}
+
+/** The kinds of each API version, from names such as `apps/v1` and `apps/v1/Deployment`. */
+function indexKinds(names: readonly string[]): ReadonlyMap<string, readonly string[]> {
+  const kindsByVersion = new Map<string, readonly string[]>();
+  for (const name of names) {
+    const [, apiVersion = name, kind = []] = /^(.+)\/([A-Z][^/]*)$/.exec(name) ?? [];
+    kindsByVersion.set(apiVersion, (kindsByVersion.get(apiVersion) ?? []).concat(kind));
+  }
+  return kindsByVersion;
+}
+
+function describeVersion(gitVersion: string): JsonObject {
+  const [, major = "", minor = ""] = /(\d+)\.(\d+)/.exec(gitVersion) ?? [];
+  return { gitVersion, major, minor };
+}
+
+function describeGroups(apiVersions: readonly string[]): JsonObject {
+  const byGroup = groupBy(
+    apiVersions.filter((each) => groupOf(each) !== ""),
+    groupOf,
+  );
+  const groups = [...byGroup].map(([name, groupVersions]) => ({
+    name,
+    versions: groupVersions.map((each) => ({ groupVersion: each, version: versionOf(each) })),
+  }));
+  return { kind: "APIGroupList", apiVersion: "v1", groups };
+}
+
+/**
+ * Each kind is served as a namespaced resource of the same name, so that a request's path repeats
+ * the arguments of `lookup`.
+ */
+function describeResources(groupVersion: string, kinds: readonly string[]): JsonObject {
+  const resources = kinds.map((kind) => ({ kind, name: kind.toLowerCase(), namespaced: true }));
+  return { kind: "APIResourceList", apiVersion: "v1", groupVersion, resources };
+}

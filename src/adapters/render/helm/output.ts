@@ -1,0 +1,42 @@
+import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
+
+/** Matches Helm's name for a file in the `crds/` folder of a chart or of a dependency. */
+const CRD_FILE = /^[^/]+\/(?:charts\/[^/]+\/)*crds\//;
+
+const SOURCE_HEADER = /^---\n# Source: (.*)\n/m;
+
+/**
+ * Splits the output of `helm template` into one file per template, so that messages name the template.
+ *
+ * @param pathOf Turns Helm's name of a template into a path of the repository.
+ */
+export function splitByTemplate(
+  { secondText, ...combinedOutput }: RenderedFile,
+  pathOf: (template: string) => string,
+): readonly RenderedFile[] {
+  const firstTexts = groupByTemplate(combinedOutput.text);
+  const secondTexts = secondText === undefined ? firstTexts : groupByTemplate(secondText);
+  return Array.from(firstTexts, ([template, text]) => {
+    const secondRender = secondTexts.get(template) ?? "";
+    const path = template === "" ? combinedOutput.path : pathOf(template);
+    return {
+      ...combinedOutput,
+      path,
+      text,
+      isInRelease: true,
+      ...(CRD_FILE.test(template) && { isChartCrd: true }),
+      ...(secondRender === text ? {} : { secondText: secondRender }),
+    };
+  });
+}
+
+function groupByTemplate(output: string): ReadonlyMap<string, string> {
+  const [preamble = "", ...parts] = output.split(SOURCE_HEADER);
+  const texts = new Map(preamble.trim() === "" ? [] : [["", preamble]]);
+  for (let index = 0; index < parts.length; index += 2) {
+    const [template = "", text = ""] = parts.slice(index, index + 2);
+    const previousText = texts.get(template);
+    texts.set(template, previousText === undefined ? text : `${previousText}---\n${text}`);
+  }
+  return texts;
+}

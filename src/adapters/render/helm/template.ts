@@ -1,0 +1,147 @@
+import { posix } from "node:path";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import type { Capabilities, RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
+import { haveSameItems } from "../../../core/model/base/memoize.ts";
+import type { Release } from "../../../ports/renderer.ts";
+import { unpackCharts } from "../build/archive.ts";
+import type { Builder, Connection } from "../build/builder.ts";
+import type { BuildInputs, Files } from "../build/inputs.ts";
+import { HelmApiServer } from "./api-server.ts";
+import type { CrdApis } from "./crds.ts";
+import { splitByTemplate } from "./output.ts";
+import { HELM } from "./program.ts";
+
+/**
+ * The template that sets `.Release.Revision`, which `helm template` has no flag for. All charts of
+ * a render share the `.Release` map, and Helm executes the deepest path first (`sortTemplates`).
+ * `helm upgrade --dry-run` has the revision, but does not print CRDs.
+ */
+const REVISION_TEMPLATE = `templates/${"z/".repeat(32)}lockstep-revision.yaml`;
+
+/** The words by which a template, or a value that is passed to `tpl`, reads the cluster. */
+const CLUSTER_WORDS = ["lookup", "APIVersions"];
+
+/** A chart with its values, ready to be rendered. */
+export interface ChartBuild {
+  /** The file that errors point to. */
+  readonly where: string;
+  readonly inputs: BuildInputs;
+  /** The chart's folder in the build. */
+  readonly buildPath: string;
+  /** The arguments of `helm`, without those that describe the cluster or the revision. */
+  readonly args: readonly string[];
+  readonly capabilities: Capabilities;
+  /** Whether `capabilities` are assumed, because there is no cluster. */
+  readonly isOffline: boolean;
+  /** Turns Helm's name of a template into a path of the repository. */
+  readonly pathOf: (template: string) => string;
+  readonly locate: (message: string) => string | undefined;
+}
+
+export interface TemplateTools {
+  readonly builder: Builder;
+  readonly crdApis: CrdApis;
+}
+
+/** Runs `helm template` for one revision of a chart. */
+export class TemplateRun {
+  readonly #chart: ChartBuild;
+  readonly #release: Release;
+  readonly #tools: TemplateTools;
+  /** The files of the chart and its dependencies, if any of them reads the cluster. */
+  #files: Files | undefined;
+
+  constructor(chart: ChartBuild, release: Release, tools: TemplateTools) {
+    this.#chart = chart;
+    this.#release = release;
+    this.#tools = tools;
+  }
+
+  /**
+   * Renders the chart with the APIs of its own `crds/` counted as served, because they are applied
+   * first. Only the output shows which dependencies are enabled, so this can take several runs.
+   */
+  async render(): Promise<readonly RenderedFile[]> {
+    let addedApis: readonly string[] = [];
+    const output = await this.#run(addedApis).catch(async (error: unknown) => {
+      if (!(error instanceof RenderError) || error.isTransient) throw error;
+      addedApis = this.#findUnservedApis(this.#crdTexts());
+      if (addedApis.length === 0) throw this.#withAdvice(error);
+      return this.#run(addedApis).catch((secondError: unknown) => {
+        throw secondError instanceof RenderError ? this.#withAdvice(secondError) : secondError;
+      });
+    });
+    if (this.#files === undefined) return output;
+    const ownApis = this.#findUnservedApis(
+      output.filter(({ isChartCrd }) => isChartCrd === true).map(({ text }) => text),
+    );
+    return haveSameItems(ownApis, addedApis) ? output : this.#run(ownApis);
+  }
+
+  async #run(addedApis: readonly string[]): Promise<readonly RenderedFile[]> {
+    const { where, inputs, buildPath, pathOf, locate } = this.#chart;
+    const { builder } = this.#tools;
+    const { revision } = this.#release;
+    const { kubeVersion } = this.#chart.capabilities;
+    const apiVersions = [...this.#chart.capabilities.apiVersions, ...addedApis];
+    if (revision > 1) {
+      const template = `{{- $_ := set .Release "Revision" ${revision} -}}`;
+      inputs.addText(posix.join(buildPath, REVISION_TEMPLATE), template);
+    }
+    const output = await builder.build({
+      where,
+      program: await builder.find(HELM, where),
+      args: [
+        ...this.#chart.args,
+        ...(revision > 1 ? ["--is-upgrade"] : []),
+        `--kube-version=${kubeVersion}`,
+        ...apiVersions.map((each) => `--api-versions=${each}`),
+      ],
+      inputs,
+      hasTemplates: true,
+      locate,
+      connect: async (files, hidesSecrets) =>
+        this.#connect(files, { kubeVersion, apiVersions }, hidesSecrets),
+    });
+    // Published charts often have duplicate keys, mostly in labels, and Helm accepts them.
+    return splitByTemplate({ ...output, allowsRepeatedKeys: true }, pathOf).map((file) => ({
+      ...file,
+      isEncrypted: inputs.wasDecrypted(file.path),
+    }));
+  }
+
+  async #connect(
+    packedFiles: Files,
+    capabilities: Capabilities,
+    hidesSecrets: boolean,
+  ): Promise<Connection | undefined> {
+    const files = this.#files ?? unpackCharts(packedFiles);
+    function isInChart(text: string): boolean {
+      return [...files.values()].some((bytes) => bytes.includes(text));
+    }
+    if (!CLUSTER_WORDS.some(isInChart)) return undefined;
+    this.#files = files;
+    const { lookups } = this.#release;
+    return lookups && HelmApiServer.start({ capabilities, lookups, isInChart, hidesSecrets });
+  }
+
+  #crdTexts(): readonly string[] {
+    if (!this.#chart.args.includes("--include-crds")) return [];
+    return [...(this.#files ?? [])]
+      .filter(([path]) => /\/crds\/.*\.(?:ya?ml|json)$/.test(path))
+      .map(([, bytes]) => String(bytes));
+  }
+
+  #findUnservedApis(crdTexts: readonly string[]): readonly string[] {
+    const served = new Set(this.#chart.capabilities.apiVersions);
+    return this.#tools.crdApis.definedIn(crdTexts).filter((each) => !served.has(each));
+  }
+
+  /** Points out that an error may be caused by the missing cluster. */
+  #withAdvice(error: RenderError): RenderError {
+    if (!this.#chart.isOffline || this.#files === undefined) return error;
+    const advice =
+      "there is no cluster here: name the APIs that the chart needs with --api-versions, or run lockstep plan if it needs lookup";
+    return new RenderError({ ...error.problem, what: `${error.problem.what} (${advice})` }, error);
+  }
+}

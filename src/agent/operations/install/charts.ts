@@ -1,0 +1,72 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { type LookupRequest, lookupId } from "../../../core/manifests/render/lookup.ts";
+import { uniqueBy } from "../../../core/model/base/collections.ts";
+import type { Parsed } from "../../../core/model/base/problem.ts";
+import { objectKey } from "../../../core/model/object/object-id.ts";
+import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
+import type { CheckOutOptions, CheckOutResult } from "../../source/checkout.ts";
+import { readHelmRevision } from "../../source/release/helm-records.ts";
+import { LookupReader } from "../../source/release/lookup-reader.ts";
+import { Lookups } from "../../source/release/lookups.ts";
+
+/** What a stack's charts read from the cluster. */
+export interface ChartReads {
+  /** The lookups that the stack's limits allow. Absent if it has no chart. */
+  readonly lookups?: readonly LookupRequest[];
+  /** Whether Helm has installed the release, so that a take-over reads Helm's records. */
+  readonly hasHelmRecords?: boolean;
+}
+
+/**
+ * Checks out a stack with its charts as an install and as an upgrade, because its roles must cover
+ * both. One valid render is enough.
+ *
+ * @param cluster The caller's connection, within the stack's limits. @throws {AgentError}
+ */
+export async function checkOutAllRevisions(
+  stack: StackConfig,
+  cluster: ScopedCluster,
+  checkOut: (release: CheckOutOptions["release"]) => Promise<CheckOutResult>,
+): Promise<Parsed<ChartReads & { readonly desired: DesiredState }>> {
+  const reader = new LookupReader(stack, cluster);
+  const lookups = new Lookups({ reader, where: stack.source.path, toleratesDenials: true }, []);
+  const revisions = new Set<number>();
+  async function checkOutAt(revision: number): Promise<CheckOutResult> {
+    return checkOut(async () => {
+      revisions.add(revision);
+      return { revision, lookups };
+    });
+  }
+  const install = await checkOutAt(1);
+  if (revisions.size === 0) {
+    return install.ok ? { ok: true, value: { desired: install.value.desired } } : install;
+  }
+  const [first, second] = [install, await checkOutAt(2)].flatMap((each) =>
+    each.ok ? [each.value.desired] : [],
+  );
+  if (first === undefined) return { ok: false, problems: install.ok ? [] : install.problems };
+  const allowedLookups: LookupRequest[] = [];
+  for (const each of lookups.responses) {
+    const id = lookupId(each);
+    const isNamespaced = (await cluster.findKind(id))?.isNamespaced === true;
+    const scopedId = isNamespaced ? id : { ...id, namespace: "" };
+    if (cluster.policy.denyLookup(scopedId, isNamespaced) === undefined) allowedLookups.push(each);
+  }
+  return {
+    ok: true,
+    value: {
+      desired: second === undefined ? first : unite(first, second),
+      lookups: allowedLookups,
+      hasHelmRecords: (await readHelmRevision(stack, cluster)) !== undefined,
+    },
+  };
+}
+
+function unite(first: DesiredState, second: DesiredState): DesiredState {
+  return {
+    ...first,
+    manifests: uniqueBy([...first.manifests, ...second.manifests], ({ id }) => objectKey(id)),
+    graph: { ...first.graph, edges: [...first.graph.edges, ...second.graph.edges] },
+  };
+}

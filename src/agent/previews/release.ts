@@ -1,0 +1,43 @@
+import type { Digest } from "../../core/model/base/digest.ts";
+import type { LookupPort, Release } from "../../ports/renderer.ts";
+import type { ReleaseRevision } from "../source/release/release.ts";
+
+/**
+ * The Helm release as previews render it. `lookup` finds nothing, because the author of a pull
+ * request could print whatever it returns.
+ */
+export class PreviewRelease {
+  readonly #active: ReleaseRevision | undefined;
+  readonly #digest: Digest;
+  #hasLookups = false;
+  readonly #lookups: LookupPort = {
+    id: "preview",
+    read: async () => {
+      this.#hasLookups = true;
+      return [];
+    },
+    isOwn: () => false,
+  };
+
+  constructor(active: ReleaseRevision | undefined, digest: Digest) {
+    this.#active = active;
+    this.#digest = digest;
+  }
+
+  /** Whether any render has called `lookup`. */
+  get hasLookups(): boolean {
+    return this.#hasLookups;
+  }
+
+  /** The revision that a sync would give to these charts. */
+  readonly next = async (chartsKey: string): Promise<Release> => {
+    const active = this.#active;
+    if (active?.key !== this.#digest(chartsKey)) {
+      return { revision: (active?.revision ?? 0) + 1, lookups: this.#lookups };
+    }
+    return { revision: active.revision, lookups: active.lookups && this.#lookups };
+  };
+
+  /** For charts that refuse to upgrade when they cannot look up their passwords. */
+  readonly install = async (): Promise<Release> => ({ revision: 1, lookups: this.#lookups });
+}

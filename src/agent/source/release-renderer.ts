@@ -1,0 +1,252 @@
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { withLiveEdits } from "../../core/plan/desired/live-release.ts";
+import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { CheckOutResult, Checkout } from "./checkout.ts";
+import type { InputOptions, StackInputs } from "./inputs.ts";
+import { readHelmRevision } from "./release/helm-records.ts";
+import { digestOutput, type ReleaseRevision, warnOfDenials } from "./release/release.ts";
+import { type Baseline, isBaseline, isUntracked, type Revisions } from "./release/revisions.ts";
+
+interface Parts {
+  readonly inputs: Pick<StackInputs, "readNewest" | "isHistoryAccessible" | "revisions">;
+  readonly readState: () => Promise<Pick<StoredState, "revision" | "release">>;
+  readonly checkOut: (commit: string, inputs: InputOptions) => Promise<CheckOutResult>;
+  readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
+}
+
+/** A checkout, with the revision of its Helm release if it has charts. */
+export interface Rendered {
+  readonly result: CheckOutResult;
+  readonly release: ReleaseRevision | undefined;
+}
+
+/**
+ * Checks out a stack's commits with its charts at the right revision. The revision advances when
+ * the charts or values change, or when something that they read changes their output. Async methods
+ * throw `ClusterError` and `SourceError`.
+ */
+export class ReleaseRenderer {
+  readonly #setup: Pick<StackSetup, "config" | "ports">;
+  readonly #parts: Parts;
+  readonly #revisions: Revisions;
+  #baseline: Baseline = { kind: "inherited", revision: 0 };
+  /** What an earlier version of Lockstep applied, once that has been determined. */
+  #untracked: { readonly baseline: Baseline | undefined } | undefined;
+  #newest: ReleaseRevision | undefined;
+  /** The id of the last lookups whose edits changed no output. */
+  #ineffectiveEdits = "";
+
+  constructor(setup: Pick<StackSetup, "config" | "ports">, parts: Parts) {
+    this.#setup = setup;
+    this.#parts = parts;
+    this.#revisions = parts.inputs.revisions;
+  }
+
+  /** Whether the newest render may change without a commit, through an object that it looked up. */
+  get readsForeignObjects(): boolean {
+    return this.#newest?.lookups?.readsForeignObjects === true;
+  }
+
+  /** Forgets what was read, because another process may have applied a new revision. */
+  reset(): void {
+    this.#untracked = undefined;
+    this.#revisions.reset();
+  }
+
+  /** Checks out a commit with the current state of the objects that it looks up. */
+  async checkOutTip(commit: string, inputs: InputOptions): Promise<Rendered> {
+    const rendered = await this.#checkOut(commit, inputs, async (key) => {
+      const baseline = await this.#readBaseline(key, inputs);
+      this.#baseline = baseline;
+      return this.#refresh(baseline, key, this.#revisions.current(baseline, key));
+    });
+    const { result, release } = rendered;
+    if (release === undefined) return rendered;
+    const baseline = this.#baseline;
+    const next = this.#revisions.next(baseline);
+    // A chart may refuse to render as an install over an existing release.
+    const mustAdvance = result.ok
+      ? isBaseline(baseline, release) && this.#hasOtherOutput(release, result.value)
+      : baseline.kind === "inherited" && baseline.revision === 1 && result.retryAtMs === undefined;
+    if (!mustAdvance || next === release.revision) {
+      return this.#accept(rendered, await this.#probeLookups(commit, inputs, rendered));
+    }
+    const advanced = await this.#checkOut(commit, inputs, async (key) =>
+      this.#refresh(baseline, key, next),
+    );
+    return this.#accept(advanced);
+  }
+
+  /** Checks out the last good commit, with the lookups that it was applied with. */
+  async checkOutApplied(commit: string, inputs: InputOptions): Promise<Rendered> {
+    const rendered = await this.#checkOut(commit, inputs, async (key) => {
+      const baseline = await this.#readBaseline(key, inputs);
+      this.#baseline = baseline;
+      return this.#revisions.open(baseline, key, this.#revisions.current(baseline, key));
+    });
+    return rendered.release?.outputDigest === undefined ? this.#accept(rendered) : rendered;
+  }
+
+  /**
+   * Compares the active revision with the cluster, which the checkout could not see.
+   *
+   * @returns `wrong` if another revision is due, so that this one must not be applied, and `missing`
+   * if the release has just been found missing, so that a rejected commit may render as an install.
+   */
+  review(
+    release: ReleaseRevision,
+    stored: ReleaseRevision | undefined,
+    snapshot: Snapshot,
+  ): "right" | "wrong" | "missing" {
+    if (stored !== undefined) {
+      this.#baseline = { kind: "applied", ...stored, lookups: stored.lookups?.responses };
+    }
+    if (isUntracked(this.#baseline) && snapshot.members.size === 0) {
+      // The stack has only been observed, so it is not Lockstep that installed the release.
+      this.#untracked = { baseline: undefined };
+      this.#revisions.reset();
+      return "wrong";
+    }
+    const wasMissing = this.#revisions.isMissing;
+    if (!this.#revisions.review(release, this.#baseline, snapshot)) return "wrong";
+    return this.#revisions.isMissing && !wasMissing ? "missing" : "right";
+  }
+
+  /**
+   * Renders the same revision again if someone has edited a value that the chart keeps by looking
+   * it up. Returns `undefined` if there is no such edit, or if the output stays the same.
+   */
+  async followEdits(
+    release: ReleaseRevision,
+    inputs: InputOptions,
+    snapshot: Snapshot,
+  ): Promise<Rendered | undefined> {
+    const lookups = release.lookups?.with(
+      release.lookups.responses.map((each) => withLiveEdits(each, snapshot)),
+    );
+    if (
+      lookups === undefined ||
+      lookups === release.lookups ||
+      lookups.id === this.#ineffectiveEdits
+    ) {
+      return undefined;
+    }
+    const rendered = await this.#checkOut(snapshot.desired.revision, inputs, async () => ({
+      ...release,
+      lookups,
+    }));
+    if (rendered.result.ok && this.#hasOtherOutput(release, rendered.result.value)) {
+      return this.#accept(rendered);
+    }
+    this.#ineffectiveEdits = lookups.id;
+    return undefined;
+  }
+
+  async #checkOut(
+    commit: string,
+    inputs: InputOptions,
+    choose: (key: string) => Promise<ReleaseRevision>,
+  ): Promise<Rendered> {
+    let release: ReleaseRevision | undefined;
+    const result = await this.#parts.checkOut(commit, {
+      ...inputs,
+      release: async (chartsKey) => {
+        release = await choose(this.#setup.ports.digest(chartsKey));
+        return release;
+      },
+    });
+    return { result, release };
+  }
+
+  async #refresh(baseline: Baseline, key: string, revision: number): Promise<ReleaseRevision> {
+    const release = this.#revisions.open(baseline, key, revision);
+    this.#newest = release;
+    const lookups = await release.lookups?.refresh(isBaseline(baseline, release));
+    this.#newest = this.#revisions.keep({ ...release, lookups });
+    return this.#newest;
+  }
+
+  #hasOtherOutput({ outputDigest }: ReleaseRevision, { desired }: Checkout): boolean {
+    const digest = digestOutput(desired.manifests, this.#setup.ports.digest);
+    return outputDigest !== undefined && digest !== undefined && digest !== outputDigest;
+  }
+
+  /** Records the output of a valid checkout, and adds the warnings about its lookups. */
+  #accept({ result, release }: Rendered, probe?: ReleaseRevision): Rendered {
+    if (!result.ok || release === undefined) return { result, release };
+    const { desired, warnings } = result.value;
+    const outputDigest = digestOutput(desired.manifests, this.#setup.ports.digest);
+    const value = {
+      ...result.value,
+      warnings: [...warnings, ...warnOfDenials((probe ?? release).lookups)],
+    };
+    return {
+      result: { ok: true, value },
+      release: this.#revisions.keep({ ...release, outputDigest }),
+    };
+  }
+
+  /** For a release that is still rendered without `lookup`: tries the lookups of its next revision. */
+  async #probeLookups(
+    commit: string,
+    inputs: InputOptions,
+    { result, release }: Rendered,
+  ): Promise<ReleaseRevision | undefined> {
+    if (!result.ok || release === undefined || release.lookups !== undefined) return undefined;
+    const opened = this.#revisions.open(this.#baseline, release.key, release.revision + 1);
+    if (opened.lookups?.responses.length !== 0) return opened;
+    await this.#parts
+      .readManifests(commit, { ...inputs, release: async () => opened })
+      .catch((error: unknown) => {
+        if (!(error instanceof SourceError)) throw error;
+      });
+    return opened;
+  }
+
+  async #readBaseline(key: string, inputs: InputOptions): Promise<Baseline> {
+    const { config, ports } = this.#setup;
+    const { release, options = inputs } = (await this.#parts.inputs.readNewest()) ?? {};
+    if (release) return { kind: "applied", ...release };
+    const state = await this.#parts.readState();
+    if (/^[1-9]\d{0,8}$/.test(state.release)) {
+      return { kind: "inherited", revision: Number(state.release) };
+    }
+    if (release === undefined && state.revision !== "") {
+      this.#untracked ??= { baseline: await this.#readUntracked(state.revision, options) };
+      const { baseline } = this.#untracked;
+      // If revisions cannot be stored, every render remains an install.
+      const isFrozen = !this.#parts.inputs.isHistoryAccessible;
+      if (baseline) return isFrozen ? { kind: "applied", revision: 1, key } : baseline;
+    }
+    return { kind: "inherited", revision: (await readHelmRevision(config, ports.cluster)) ?? 0 };
+  }
+
+  /**
+   * The install that an earlier version of Lockstep rendered for a commit, or `undefined` if the
+   * commit has no chart.
+   */
+  async #readUntracked(commit: string, inputs: InputOptions): Promise<Baseline | undefined> {
+    const { digest } = this.#setup.ports;
+    let key: string | undefined;
+    const manifests = await this.#parts
+      .readManifests(commit, {
+        ...inputs,
+        release: async (chartsKey) => {
+          key = digest(chartsKey);
+          return { revision: 1 };
+        },
+      })
+      .catch((error: unknown) => {
+        // A registry that only this commit uses must not block the commit that replaces it.
+        const isFinal =
+          error instanceof SourceError && (key !== undefined || error.retry !== "after-wait");
+        if (isFinal) return [];
+        throw error;
+      });
+    const outputDigest = manifests.length === 0 ? undefined : digestOutput(manifests, digest);
+    return key === undefined ? undefined : { kind: "applied", revision: 1, key, outputDigest };
+  }
+}

@@ -1,0 +1,138 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import {
+  describeLookup,
+  isSecret,
+  type Lookup,
+  type LookupRequest,
+  lookupId,
+} from "../../../core/manifests/render/lookup.ts";
+import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
+import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
+import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
+import { annotationOf, idOf, labelOf } from "../../../core/model/object/live-object.ts";
+import { versionOf } from "../../../core/model/object/object-id.ts";
+import { isInputsSecret } from "../../../core/plan/inventory/inputs-secret.ts";
+import type { ServedKind } from "../../../ports/cluster-port.ts";
+import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
+
+/** The size limit of one response, as JSON. */
+const RESPONSE_MIB_MAX = 64;
+
+/** Reads the cluster for a chart's `lookup`, with the rights and limits of the stack. */
+export class LookupReader {
+  readonly #stack: StackConfig;
+  readonly #cluster: ScopedCluster;
+
+  constructor(stack: StackConfig, cluster: ScopedCluster) {
+    this.#stack = stack;
+    this.#cluster = cluster;
+  }
+
+  /** A denial is returned, with the way to allow it. @throws {SourceError} for an outage. */
+  async read(request: LookupRequest): Promise<Lookup> {
+    const { apiVersion, kind, namespace, name } = request;
+    const response = await this.#read(request).catch((error: unknown) => {
+      if (!(error instanceof ClusterError)) throw error;
+      throw new SourceError("unreachable", `${describeLookup(request)}: ${error.message}`, error);
+    });
+    if (typeof response === "string") {
+      const denial = `${describeLookup(request)} is denied: ${response}`;
+      return { apiVersion, kind, namespace, name, objects: [], denial };
+    }
+    const objects = response.map(withoutManagedFields);
+    if (JSON.stringify(objects).length > RESPONSE_MIB_MAX * 2 ** 20) {
+      const what = `${describeLookup(request)} returns more than ${RESPONSE_MIB_MAX} MiB`;
+      throw new RenderError({
+        where: this.#stack.source.path,
+        what,
+        expected: "a narrower lookup",
+      });
+    }
+    return { apiVersion, kind, namespace, name, objects };
+  }
+
+  /**
+   * Whether an object belongs to the release: Lockstep or Helm applied it, or a controller derived
+   * it from such an object, as with pods and their claims.
+   */
+  isOwn(object: JsonObject): boolean {
+    const { name, renamedFrom, namespace, helm } = this.#stack;
+    const stack = labelOf(object, CONTROL_KEYS.stack);
+    if (stack !== undefined) return [name, ...renamedFrom].includes(stack);
+    const id = idOf(object);
+    const isDerived =
+      labelOf(object, "app.kubernetes.io/instance") === helm.releaseName &&
+      id.namespace === namespace &&
+      !["Secret", "ConfigMap"].includes(id.kind);
+    return (
+      isDerived ||
+      (annotationOf(object, "meta.helm.sh/release-name") === helm.releaseName &&
+        annotationOf(object, "meta.helm.sh/release-namespace") === namespace)
+    );
+  }
+
+  /** @returns the objects, or the reason for a denial. */
+  async #read(request: LookupRequest): Promise<readonly JsonObject[] | string> {
+    const { apiVersion } = request;
+    const { group, kind, name } = lookupId(request);
+    const served = await this.#cluster.findKind({ group, kind, version: versionOf(apiVersion) });
+    if (served === undefined) return [];
+    const id = { group, kind, name, namespace: served.isNamespaced ? request.namespace : "" };
+    if (served.isNamespaced && id.namespace === "" && name !== "") return [];
+    const denial = this.#cluster.policy.denyLookup(id, served.isNamespaced);
+    if (denial !== undefined) return denial;
+    if (name === "") {
+      const objects = await this.#list(apiVersion, kind, id.namespace);
+      return objects?.filter((each) => this.#mayReturn(each)) ?? describeRule(served, id);
+    }
+    const observation = await this.#cluster.read({ id, apiVersion });
+    if (observation.kind === "unreadable") return describeRule(served, id);
+    if (observation.kind !== "present") return [];
+    return this.#mayReturn(observation.object)
+      ? [observation.object]
+      : "the Secret belongs to an agent";
+  }
+
+  /** @returns `undefined` if the list is forbidden. */
+  async #list(
+    apiVersion: string,
+    kind: string,
+    namespace: string,
+  ): Promise<readonly JsonObject[] | undefined> {
+    const selection = { apiVersion, kind, namespace, name: "", labelSelector: "" };
+    if (namespace === "") {
+      const { objects, isComplete } = await this.#cluster.listPermitted(selection);
+      return isComplete ? objects : undefined;
+    }
+    return this.#cluster.list(selection).catch((error: unknown) => {
+      if (error instanceof ClusterError && error.code === "forbidden") return undefined;
+      throw error;
+    });
+  }
+
+  /** False for the Secrets of this agent, and for the stored inputs and keys of any agent. */
+  #mayReturn(object: JsonObject): boolean {
+    if (!isSecret(object)) return true;
+    const id = idOf(object);
+    return (
+      !isInputsSecret(object) &&
+      id.name !== "lockstep-digest-keys" &&
+      this.#cluster.policy.denyLookup(id, true) === undefined
+    );
+  }
+}
+
+function describeRule(
+  { group, plural }: ServedKind,
+  { namespace, name }: Pick<LookupRequest, "namespace" | "name">,
+): string {
+  const access = name === "" ? "verbs: [list]" : `resourceNames: [${name}], verbs: [get]`;
+  const role = namespace === "" ? "a ClusterRole" : `a Role in namespace ${namespace}`;
+  return `run lockstep install again, or add the rule {apiGroups: ["${group}"], resources: [${plural}], ${access}} to ${role} that is bound to the stack's account`;
+}
+
+function withoutManagedFields(object: JsonObject): JsonObject {
+  const { managedFields: _, ...metadata } = objectAt(object, "metadata") ?? {};
+  return { ...object, metadata };
+}

@@ -1,0 +1,140 @@
+import { createHash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import {
+  describeLookup,
+  type Lookup,
+  type LookupRequest,
+} from "../../../core/manifests/render/lookup.ts";
+import { compareText } from "../../../core/model/base/text.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
+import { idOf } from "../../../core/model/object/live-object.ts";
+import { objectKey } from "../../../core/model/object/object-id.ts";
+import type { LookupPort } from "../../../ports/renderer.ts";
+import type { LookupReader } from "./lookup-reader.ts";
+
+/** The most distinct lookups of one revision. */
+const LOOKUPS_MAX = 1_000;
+
+export interface LookupOptions {
+  readonly reader: Pick<LookupReader, "read" | "isOwn">;
+  /** The path that errors point to. */
+  readonly where: string;
+  /** Whether a denied lookup finds nothing, as it did before the stack's roles could allow it. */
+  readonly toleratesDenials: boolean;
+  /** Whether to leave out the release's own objects, to reproduce its install. */
+  readonly hidesOwnObjects?: boolean;
+}
+
+/**
+ * The responses to `lookup` in one revision of a release. Each request is sent once, so that every
+ * render of the revision has the same output, even after its objects were created.
+ */
+export class Lookups implements LookupPort {
+  readonly id: string;
+  readonly #options: LookupOptions;
+  readonly #responses: Map<string, Lookup>;
+  readonly #pending = new Map<string, Promise<Lookup>>();
+  /** Requests that name an object of the release itself. `refresh` need not repeat them. */
+  readonly #ownRequests = new Set<string>();
+
+  /** @param seed Distinguishes sets of lookups that start with the same responses. */
+  constructor(options: LookupOptions, responses: readonly Lookup[], seed = "") {
+    this.#options = options;
+    this.#responses = new Map(responses.map((each) => [describeLookup(each), each]));
+    this.id = createHash("sha256").update(seed).update(JSON.stringify(responses)).digest("hex");
+  }
+
+  get responses(): readonly Lookup[] {
+    return [...this.#responses.values()];
+  }
+
+  /** Whether a response may change through an object that the release does not own. */
+  get readsForeignObjects(): boolean {
+    return this.responses.some((each) => !this.#isOwnRequest(each));
+  }
+
+  isOwn(object: JsonObject): boolean {
+    return this.#options.reader.isOwn(object);
+  }
+
+  async read(request: LookupRequest): Promise<readonly JsonObject[]> {
+    const key = describeLookup(request);
+    const known = this.#responses.get(key);
+    if (known !== undefined) return known.objects;
+    if (this.#responses.size >= LOOKUPS_MAX) {
+      const what = `the charts make more than ${LOOKUPS_MAX} different lookups`;
+      throw new RenderError({ where: this.#options.where, what, expected: "fewer lookups" });
+    }
+    const pending =
+      this.#pending.get(key) ?? this.#readLive(request).finally(() => this.#pending.delete(key));
+    this.#pending.set(key, pending);
+    const response = this.#withoutHidden(await pending);
+    this.#responses.set(key, response);
+    return response.objects;
+  }
+
+  /**
+   * Repeats the requests. Returns this object if no response has changed.
+   *
+   * @param isApplied Whether the revision may have been applied. Its own objects then stay as they
+   * were before, and so does a named object that has disappeared: it is probably being recreated.
+   */
+  async refresh(isApplied: boolean): Promise<Lookups> {
+    const responses = await Promise.all(
+      this.responses.map(async (before) => {
+        if (!isApplied) return this.#withoutHidden(await this.#readLive(before));
+        return this.#isOwnRequest(before)
+          ? before
+          : this.#merge(before, await this.#readLive(before));
+      }),
+    );
+    return this.with(responses);
+  }
+
+  /** These lookups with other responses. */
+  with(responses: readonly Lookup[]): Lookups {
+    if (isDeepStrictEqual(responses, this.responses)) return this;
+    return new Lookups(this.#options, responses);
+  }
+
+  async #readLive(request: LookupRequest): Promise<Lookup> {
+    const { reader, where, toleratesDenials } = this.#options;
+    const response = await reader.read(request);
+    if (response.denial === undefined || toleratesDenials) return response;
+    const problem = { where, what: response.denial, expected: "a lookup that the stack may make" };
+    throw new RenderError(problem, { isTransient: true });
+  }
+
+  #withoutHidden(response: Lookup): Lookup {
+    if (this.#options.hidesOwnObjects !== true) return response;
+    return { ...response, objects: response.objects.filter((each) => !this.isOwn(each)) };
+  }
+
+  #isOwnRequest(lookup: Lookup): boolean {
+    return (
+      this.#ownRequests.has(describeLookup(lookup)) ||
+      (lookup.name !== "" && lookup.objects.some((each) => this.isOwn(each)))
+    );
+  }
+
+  /** The foreign objects of the live response, with the own objects of the earlier one. */
+  #merge(before: Lookup, live: Lookup): Lookup {
+    const ownKeys = new Set(live.objects.filter((each) => this.isOwn(each)).map(keyOf));
+    if (before.name !== "") {
+      if (ownKeys.size > 0) this.#ownRequests.add(describeLookup(before));
+      const hasDisappeared = live.objects.length < before.objects.length;
+      return ownKeys.size > 0 || hasDisappeared ? before : live;
+    }
+    if (live.denial !== undefined && before.denial === undefined) return before;
+    const objects = [
+      ...before.objects.filter((each) => this.isOwn(each) || ownKeys.has(keyOf(each))),
+      ...live.objects.filter((each) => !ownKeys.has(keyOf(each))),
+    ];
+    return { ...live, objects: objects.toSorted((a, b) => compareText(keyOf(a), keyOf(b))) };
+  }
+}
+
+function keyOf(object: JsonObject): string {
+  return objectKey(idOf(object));
+}

@@ -1,0 +1,70 @@
+import { z } from "zod";
+import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
+import type { Lookup } from "../../../core/manifests/render/lookup.ts";
+import type { Digest } from "../../../core/model/base/digest.ts";
+import { takeFitting } from "../../../core/model/base/encoding.ts";
+import type { Release } from "../../../ports/renderer.ts";
+import type { Lookups } from "./lookups.ts";
+
+/** The room for one revision's lookups in the stored inputs. Larger responses are read again. */
+const STORED_LOOKUPS_BYTES_MAX = 400_000;
+
+/** What is needed to render one revision of a Helm release again. */
+export interface StoredRelease {
+  readonly revision: number;
+  /** A digest of the charts and their values. */
+  readonly key: string;
+  /** A digest of the rendered objects. */
+  readonly outputDigest?: string | undefined;
+  /** Absent if the revision was rendered without `lookup`. */
+  readonly lookups?: readonly Lookup[] | undefined;
+}
+
+export const releaseSchema = z.object({
+  revision: z.int().positive(),
+  key: z.string(),
+  outputDigest: z.string().optional(),
+  lookups: z
+    .array(
+      z.object({
+        apiVersion: z.string(),
+        kind: z.string(),
+        namespace: z.string(),
+        name: z.string(),
+        objects: z.array(z.record(z.string(), z.json())),
+        denial: z.string().optional(),
+      }),
+    )
+    .optional(),
+});
+
+/** A revision of a stack's Helm release, as it is kept in memory. */
+export interface ReleaseRevision extends Release, Omit<StoredRelease, "lookups"> {
+  readonly lookups?: Lookups | undefined;
+}
+
+export function toStoredRelease({ lookups, ...release }: ReleaseRevision): StoredRelease {
+  if (lookups === undefined) return release;
+  const smallestFirst = lookups.responses
+    .map((response) => ({ response, size: JSON.stringify(response).length }))
+    .toSorted((a, b) => a.size - b.size)
+    .map(({ response }) => response);
+  return { ...release, lookups: takeFitting(smallestFirst, STORED_LOOKUPS_BYTES_MAX) };
+}
+
+/** Identifies the rendered objects of the release. `undefined` if they have no digests. */
+export function digestOutput(manifests: readonly Manifest[], digest: Digest): string | undefined {
+  const digests = manifests
+    .filter(({ rendering }) => rendering?.isInRelease === true)
+    .map((each) => each.digest);
+  return digests.includes(undefined) ? undefined : digest(digests.join());
+}
+
+/** Warns of the denied lookups that were treated as finding nothing. */
+export function warnOfDenials(lookups: Lookups | undefined): readonly Warning[] {
+  return (lookups?.responses ?? []).flatMap(({ denial }) =>
+    denial === undefined
+      ? []
+      : { where: "permissions", what: `${denial}; until then it finds nothing` },
+  );
+}

@@ -1,0 +1,136 @@
+import { LRUCache } from "lru-cache";
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { wasRemoved } from "../../../core/plan/desired/installation.ts";
+import {
+  isInstallPending,
+  isReleaseInstalled,
+  isReleaseLive,
+} from "../../../core/plan/desired/live-release.ts";
+import type { Snapshot } from "../../../core/plan/model/snapshot.ts";
+import type { LookupReader } from "./lookup-reader.ts";
+import { Lookups } from "./lookups.ts";
+import type { ReleaseRevision, StoredRelease } from "./release.ts";
+
+/** Enough revisions for the applied one, the next one, and a few that failed to render. */
+const CACHED_REVISIONS_MAX = 4;
+
+/** Where the revisions of a release continue from. */
+export type Baseline =
+  /** Lockstep has applied this revision. Without `lookups`, it predates the tracking of revisions. */
+  | ({ readonly kind: "applied" } & StoredRelease)
+  /** Only the number is known, from Helm or from a stack that lost its inputs. It is 0 if there is none. */
+  | { readonly kind: "inherited"; readonly revision: number };
+
+/** Numbers the revisions of a stack's Helm release, and keeps their lookups. */
+export class Revisions {
+  readonly #stack: StackConfig;
+  readonly #reader: LookupReader;
+  readonly #cache = new LRUCache<string, ReleaseRevision>({ max: CACHED_REVISIONS_MAX });
+  #createdCount = 0;
+  /** Whether the last plan found the release missing, so that the next revision is an install. */
+  #isMissing = false;
+  /** For an inherited release: whether the charts with this key render what is live. */
+  #comparison: { readonly key: string; readonly isLive: boolean } | undefined;
+
+  constructor(stack: StackConfig, reader: LookupReader) {
+    this.#stack = stack;
+    this.#reader = reader;
+  }
+
+  get isMissing(): boolean {
+    return this.#isMissing;
+  }
+
+  /** The revision for charts with this key, unless something that they read has changed. */
+  current(baseline: Baseline, key: string): number {
+    const isUnchanged =
+      baseline.kind === "applied"
+        ? baseline.key === key
+        : this.#comparison?.key !== key || this.#comparison.isLive;
+    return isUnchanged && !this.#isMissing ? Math.max(baseline.revision, 1) : this.next(baseline);
+  }
+
+  next(baseline: Baseline): number {
+    return this.#isMissing ? 1 : Math.max(baseline.revision, 1) + 1;
+  }
+
+  /** The revision with the lookups that it has made so far. */
+  open(baseline: Baseline, key: string, revision: number): ReleaseRevision {
+    const cached = this.#cache.get(`${key} ${revision}`);
+    if (cached !== undefined) return cached;
+    if (baseline.kind === "applied" && isBaseline(baseline, { key, revision })) {
+      return this.keep(this.restore(baseline));
+    }
+    this.#createdCount += 1;
+    const options = {
+      reader: this.#reader,
+      where: this.#stack.source.path,
+      toleratesDenials: baseline.kind === "applied" && lacksRights(baseline),
+      hidesOwnObjects: baseline.kind === "inherited" && baseline.revision === 1 && revision === 1,
+    };
+    return this.keep({
+      key,
+      revision,
+      lookups: new Lookups(options, [], String(this.#createdCount)),
+    });
+  }
+
+  restore(stored: StoredRelease): ReleaseRevision {
+    const { revision, key, outputDigest, lookups } = stored;
+    const options = {
+      reader: this.#reader,
+      where: this.#stack.source.path,
+      toleratesDenials: lacksRights(stored),
+    };
+    return { revision, key, outputDigest, lookups: lookups && new Lookups(options, lookups) };
+  }
+
+  keep(release: ReleaseRevision): ReleaseRevision {
+    this.#cache.set(`${release.key} ${release.revision}`, release);
+    return release;
+  }
+
+  /** Learns from the cluster which revision is due. @returns whether `release` is that revision. */
+  review(release: ReleaseRevision, baseline: Baseline, snapshot: Snapshot): boolean {
+    const { key, revision } = release;
+    if (baseline.kind === "applied") {
+      const isInstall = baseline.revision === 1 || revision === 1;
+      this.#isMissing = wasRemoved(snapshot) || (isInstall && isInstallPending(snapshot));
+    } else {
+      this.#isMissing =
+        baseline.revision === 0 ? !isReleaseInstalled(snapshot) : isInstallPending(snapshot);
+      if (
+        !this.#isMissing &&
+        this.#comparison?.key !== key &&
+        revision === this.current(baseline, key)
+      ) {
+        this.#comparison = { key, isLive: isReleaseLive(snapshot) };
+      }
+    }
+    return this.#isMissing ? revision === 1 : revision >= this.current(baseline, key);
+  }
+
+  /** Forgets all revisions, except the one that has just been stored. */
+  reset(stored?: ReleaseRevision): void {
+    this.#cache.clear();
+    if (stored !== undefined) this.keep(stored);
+  }
+}
+
+/** Whether a revision is the one that was last applied. */
+export function isBaseline(
+  baseline: Baseline,
+  { key, revision }: Pick<StoredRelease, "key" | "revision">,
+): boolean {
+  return baseline.kind === "applied" && baseline.key === key && baseline.revision === revision;
+}
+
+/** Whether the release was applied by a version of Lockstep that rendered only installs. */
+export function isUntracked(baseline: Baseline): boolean {
+  return baseline.kind === "applied" && baseline.lookups === undefined;
+}
+
+/** Whether the stack was installed before `lookup` worked, and has not had the rights for it since. */
+function lacksRights({ lookups }: StoredRelease): boolean {
+  return lookups?.some(({ denial }) => denial !== undefined) ?? true;
+}

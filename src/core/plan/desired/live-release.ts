@@ -1,0 +1,97 @@
+import { setField } from "../../manifests/inputs/generated/generated-fields.ts";
+import { appliedDigestOf } from "../../manifests/inputs/render-digest.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
+import { dataEntriesOf, type Lookup, lookupId } from "../../manifests/render/lookup.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import { parseQuantity } from "../../model/object/quantity.ts";
+import { findLive, type Snapshot } from "../model/snapshot.ts";
+import { isProtectedKind } from "../policy/keep.ts";
+import { provesInstall } from "./hook-runs.ts";
+
+/** The objects of the Helm release, without its hooks and `crds/`. */
+function mainObjectsOf({ desired }: Snapshot): readonly Manifest[] {
+  return desired.manifests.filter(
+    ({ hook, rendering }) =>
+      hook === undefined && rendering?.isInRelease === true && rendering.isChartCrd !== true,
+  );
+}
+
+/** Whether a live object shows that the release was installed, by any tool. */
+export function isReleaseInstalled(snapshot: Snapshot): boolean {
+  return mainObjectsOf(snapshot).some(({ id }) => provesInstall(objectKey(id), snapshot));
+}
+
+/** Whether it is certain that the stack's install has yet to create its first main object. */
+export function isInstallPending(snapshot: Snapshot): boolean {
+  for (const key of snapshot.members) if (provesInstall(key, snapshot)) return false;
+  const kinds = mainObjectsOf(snapshot)
+    .filter(({ id }) => !isProtectedKind(id))
+    .map(({ id }) => snapshot.observations.get(objectKey(id))?.kind ?? "unreadable");
+  return kinds.includes("absent") && !kinds.includes("unreadable") && !isReleaseInstalled(snapshot);
+}
+
+/** Whether every main object of the release is live as rendered, apart from generated values. */
+export function isReleaseLive(snapshot: Snapshot): boolean {
+  return mainObjectsOf(snapshot).every(({ id, body, digest, rendering }) => {
+    const live = findLive(objectKey(id), snapshot);
+    if (live === undefined) return false;
+    const fixedBody = (rendering?.generated ?? []).reduce(
+      (rest, { path }) => setField(rest, path, null),
+      body,
+    );
+    return appliedDigestOf(live) === digest || isStoredAs(fixedBody, live);
+  });
+}
+
+/** Whether a value is what the API server stores for a rendered one, with defaults added. */
+function isStoredAs(rendered: Json, live: Json | undefined): boolean {
+  if (rendered === null || rendered === "") return true;
+  if (isJsonList(rendered)) {
+    return (
+      rendered.length === 0 ||
+      (isJsonList(live) &&
+        live.length === rendered.length &&
+        rendered.every((item, index) => isStoredAs(item, live[index])))
+    );
+  }
+  if (isJsonObject(rendered)) {
+    return Object.entries(rendered).every(([key, value]) => isStoredAs(value, valueAt(live, key)));
+  }
+  if (live === undefined) return rendered === false || rendered === 0;
+  return rendered === live || (parseQuantity(rendered) ?? Number.NaN) === parseQuantity(live);
+}
+
+/**
+ * Updates the response for one of the release's own Secrets or ConfigMaps with the values that
+ * someone has edited since, such as a rotated password. Only values that the chart rendered as it
+ * found them count, so the stack's own writes never do.
+ */
+export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
+  const [found] = lookup.objects;
+  if (found === undefined || lookup.name === "" || lookupId(lookup).group !== "") return lookup;
+  const key = objectKey(idOf(found));
+  const manifest = snapshot.desired.manifests[indexOfKey(snapshot.desired.manifests, key)];
+  const live = findLive(key, snapshot);
+  if (live === undefined || manifest?.digest !== appliedDigestOf(live)) return lookup;
+  const edits = dataEntriesOf(live).filter(([name, value]) => {
+    const foundValue = textAt(found, "data", name);
+    return (
+      foundValue !== undefined &&
+      foundValue !== value &&
+      foundValue === textAt(manifest?.body, "data", name)
+    );
+  });
+  if (edits.length === 0) return lookup;
+  const data = { ...objectAt(found, "data"), ...Object.fromEntries(edits) };
+  return { ...lookup, objects: [{ ...found, data }] };
+}
