@@ -139,7 +139,7 @@ const source = section({
   sshKeyFile: plainString.optional(),
   knownHostsFile: plainString.optional(),
   verify: section({ keysFile: plainString }).optional(),
-  allowHosts: z.array(text(STRING_CHECKS.externalHost)).default([]),
+  allowHosts: z.array(text(STRING_CHECKS.hostPattern)).default([]),
   credentials: z.array(credentials).default([]),
 });
 
