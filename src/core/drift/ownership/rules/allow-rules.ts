@@ -219,6 +219,7 @@ const BUILT_IN_RULES: readonly AllowRule[] = [
     manager: compilePattern("*"),
     marker: "meta.helm.sh/release-name",
     paths: ["/metadata/labels/app.kubernetes.io~1managed-by"],
+    reason: "Helm's release label",
   },
 ];
 
@@ -251,7 +252,7 @@ function controllerRule(name: string): AllowRule {
 /** Describes a rule for messages, such as `ownership.allow helm on /data/*`. */
 export function describeAllowRule(rule: AllowRule): string {
   const name = formatManagerPattern(rule.manager);
-  if (BUILT_IN_RULES.includes(rule)) return `built-in rule for ${name}`;
+  if (BUILT_IN_RULES.includes(rule)) return `built-in rule for ${rule.reason ?? name}`;
   const reason = rule.reason === undefined ? "" : `: ${rule.reason}`;
   if (rule.integration !== undefined) return `built-in rule for ${rule.integration}${reason}`;
   const paths = rule.paths.length === 0 ? "" : ` on ${rule.paths.join(", ")}`;
