@@ -103,12 +103,26 @@ const FILES: Files = {
   ),
 };
 
+const CHART: Files = {
+  "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
+  "templates/app.yaml": `{{- $old := lookup "v1" "ConfigMap" .Release.Namespace "app" }}
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: app }
+data:
+  release: {{ cat .Release.Revision .Release.IsUpgrade }}
+  id: {{ dig "data" "id" (randAlpha 20) $old }}
+  own: "{{ not (empty $old) }}"
+  shared: "{{ lookup "v1" "ConfigMap" "default" "shared" | len }}"
+`,
+};
+
 /** Runs a command that must succeed. */
 async function run(main: string, { folder }: Workspace, line: string): Promise<void> {
   const result = await lockstep(line.split(" "), {
     folder,
     main,
-    env: { PATH: pathWith("kustomize") },
+    env: { PATH: pathWith("kustomize", "helm") },
   });
   expect(result.code === 0 ? "" : `${line}: ${result.stdout}${result.stderr}`).toBe("");
 }
@@ -219,6 +233,54 @@ describeReal("an upgrade from a release", () => {
       expect(await admin().find(targetIn(namespace, SETTINGS))).toBeUndefined();
     },
   );
+
+  test("a chart stays at its install until it changes, and warns of a denied lookup", async ({
+    onTestFinished,
+  }) => {
+    const workspace = await openWorkspace();
+    onTestFinished(async () => workspace.close());
+    const { folder, namespace, user } = workspace;
+    await admin().create({
+      apiVersion: "rbac.authorization.k8s.io/v1",
+      kind: "RoleBinding",
+      metadata: { name: "tenant", namespace },
+      roleRef: {
+        apiGroup: "rbac.authorization.k8s.io",
+        kind: "ClusterRole",
+        name: "cluster-admin",
+      },
+      subjects: [{ kind: "ServiceAccount", name: "tenant", namespace }],
+    });
+    await workspace.configure({ stack: { serviceAccount: "tenant" } });
+    await workspace.commit(CHART);
+    await run(mainOf("3eaf4ae"), workspace, "sync");
+    async function readData() {
+      return (await admin().get({ apiVersion: "v1", kind: "ConfigMap", namespace, name: "app" }))[
+        "data"
+      ];
+    }
+    const installed = await readData();
+    const mark = await auditMark();
+
+    const options = { folder, env: { PATH: pathWith("helm") } };
+    const sync = await lockstep(["sync", "-o", "json"], options);
+    expect(JSON.parse(sync.stdout).stacks[0]).toMatchObject({
+      inSync: true,
+      lints: expect.arrayContaining([
+        { where: "permissions", what: expect.stringContaining("resourceNames: [shared]") },
+      ]),
+    });
+    const writes = await auditSince(mark, { user: user.name, namespace, isWrite: true });
+    expect(writes.map(summarizeEntry)).toEqual([]);
+    expect(await lockstep(["check"], options)).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/in namespace default:\n.*\[shared\].*\[get\]/),
+    });
+
+    await workspace.commit({ "values.yaml": "level: debug" });
+    await run(MAIN, workspace, "sync");
+    expect(await readData()).toEqual({ ...installed, release: "2 true", own: "true" });
+  });
 });
 
 test.for(suiteSize({ sample: RELEASES.slice(-1), soak: RELEASES }))(

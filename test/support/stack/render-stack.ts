@@ -20,7 +20,7 @@ import {
   isJsonObject,
   type JsonObject,
 } from "../../../src/core/model/object/json.ts";
-import type { Renderer } from "../../../src/ports/renderer.ts";
+import type { Release, Renderer } from "../../../src/ports/renderer.ts";
 import { type FakeEntry, FakeSource } from "../agent/fake-source.ts";
 import { pathWith, programPath } from "../real/programs.ts";
 import { SYSTEM_CLOCK } from "../time/system-ports.ts";
@@ -37,6 +37,7 @@ interface Options {
   readonly variables?: Readonly<Record<string, string>>;
   readonly workDir?: string;
   readonly timeoutMs?: number;
+  readonly release?: (chartsKey: string) => Promise<Release>;
   readonly network?: {
     readonly httpsProxy?: string;
     readonly noProxy?: string;
@@ -98,6 +99,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     helm: stack.helm,
     defaultNamespace: stack.namespace,
     now: () => nowMs,
+    release: options.release,
   };
   async function render(tree: Files, capabilities?: Capabilities): Promise<Rendered> {
     nowMs += 3_600_000;

@@ -4,6 +4,7 @@ import { SOPS_PLACEHOLDERS } from "../../../../src/adapters/render/sops/placehol
 import { blameObject } from "../../../../src/agent/operations/blame.ts";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
 import { PreviewPublisher } from "../../../../src/agent/previews/publisher.ts";
+import { RenderError } from "../../../../src/core/manifests/render/error.ts";
 import { ForgeError } from "../../../../src/core/model/base/errors.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
@@ -23,9 +24,11 @@ async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {
     await fake.stack.source.fetch();
     await fake.stack.pass();
     await fake.stack.pass();
+    if (mergeBase === "" || stack.renderers !== undefined) mergeBase = commit;
     return commit;
   }
-  const mergeBase = await sync(FILES);
+  let mergeBase = "";
+  await sync(FILES);
   const pulls: object[] = [];
   const comments = new Map<number, string>();
   const forge = {
@@ -45,7 +48,7 @@ async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {
     forge,
     reportBranch: fake.reportBranch,
     openSource: () => fake.source,
-    openRenderers: () => [plainRenderer({ sops: SOPS_PLACEHOLDERS })],
+    openRenderers: () => stack.renderers ?? [plainRenderer({ sops: SOPS_PLACEHOLDERS })],
   };
   let publisher = new PreviewPublisher(fake.stack, ports);
   return {
@@ -85,6 +88,56 @@ test("50 unchanged pull requests are not rendered again, even after a restart or
   await shop.publish();
   expect([shop.comments.size, shop.countRenders()]).toEqual([25, 25]);
 });
+
+/** Renders each file as a chart, with `REVISION` and `LOOKUP` replaced. `REQUIRED` fails an upgrade without the latter. */
+const CHART_RENDERER = {
+  markers: [],
+  prepare: async ({ path, entry }, { source }) => ({
+    key: entry.oid,
+    chartKey: entry.oid,
+    async run({ revision, lookups }) {
+      const template = Buffer.from(await source.readBytes(entry.oid)).toString();
+      const request = { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "foreign" };
+      const [found] = template.includes("LOOKUP") ? await lookups.read(request) : [];
+      if (template.includes("REQUIRED") && revision > 1 && found === undefined) {
+        throw new RenderError({ where: path, what: "the password is missing", expected: "" });
+      }
+      const text = template
+        .replace("REVISION", revision)
+        .replace("LOOKUP", found?.data.value ?? "");
+      return [{ path, text, hasExternalInputs: true, isInRelease: true }];
+    },
+  }),
+};
+
+test("a preview renders a chart as its next revision", async () => {
+  const shop = await openPreviewFixture({ renderers: [CHART_RENDERER] });
+  shop.propose({ "a.yaml": configMapText("a", "revision-REVISION") });
+  await shop.publish();
+  expect(shop.comments.get(1)).toContain("+   revision-2");
+  expect(shop.comments.get(1)).not.toContain("lookup");
+});
+
+test.each(["new-LOOKUP", "new-LOOKUP-REQUIRED"])(
+  "a preview of %s shows no looked-up value, and says so",
+  async (value) => {
+    const shop = await openPreviewFixture({ renderers: [CHART_RENDERER] });
+    const metadata = { name: "foreign", namespace: "shop" };
+    shop.fake.cluster.put({
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata,
+      data: { value: "private" },
+    });
+    await shop.sync({ "a.yaml": configMapText("a", "old-LOOKUP") });
+    expect(JSON.stringify(shop.fake.stack.source.desired)).toContain("old-private");
+    shop.propose({ "a.yaml": configMapText("a", value) });
+    await shop.publish();
+    expect(shop.comments.get(1)).toMatch(/\+ {3}new-/);
+    expect(shop.comments.get(1)).toContain("`lookup`, which finds nothing in a preview");
+    expect(shop.comments.get(1)).not.toContain("private");
+  },
+);
 
 test("an error in one pull request does not affect the others, and is retried after a minute", async () => {
   const shop = await openPreviewFixture();

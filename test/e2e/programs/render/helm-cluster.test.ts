@@ -1,0 +1,136 @@
+import { describe, expect, test } from "vitest";
+import { lockstep } from "../../../support/cli/run-lockstep.ts";
+import { pathWith } from "../../../support/real/programs.ts";
+import {
+  chart,
+  configMap,
+  type Files,
+  folderWith,
+  openRenderStack,
+  renderOnce,
+} from "../../../support/stack/render-stack.ts";
+
+const CLUSTER = {
+  kubeVersion: "v1.33.2",
+  apiVersions: ["v1", "v1/Secret", "v1/Node", "apps/v1", "apps/v1/Deployment"],
+};
+
+const OBJECTS = [
+  {
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "db" },
+    data: { password: btoa("s3cret-value") },
+  },
+  { apiVersion: "v1", kind: "Node", metadata: { name: "a" } },
+  { apiVersion: "v1", kind: "Node", metadata: { name: "b" } },
+];
+
+const LOOKUPS = {
+  id: "test",
+  isOwn: () => false,
+  read: async ({ kind, name }) =>
+    OBJECTS.filter((each) => each.kind === kind && ["", each.metadata.name].includes(name)),
+};
+
+function printing(expression: string, folder = "app"): Files {
+  return {
+    [`${folder}/templates/map.yaml`]: configMap("{{ .Chart.Name }}", `{{ ${expression} | quote }}`),
+  };
+}
+
+function crd(group: string): string {
+  return JSON.stringify({
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: `widgets.${group}` },
+    spec: { group, names: { kind: "Widget" }, versions: [{ name: "v1", served: true }] },
+  });
+}
+
+function requiring(api: string): Files {
+  return {
+    "app/templates/check.yaml": `{{ if not (.Capabilities.APIVersions.Has "${api}") }}{{ fail "no ${api}" }}{{ end }}`,
+  };
+}
+
+describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
+  async function render(files: Files, revision = 1) {
+    const stack = await openRenderStack({
+      variables: { PATH: pathWith(helm) },
+      release: async () => ({ revision, lookups: LOOKUPS }),
+    });
+    const rendered = await stack.render({ ...chart("app", "words"), ...files }, CLUSTER);
+    return { ...rendered, values: rendered.objects.flatMap((each) => each["data"]?.value ?? []) };
+  }
+
+  test("a chart and its subchart see the revision", async () => {
+    const expression = "cat .Release.Revision .Release.IsInstall .Release.IsUpgrade";
+    const files = {
+      ...chart("app/charts/db", "db"),
+      ...printing(expression),
+      ...printing(expression, "app/charts/db"),
+    };
+    expect((await render(files, 7)).values).toEqual(["7 false true", "7 false true"]);
+  });
+
+  test("lookup finds an object, a list and nothing, also from a value that is passed to tpl", async () => {
+    const lookups = [
+      '(lookup "v1" "Secret" "store" "db").data.password | b64dec',
+      'len (lookup "v1" "Node" "" "").items',
+      'lookup "apps/v1" "Deployment" "store" "web"',
+    ];
+    const { values, files } = await render({
+      "app/values.yaml": JSON.stringify({ text: lookups.map((each) => `{{ ${each} }}`).join(" ") }),
+      ...printing("tpl .Values.text ."),
+    });
+    expect(values).toEqual(["s3cret-value 2 map[]"]);
+    expect(files[0]?.secrets).toEqual(["s3cret-value"]);
+  });
+
+  test("an error is shown only if it does not depend on a looked-up Secret", async () => {
+    const password = '(lookup "v1" "Secret" "store" "db").data.password';
+    expect((await render(printing(`fail (${password} | b64dec | trunc 6)`))).errors).toEqual([
+      expect.stringMatching(/the message is hidden[^3]*$/),
+    ]);
+    expect((await render(printing(`fail (and ${password} "set a host")`))).errors).toEqual([
+      expect.stringMatching(/set a host$/),
+    ]);
+  });
+
+  test("the chart's own CRDs count as served, except those of a disabled dependency", async () => {
+    const dependencies = [{ name: "extra", version: "1.0.0", condition: "hasExtra" }];
+    const { errors, values } = await render({
+      ...chart("app", "words", { dependencies }),
+      ...chart("app/charts/extra", "extra"),
+      "app/values.yaml": "hasExtra: false",
+      "app/crds/own.json": crd("own.test"),
+      "app/charts/extra/crds/extra.yaml": crd("extra.test"),
+      ...requiring("own.test/v1/Widget"),
+      ...printing('.Capabilities.APIVersions.Has "extra.test/v1"'),
+    });
+    expect({ errors, values }).toEqual({ errors: [], values: ["false"] });
+  });
+});
+
+// A change of this key would upgrade every installed release.
+test("the key of a chart is stable", async () => {
+  const keys: string[] = [];
+  await renderOnce(chart("app", "words"), {
+    release: async (key) => ({ revision: keys.push(key) }),
+  });
+  expect(keys).toEqual(["79e173d8b141375540c2e67af5845f40a5d1e81b8a7f433896609fcdbc92acf4"]);
+});
+
+test("validate suggests --api-versions, and passes them to the chart", async () => {
+  const folder = await folderWith({ ...chart("app", "words"), ...requiring("monitoring.test/v1") });
+  const options = { folder, env: { PATH: pathWith("helm") } };
+  const results = await Promise.all([
+    lockstep(["validate", "app"], options),
+    lockstep(["validate", "app", "--api-versions", "a/v1,monitoring.test/v1/Monitor"], options),
+  ]);
+  expect(results).toMatchObject([
+    { code: 2, stderr: expect.stringContaining("--api-versions") },
+    { code: 0 },
+  ]);
+});

@@ -1,0 +1,81 @@
+import { expect, test } from "vitest";
+import { ScopedCluster } from "../../../../../src/agent/runtime/access/scoped-cluster.ts";
+import { LookupReader } from "../../../../../src/agent/source/release/lookup-reader.ts";
+import { AccessPolicy } from "../../../../../src/core/config/access/policy.ts";
+import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
+import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
+
+function secret(namespace: string, name: string, labels = {}) {
+  return { apiVersion: "v1", kind: "Secret", metadata: { namespace, name, labels } };
+}
+
+const SECRETS = [
+  secret("shop", "db"),
+  secret("agents", "git"),
+  secret("agents", "lockstep-git"),
+  secret("other", "lockstep-digest-keys"),
+  secret("other", "inputs", { "lockstep.dev/inputs-of": "other" }),
+];
+
+/** Looks up `Kind/namespace/name`, and returns the names found or the denial. */
+async function lookUp(target: string, settings = {}, mayListAll = true) {
+  const stacks = [{ name: "shop", namespace: "shop", source: { url: "git" }, ...settings }];
+  const text = {
+    cluster: { name: "a", connect: "kubeconfig" },
+    agent: { namespace: "agents" },
+    stacks,
+  };
+  const { config } = parseConfig(JSON.stringify(text), "test.yaml").value;
+  function find({ namespace, name }) {
+    return SECRETS.filter(
+      ({ metadata }) =>
+        ["", metadata.namespace].includes(namespace) && ["", metadata.name].includes(name),
+    );
+  }
+  const port = {
+    findKind: async ({ kind }) => ({
+      group: "",
+      plural: "secrets",
+      isNamespaced: kind === "Secret",
+    }),
+    read: async ({ id }) => ({ kind: "present", object: find(id)[0] }),
+    async list(selection) {
+      if (selection.namespace === "" && !mayListAll) throw new ClusterError("forbidden", "no");
+      return find(selection);
+    },
+  };
+  const [stack] = config.stacks;
+  const cluster = new ScopedCluster(port, new AccessPolicy(config, stack), ["shop"]);
+  const [kind, namespace, name] = target.split("/");
+  const { objects, denial } = await new LookupReader(stack, cluster).read({
+    apiVersion: "v1",
+    kind,
+    namespace,
+    name,
+  });
+  return denial ?? objects.map((each) => each.metadata.name).join();
+}
+
+const TENANT = { allow: { namespaces: ["shop"] } };
+
+test.each([
+  ["Secret/shop/db", TENANT, /^db$/],
+  ["Secret//", {}, /^db$/],
+  ["Secret/agents/git", { namespace: "agents" }, /^git$/],
+  ["Secret/agents/", { namespace: "agents" }, /^git$/],
+  ["Secret/agents/git", {}, /belongs to the agent/],
+  ["Secret/agents/lockstep-git", { namespace: "agents" }, /belongs to the agent/],
+  ["Secret/other/inputs", {}, /belongs to an agent/],
+  ["Secret/other/lockstep-digest-keys", {}, /belongs to an agent/],
+  ["Secret/other/db", TENANT, /not in the stack's allow.namespaces/],
+  ["Secret//", TENANT, /reads all namespaces/],
+  ["Namespace//", TENANT, /reads all namespaces/],
+  ["Node/shop/", TENANT, /not in the stack's allow.kinds/],
+  ["Secret/shop/db", { allow: { kinds: ["ConfigMap"] } }, /not in the stack's allow.kinds/],
+])("a lookup of %s with %j gives %s", async (target, settings, expected) => {
+  expect(await lookUp(target, settings)).toMatch(expected);
+});
+
+test("a forbidden list of all namespaces is denied, not narrowed", async () => {
+  expect(await lookUp("Secret//", {}, false)).toContain("verbs: [list]} to a ClusterRole");
+});
