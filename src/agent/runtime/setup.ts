@@ -195,6 +195,7 @@ function compileRules(
     isPreflighted: stack.apply.preflight,
     proposesPermissions: stack.reports.pullRequest?.includeRights === true,
     progressDeadlineMs: stack.gates.progressDeadlineMs,
+    startsPostHooksAtOnce: stack.gates.startsPostHooksAtOnce,
     unknownVersion: stack.gates.unknownVersion,
     allow: stack.ownership.allow.map(compileAllowRule),
     isStrict: stack.ownership.isStrict === true,

@@ -52,6 +52,8 @@ interface NormalisedStackKeys {
   readonly serviceAccount?: { readonly namespace: string; readonly name: string } | undefined;
   readonly gates: Without<ConfigFileStack["gates"], "progressDeadline"> & {
     readonly progressDeadlineMs: number;
+    /** `helm.wait: false`. It is kept out of `helm`, because it is not an input of the render. */
+    readonly startsPostHooksAtOnce?: true;
   };
   /** The stack's associations, including those derived from `secrets.references`. */
   readonly associations: readonly Association[];

@@ -24,6 +24,8 @@ const ARGO_HOOK = "argocd.argoproj.io/hook";
 const HELM_HOOK = "helm.sh/hook";
 const SYNC_WAVE = "argocd.argoproj.io/sync-wave";
 
+export const PHASE_RANK = { pre: 0, sync: 1, post: 2 } as const;
+
 /** Kinds that run to completion. */
 export const TASK_KINDS: ReadonlySet<string> = new Set(["Job.batch", "Pod"]);
 

@@ -68,6 +68,8 @@ export interface Manifest {
   readonly body: JsonObject;
   readonly location: ManifestLocation;
   readonly hook?: Hook;
+  /** Set if hooks in Git share the object's name: those of them that it stands in for. */
+  readonly twins?: readonly Hook[];
   /** Absent when the commit alone determines the manifest. */
   readonly rendering?: Rendering;
   /**

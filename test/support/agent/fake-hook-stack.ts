@@ -43,6 +43,10 @@ export class FakeHookStack {
     return this.#fake.cluster;
   }
 
+  get clock(): FakeStack["clock"] {
+    return this.#fake.clock;
+  }
+
   commit(...objects: readonly JsonObject[]): void {
     this.#fake.source.commit({
       "all.yaml": objects.map((each) => JSON.stringify(each)).join("\n---\n"),
@@ -90,6 +94,27 @@ export class FakeHookStack {
     const live = cluster.objects.get(keyOf(object));
     assert.isDefined(live);
     cluster.put(editObject(live, "admin", mergePatch));
+  }
+
+  find(object: JsonObject): JsonObject | undefined {
+    return this.cluster.objects.get(keyOf(object));
+  }
+
+  /** Gives a live Job one running pod and the current time as its creation time. */
+  startJob(job: JsonObject): void {
+    const live = this.find(job);
+    assert.isDefined(live);
+    const creationTimestamp = new Date(this.clock.now()).toISOString();
+    this.setStatus(
+      { ...live, metadata: { ...objectAt(live, "metadata"), creationTimestamp } },
+      { active: 1 },
+    );
+  }
+
+  /** Replaces a live object's status. A Job with a status no longer completes by itself. */
+  setStatus(live: JsonObject | undefined, status: JsonObject): void {
+    assert.isDefined(live);
+    this.cluster.put({ ...live, status });
   }
 
   delete(object: JsonObject): void {

@@ -64,7 +64,7 @@ function normaliseStack(input: ConfigFileStack, cluster: string): StackConfig {
   const { strict, ...ownership } = input.ownership;
   // `offer` is how long a reverted change stays proposed in the pull request.
   const { every, offer, ...reports } = input.reports;
-  const { takeOverCrds, ...helm } = input.helm;
+  const { takeOverCrds, wait, ...helm } = input.helm;
   const { allowHosts, credentials, ...source } = input.source;
   return {
     ...input,
@@ -89,7 +89,11 @@ function normaliseStack(input: ConfigFileStack, cluster: string): StackConfig {
     },
     // Keep the key order of `gates` and `prune`: it is part of the configuration fingerprint that
     // is stored in preview comments.
-    gates: { progressDeadlineMs: progressDeadline, ...gates },
+    gates: {
+      progressDeadlineMs: progressDeadline,
+      ...gates,
+      ...(!wait && { startsPostHooksAtOnce: true }),
+    },
     associations: [...input.associations, ...input.secrets.references.flatMap(expandReference)],
     external: { ...external, pollMs: poll },
     prune: {

@@ -116,6 +116,7 @@ const helm = section({
   values: z.record(z.string(), z.json()).default({}),
   skipCrds: z.boolean().optional(),
   takeOverCrds: z.boolean().optional(),
+  wait: z.boolean().default(true),
 });
 
 const source = section({

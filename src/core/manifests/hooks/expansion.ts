@@ -10,6 +10,7 @@ import {
   readHooks,
 } from "../hook-annotations.ts";
 import { formatLocation, type Manifest, type Warning } from "../manifest.ts";
+import { resolveTwins } from "./twins.ts";
 
 /** The most hooks in a stack. Each hook takes one line of the state ConfigMap. */
 const HOOKS_MAX = 500;
@@ -32,16 +33,22 @@ interface Expansion {
 export function expandHooks(inputManifests: readonly Manifest[]): Expansion {
   const usedKeys = new Set(inputManifests.map(({ id }) => objectKey(id)));
   const skipped = inputManifests.filter(({ body }) => isSkipHook(body));
-  const manifests = inputManifests
+  const expanded = inputManifests
     .filter(({ body }) => !isSkipHook(body))
     .flatMap((each) => expand(each, usedKeys));
+  const { manifests, warnings } = resolveTwins(expanded, (each, hook) =>
+    withPhaseName(each, hook, usedKeys),
+  );
   return {
     manifests,
     skipped: new Set(skipped.map(({ id }) => objectKey(id))),
-    warnings: skipped.map((each) => ({
-      where: formatLocation(each.location),
-      what: describeExclusion(each.body),
-    })),
+    warnings: [
+      ...skipped.map((each) => ({
+        where: formatLocation(each.location),
+        what: describeExclusion(each.body),
+      })),
+      ...warnings,
+    ],
     problems: findProblems(manifests),
   };
 }

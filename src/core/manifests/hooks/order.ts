@@ -1,5 +1,6 @@
 import { groupBy } from "../../model/base/group-by.ts";
 import { compareText } from "../../model/base/text.ts";
+import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import {
   type Edge,
@@ -8,10 +9,8 @@ import {
   type RolloutPosition,
 } from "../../rollout/graph/model/edge.ts";
 import { isFoundByLabels, isPodSetup } from "../../rollout/graph/structure/edges.ts";
-import { waveOf } from "../hook-annotations.ts";
+import { PHASE_RANK, waveOf } from "../hook-annotations.ts";
 import type { Manifest } from "../manifest.ts";
-
-const PHASE_RANK = { pre: 0, sync: 1, post: 2 } as const;
 
 /**
  * Sorts objects into stages by phase and weight. A dependency moves to the stage of its earliest
@@ -33,7 +32,9 @@ export function orderHooks(manifests: readonly Manifest[], graphEdges: readonly 
     (edge) => objectKey(edge.dependent),
   );
   const unplaced = new Map(positions.map((position) => [position.key, position]));
-  const hookPrerequisites = new Set<ObjectKey>();
+  const hookPrerequisites = new Set(
+    manifests.filter((each) => findTwinRank(each) !== undefined).map(({ id }) => objectKey(id)),
+  );
   const stagedPositions = positions.flatMap((root) => {
     const dependencyOrder = takeWithDependencies(root, unplaced, dependencies);
     for (const { key, hook, stage } of dependencyOrder) {
@@ -52,13 +53,17 @@ export function orderHooks(manifests: readonly Manifest[], graphEdges: readonly 
 
 function rankPositions(manifests: readonly Manifest[]): readonly RolloutPosition[] {
   const ranked = manifests
-    .map(({ id, body, hook }) => ({
-      position: { key: objectKey(id), id, hook },
-      phase: PHASE_RANK[hook?.phase ?? "sync"],
-      weight: hook?.weight ?? waveOf(body),
-      // Within a stage, Jobs and Pods come last, and objects are sorted by name.
-      tieBreaker: `${hook?.isTask === true ? 1 : 0} ${id.name} ${objectKey(id)}`,
-    }))
+    .map((manifest) => {
+      const { id, body, hook } = manifest;
+      return {
+        position: { key: objectKey(id), id, hook },
+        phase: PHASE_RANK[hook?.phase ?? "sync"],
+        weight: hook?.weight ?? waveOf(body),
+        ...findTwinRank(manifest),
+        // Within a stage, Jobs and Pods come last, and objects are sorted by name.
+        tieBreaker: `${hook?.isTask === true ? 1 : 0} ${id.name} ${objectKey(id)}`,
+      };
+    })
     .toSorted(
       (a, b) => a.phase - b.phase || a.weight - b.weight || compareText(a.tieBreaker, b.tieBreaker),
     );
@@ -66,6 +71,23 @@ function rankPositions(manifests: readonly Manifest[]): readonly RolloutPosition
   return [...stages.values()].flatMap((members, stage) =>
     members.map(({ position }) => ({ ...position, stage })),
   );
+}
+
+/**
+ * The rank of a main object that stands in for a pre hook: just before the hooks of that weight. A
+ * workload keeps its place, so that it never overtakes a migration.
+ */
+function findTwinRank({
+  body,
+  hook,
+  twins,
+}: Manifest): { readonly phase: number; readonly weight: number } | undefined {
+  if (twins === undefined || hook !== undefined || workloadFamilyOf(body) !== undefined) {
+    return undefined;
+  }
+  const weights = twins.filter(({ phase }) => phase === "pre").map(({ weight }) => weight);
+  if (weights.length === 0) return undefined;
+  return { phase: PHASE_RANK.pre, weight: Math.min(...weights) - 0.5 };
 }
 
 /**

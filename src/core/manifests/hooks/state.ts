@@ -6,6 +6,8 @@ export const RETRY_KEY = "lockstep.dev/retry-hooks";
 /** The states of a run. `lost`: the Job or Pod was deleted before its outcome was observed. */
 const STATUSES = ["pending", "running", "complete", "failed", "lost"] as const;
 
+const RUN_FLAGS = ["isSuperseded", "continuesInstall"] as const;
+
 /** The latest run of one hook. */
 export interface Run {
   readonly status: (typeof STATUSES)[number];
@@ -15,6 +17,10 @@ export interface Run {
   readonly contentDigest: string;
   /** When the outcome was first seen; 0 until then. */
   readonly endedAtMs: number;
+  /** A newer commit or a retry arrived while it ran, so it is replaced if it hangs. */
+  readonly isSuperseded?: boolean;
+  /** It runs for an upgrade, but the hook has yet to complete for the install. */
+  readonly continuesInstall?: boolean;
 }
 
 /** What the state ConfigMap records about hooks. */
@@ -45,12 +51,13 @@ export function serializeHookState({
   reinstallTimesMs,
   isResetting,
 }: HookState): string {
-  const lines = [...runs].map(
-    ([key, run]) => `${key} ${run.status} ${run.id} ${run.contentDigest} ${run.endedAtMs}`,
-  );
+  const lines = [...runs].map(([key, run]) => {
+    const flags = RUN_FLAGS.filter((flag) => run[flag] === true);
+    return [key, run.status, run.id, run.contentDigest, run.endedAtMs, ...flags].join(" ");
+  });
   const reinstall = `${reinstallTimesMs.join()} ${isResetting ? "resetting" : ""}`;
   const header = `${operation} ${contentDigest} ${retryDigest} ${reinstall}`;
-  return [header, ...lines].map((line) => line.trimEnd()).join("\n");
+  return [header.trimEnd(), ...lines].join("\n");
 }
 
 /** Parses the result of `serializeHookState`. Malformed lines are ignored. */
@@ -59,12 +66,13 @@ export function parseHookState(text: string): HookState | undefined {
   const [operation, contentDigest = "", retryDigest = "", times = "", flag] = header;
   if (operation !== "install" && operation !== "upgrade") return undefined;
   const runs = lines.flatMap(
-    ([key = "", statusText, id = "", digest = "", time]): [string, Run][] => {
+    ([key = "", statusText, id = "", digest = "", time, ...words]): [string, Run][] => {
       const status = STATUSES.find((each) => each === statusText);
       const endedAtMs = Number(time);
+      const flags = Object.fromEntries(RUN_FLAGS.map((each) => [each, words.includes(each)]));
       return status === undefined || Number.isNaN(endedAtMs)
         ? []
-        : [[key, { status, id, contentDigest: digest, endedAtMs }]];
+        : [[key, { status, id, contentDigest: digest, endedAtMs, ...flags }]];
     },
   );
   return {

@@ -1,6 +1,15 @@
-import { type JsonObject, listAt, objectAt, textAt, valueAt } from "../../model/object/json.ts";
-import { annotationOf, isTerminating, uidOf } from "../../model/object/live-object.ts";
+import { parseTime } from "../../model/base/time.ts";
+import {
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
+import { annotationOf, createdAt, isTerminating, uidOf } from "../../model/object/live-object.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
+import { findWriteTime } from "../../rollout/write-times.ts";
 import { isHookTask } from "../hook-annotations.ts";
 import type { Run } from "./state.ts";
 
@@ -52,6 +61,16 @@ export function statusOf(task: JsonObject): "running" | "complete" | "failed" {
 
 export function isFinishedTask(object: JsonObject): boolean {
   return isHookTask(object) && statusOf(object) !== "running";
+}
+
+/**
+ * When a running task passes the progress deadline. It counts from the task's creation, or from the
+ * last status change of a Job with several completions. These times survive a restart of the agent.
+ */
+export function findDeadlineMs(task: JsonObject, progressDeadlineMs: number): number {
+  const hasProgressed = (numberAt(task, "status", "succeeded") ?? 0) > 0;
+  const sinceMs = hasProgressed ? findWriteTime(task, "status") : parseTime(createdAt(task));
+  return (sinceMs ?? Infinity) + progressDeadlineMs;
 }
 
 /** Whether a pod cannot start and runs no container, so that deleting it interrupts nothing. */

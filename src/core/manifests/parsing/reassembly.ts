@@ -26,6 +26,8 @@ export function reassemble(
   edit: Edit,
   options: AssembleOptions,
 ): AssembledManifests | undefined {
+  // The twin of an edited object may be in any file.
+  if (base.manifests.some(({ twins }) => twins !== undefined)) return undefined;
   const scopeOf = combineScopes(base.definedScopes, options.scopeOf);
   const before = assembleInIsolation(edit.before, { ...options, scopeOf });
   const after = before && assembleInIsolation(edit.after, { ...options, scopeOf });
@@ -54,7 +56,8 @@ function assembleInIsolation(
 ): AssembledManifests | undefined {
   if (parsedManifests.some(mayHaveCopies)) return undefined;
   const assembly = assembleManifests(parsedManifests, options);
-  return assembly.ok && assembly.value.manifests.every(({ hook }) => hook?.keyInGit === undefined)
+  return assembly.ok &&
+    assembly.value.manifests.every(({ hook, twins }) => (hook?.keyInGit ?? twins) === undefined)
     ? assembly.value
     : undefined;
 }
@@ -80,7 +83,7 @@ export function reuseUnchanged(
 
 function reuseManifest(old: Manifest | undefined, next: Manifest): Manifest {
   if (old === undefined || !isJsonEqual(old.body, next.body)) return next;
-  const isSame = (["location", "hook", "rendering"] as const).every(
+  const isSame = (["location", "hook", "twins", "rendering"] as const).every(
     (field) =>
       old[field] === next[field] || JSON.stringify(old[field]) === JSON.stringify(next[field]),
   );

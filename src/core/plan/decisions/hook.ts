@@ -5,7 +5,8 @@ import { assessHealth } from "../../rollout/health/health.ts";
 import { planStep } from "../apply/step.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import type { ObjectPlan } from "../model/plan.ts";
+import { describeReadinessWait } from "../hooks/readiness.ts";
+import { earliest, type ObjectPlan } from "../model/plan.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { findBackoff } from "../rules/apply/backoff.ts";
 import { HOOK_RULES } from "../rules/apply/order.ts";
@@ -28,11 +29,16 @@ export function decideHook(item: ObjectState, hook: Hook, context: PlanContext):
   const deleteAtMs = item.hook?.deleteAtMs ?? 0;
   const message = `${hook.phase} phase, on ${hook.operations.join(" and ")}`;
   const isSettled = plan.phase === "Done" || plan.phase === "Ready";
+  const wait = describeReadinessWait(item, plan.blockers, context);
+  const conditions = wait === undefined ? plan.conditions : [wait.condition, ...plan.conditions];
   return {
     ...plan,
     blockers: plan.blockers.slice(0, BLOCKERS_MAX),
-    conditions: isSettled ? plan.conditions : [{ type: "Hook", message }, ...plan.conditions],
-    requeueAtMs: deleteAtMs > context.snapshot.nowMs ? deleteAtMs : plan.requeueAtMs,
+    conditions: isSettled ? plan.conditions : [{ type: "Hook", message }, ...conditions],
+    requeueAtMs:
+      deleteAtMs > context.snapshot.nowMs
+        ? deleteAtMs
+        : earliest([plan.requeueAtMs, wait?.untilMs]),
   };
 }
 

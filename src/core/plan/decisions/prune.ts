@@ -1,8 +1,10 @@
+import { isHookTask } from "../../manifests/hook-annotations.ts";
 import { once } from "../../model/base/memoize.ts";
 import { type JsonObject, listAt } from "../../model/object/json.ts";
 import { isTerminating, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import { type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { type PlanContext, requestQueries } from "../context/plan-context.ts";
+import { isOverdue } from "../desired/hook-runs.ts";
 import type { OrphanPlan } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
 import type { OrphanCycle } from "../prune/cycles.ts";
@@ -10,7 +12,7 @@ import type { Orphan } from "../prune/dependents.ts";
 import { buildPruneInputs, type PruneInputs } from "../prune/inputs.ts";
 import { findOrphans, selectUnreadable } from "../prune/orphans.ts";
 import { findOrphanWaits } from "../prune/waits.ts";
-import { PRUNE_RULES } from "../rules/prune/order.ts";
+import { OVERDUE_HOOK_RULES, PRUNE_RULES } from "../rules/prune/order.ts";
 import { runRules } from "../rules/rule.ts";
 
 /**
@@ -68,10 +70,15 @@ function decideKeptOrTerminating(orphan: Orphan, context: PlanContext): OrphanPl
 function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
   const { key, ref, object } = orphan;
   const plan = { ref, blockingStacks: [], ...carryOverHistory(orphan, inputs.context) };
+  const isOverdueHook = isHookTask(object) && isOverdue(object, inputs.context.snapshot);
   const {
     holds: [hold],
     untilMs,
-  } = runRules(PRUNE_RULES, { orphan, inputs, context: inputs.context });
+  } = runRules(isOverdueHook ? OVERDUE_HOOK_RULES : PRUNE_RULES, {
+    orphan,
+    inputs,
+    context: inputs.context,
+  });
   if (hold !== undefined) {
     return { ...plan, action: "hold", step: undefined, requeueAtMs: untilMs, ...hold };
   }

@@ -11,6 +11,8 @@ export interface HookProgress {
   readonly status: Run["status"] | "idle" | "unknown" | "managed";
   /** What gates see instead of the live object, which may belong to an earlier run. */
   readonly verdict?: Verdict;
+  /** The rollout is an install, or a Job or Pod of the install has yet to complete. */
+  readonly isInstall?: boolean;
   /** When its delete policy or TTL removes the live object. */
   readonly deleteAtMs?: number | undefined;
 }

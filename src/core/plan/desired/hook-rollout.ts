@@ -1,5 +1,6 @@
 import type { Hook } from "../../manifests/hook-annotations.ts";
 import { findHookEdges } from "../../manifests/hooks/order.ts";
+import { isDisposableKind } from "../../manifests/hooks/retention.ts";
 import { type HookState, type Run, serializeHookState } from "../../manifests/hooks/state.ts";
 import { belongsToRun, buildRunTask, shortTtlMsOf } from "../../manifests/hooks/task.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
@@ -36,19 +37,6 @@ interface HookRollout {
    */
   readonly state: string | undefined;
 }
-
-/**
- * The kinds, besides Jobs and Pods, that a delete policy removes. Other kinds may hold data or
- * generated values.
- */
-const DISPOSABLE_KINDS: ReadonlySet<string> = new Set([
-  "ConfigMap",
-  "ServiceAccount",
-  "NetworkPolicy.networking.k8s.io",
-  ...["Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"].map(
-    (kind) => `${kind}.rbac.authorization.k8s.io`,
-  ),
-]);
 
 /** Determines which hooks are still to be applied, and which of them other objects wait for. */
 export function describeHookRollout(snapshot: Snapshot, states: ObjectStates): HookRollout {
@@ -124,7 +112,13 @@ function describeHooks(
       ? [describeSupportHook(item, item.manifest.hook, context)]
       : [],
   );
-  return [...tasks, ...supportHooks];
+  const isInstall =
+    state.operation === "install" ||
+    context.isInstalling ||
+    unfinishedTasks.some(({ key }) => state.runs.get(key)?.continuesInstall === true);
+  return [...tasks, ...supportHooks].map((item) =>
+    item.hook === undefined ? item : { ...item, hook: { ...item.hook, isInstall } },
+  );
 }
 
 function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapshot): ObjectState {
@@ -182,8 +176,7 @@ interface SupportContext {
 
 function describeSupportHook(item: ObjectState, hook: Hook, context: SupportContext): ObjectState {
   const isUsed = context.nonHookTargets.has(item.key);
-  const isDisposable =
-    hook.deleteWhen.complete && DISPOSABLE_KINDS.has(kindKey(item.ref.id)) && !isUsed;
+  const isDisposable = hook.deleteWhen.complete && isDisposableKind(item.ref.id) && !isUsed;
   if (isDisposable && !context.hasUnfinishedTask) {
     return asDone(item, { status: "idle", deleteAtMs: 0 });
   }

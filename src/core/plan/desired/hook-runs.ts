@@ -5,15 +5,16 @@ import {
   parseHookState,
   type Run,
 } from "../../manifests/hooks/state.ts";
-import { belongsToRun, statusOf } from "../../manifests/hooks/task.ts";
+import { belongsToRun, findDeadlineMs, statusOf } from "../../manifests/hooks/task.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import type { Memos } from "../../model/base/memoize.ts";
-import { canonicalText } from "../../model/object/json.ts";
+import { canonicalText, type JsonObject } from "../../model/object/json.ts";
 import { annotationOf, idOf, uidOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey } from "../../model/object/object-id.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
+import { mayHaveOutlivedRemoval } from "./installation.ts";
 import { isDesiredApplied, isSyncedExternally } from "./live-match.ts";
 import type { ObjectState } from "./object-state.ts";
 import { REINSTALLS_MAX, type Reinstall } from "./reinstall.ts";
@@ -129,6 +130,7 @@ export function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
   const object = findLive(key, snapshot);
   if (object === undefined) return false;
   if (isProtectedKind(idOf(object)) || hookEventsOf(object).length > 0) return false;
+  if (mayHaveOutlivedRemoval(idOf(object), snapshot)) return false;
   if (annotationOf(object, "meta.helm.sh/release-name") !== undefined) return true;
   if (snapshot.desired.graph.hooks?.hookPrerequisites.has(key) === true) return false;
   return snapshot.members.has(key) || !PREREQUISITES.has(kindKey(idOf(object)));
@@ -153,19 +155,52 @@ function findDueRun(
 ): Run | undefined {
   const { snapshot } = context;
   const contentDigest = contentDigestOf(item.manifest, snapshot);
-  if (lastRun?.contentDigest === contentDigest && !(context.isRetry && hasFailed(lastRun))) {
-    return lastRun;
-  }
+  const keptRun =
+    lastRun?.contentDigest === contentDigest ? keepRun(lastRun, item, context) : undefined;
+  if (keptRun !== undefined) return keptRun;
   if (isReadOnly(item) && !context.states.hasNonHookChange) return undefined;
-  // Including the previous id distinguishes runs when Git returns to earlier content.
-  const previous = lastRun?.id ?? context.before?.reinstallTimesMs.at(-1);
+  // Including the previous run distinguishes runs when Git returns to earlier content. After a
+  // reinstall, or a revision without this hook, only its task is known.
+  const task = context.before && (item.live ?? snapshot.deletedJobs.get(item.key));
+  const previous = lastRun?.id ?? (task && uidOf(task));
   const id = shortDigest(snapshot, `${previous} ${contentDigest}`);
-  const run: Run = { status: "pending", id, contentDigest, endedAtMs: 0 };
+  const run: Run = {
+    status: "pending",
+    id,
+    contentDigest,
+    endedAtMs: 0,
+    continuesInstall: continuesInstall(lastRun, context),
+  };
   return observeRun(
     context.before === undefined ? reuseAppliedTask(run, item, context) : run,
     item,
     snapshot,
   );
+}
+
+/** A run of the current content, or `undefined` if it is to be repeated because it failed or hangs. */
+function keepRun(
+  run: Run,
+  { live }: ObjectState,
+  { snapshot, isRetry }: RunInputs,
+): Run | undefined {
+  if (isRetry && hasFailed(run)) return undefined;
+  const isSuperseded = run.status === "running" && (isRetry || run.isSuperseded === true);
+  return isSuperseded && live !== undefined && isOverdue(live, snapshot)
+    ? undefined
+    : { ...run, isSuperseded };
+}
+
+/** Whether a task is still running after the progress deadline. */
+export function isOverdue(task: JsonObject, { nowMs, rules }: Snapshot): boolean {
+  return statusOf(task) === "running" && nowMs >= findDeadlineMs(task, rules.progressDeadlineMs);
+}
+
+function continuesInstall(lastRun: Run | undefined, { before, operation }: RunInputs): boolean {
+  if (operation === "install" || lastRun === undefined || lastRun.status === "complete") {
+    return false;
+  }
+  return before?.operation === "install" || lastRun.continuesInstall === true;
 }
 
 /** Without recorded state, a task that was already applied for this content counts as its run. */

@@ -41,15 +41,11 @@ export function wasRemoved(snapshot: Snapshot): boolean {
 
 /**
  * Looks for anything that is left of the stack: a main object, a hook, an orphan or a StatefulSet's
- * claim. Namespaces and CRDs do not count, nor do cluster-scoped objects of a stack that has
- * namespaced ones, because they outlive a deleted namespace.
+ * claim.
  */
 export function findRemoval(snapshot: Snapshot): Removal {
   const { desired, members, listFailed, listForbidden } = snapshot;
-  const isNamespaced = desired.manifests.some(({ id, hook }) => !hook && id.namespace !== "");
-  function counts(id: ObjectId): boolean {
-    return isNamespaced ? id.namespace !== "" : !["Namespace", CRD].includes(kindKey(id));
-  }
+  const counts = countsAsInstalled(snapshot);
   for (const key of members) {
     const id = parseObjectId(key);
     if (id === undefined || counts(id)) return NO_REMOVAL;
@@ -69,6 +65,21 @@ export function findRemoval(snapshot: Snapshot): Removal {
 
 function queryFor({ id, apiVersion, isGeneratedClaim }: Candidate): Query {
   return { type: isGeneratedClaim === true ? "listed-object" : "object", ref: { id, apiVersion } };
+}
+
+/**
+ * Selects the objects that show that the stack is installed. Namespaces and CRDs do not, nor do
+ * cluster-scoped objects of a stack that has namespaced ones, because they outlive a namespace.
+ */
+function countsAsInstalled({ desired }: Snapshot): (id: ObjectId) => boolean {
+  const isNamespaced = desired.manifests.some(({ id, hook }) => !hook && id.namespace !== "");
+  return (id) => (isNamespaced ? id.namespace !== "" : !["Namespace", CRD].includes(kindKey(id)));
+}
+
+/** Whether the stack has been reinstalled, and such an object may be left from before. */
+export function mayHaveOutlivedRemoval(id: ObjectId, snapshot: Snapshot): boolean {
+  if (countsAsInstalled(snapshot)(id)) return false;
+  return (parseHookState(snapshot.hooks?.state ?? "")?.reinstallTimesMs.length ?? 0) > 0;
 }
 
 /** Whether the stack has hooks, or had some in an earlier revision. */

@@ -12,6 +12,7 @@ import { findStatusQueries, resolveEndpoint } from "../context/endpoints.ts";
 import { findGitLockstepEdgesTo, findLockstepEdgesTo } from "../context/live-edges.ts";
 import { type PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
+import { withoutReadinessWaits } from "../hooks/readiness.ts";
 import type { ObjectPlan, Query } from "../model/plan.ts";
 import type { DesiredState } from "../model/snapshot.ts";
 import { withoutRepairBlockingEdges } from "../webhooks/repair.ts";
@@ -60,7 +61,7 @@ export function evaluateEdges(
   const edges = isChange
     ? withoutRepairBlockingEdges(
         item,
-        [...gitEdges, ...findEarlierWaveEdges(item, context)],
+        [...withoutReadinessWaits(item, gitEdges, context), ...findEarlierWaveEdges(item, context)],
         context,
       )
     : gitEdges;

@@ -1,4 +1,4 @@
-import { type Hook, isHookTask } from "../../manifests/hook-annotations.ts";
+import { type Hook } from "../../manifests/hook-annotations.ts";
 import { cannotStart, statusOf } from "../../manifests/hooks/task.ts";
 import { textAt } from "../../model/object/json.ts";
 import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
@@ -55,16 +55,13 @@ function selectHook(key: ObjectKey, { states }: PlanContext): Hook | undefined {
   return states.get(key)?.manifest.hook;
 }
 
-/** The id of a live task that must not be deleted yet. Only a fresh read can show that its pods are unable to start. */
+/** The id of a live Job or Pod that deleting would interrupt. Only a fresh read can show that its pods are unable to start. */
 export function findActiveTask(
   key: ObjectKey,
   context: PlanContext,
 ): Queried<ObjectId> | undefined {
   const object = findLive(key, context.snapshot);
-  if (object === undefined) return undefined;
-  if ((!context.states.has(key) && !isHookTask(object)) || statusOf(object) !== "running") {
-    return undefined;
-  }
+  if (object === undefined || statusOf(object) !== "running") return undefined;
   const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
   const pods = ref.id.kind === "Pod" ? [object] : (context.snapshot.rollouts.get(key)?.pods ?? []);
   if (pods.length === 0 || !pods.every(cannotStart)) return { value: ref.id, queries: [] };

@@ -46,6 +46,8 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   /** Pull requests may also propose changes to RBAC objects and admission webhooks. */
   readonly proposesPermissions: boolean;
   readonly progressDeadlineMs: number;
+  /** `helm.wait: false`: Helm's post hooks do not wait for the main objects to be ready. */
+  readonly startsPostHooksAtOnce?: true | undefined;
   readonly unknownVersion: "hold" | "allow";
   readonly allow: readonly AllowRule[];
   /** Paths that are reverted although Lockstep ignores them by default. */

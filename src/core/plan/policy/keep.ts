@@ -1,5 +1,6 @@
 import { describeMark, findProtection } from "../../catalogue/protections/matching.ts";
 import type { Effect } from "../../catalogue/protections/protections.ts";
+import { retentionOf } from "../../manifests/hooks/retention.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../model/base/masking.ts";
 import type { JsonObject } from "../../model/object/json.ts";
@@ -30,6 +31,11 @@ export function findKeepReason(
     return `in the last commit that had it, ${unappliedMark}; delete it by hand`;
   }
   if (!rules.prune.isEnabled) return "pruning is off (prune.enabled)";
+  return explainKeptKind(object, rules);
+}
+
+function explainKeptKind(object: JsonObject, rules: Snapshot["rules"]): string | undefined {
+  const id = idOf(object);
   if (isCrd(id) && rules.skipsCrds === true) return "no CRD is pruned while helm.skipCrds is set";
   if (isCrd(id) && annotationOf(object, CONTROL_KEYS.shared) !== undefined) {
     return "someone else installed it";
@@ -38,7 +44,9 @@ export function findKeepReason(
   if (isProtectedKind(id) && !rules.prune.unprotected.has(kind)) {
     return `a ${id.kind} is only pruned when prune.allowKinds lists ${kind}`;
   }
-  return undefined;
+  return retentionOf(object) === "kept"
+    ? "it is a Helm hook that may hold data; delete it by hand"
+    : undefined;
 }
 
 /** Deleting one of these also deletes other objects, or data that cannot be restored. */

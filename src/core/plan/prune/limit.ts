@@ -1,4 +1,4 @@
-import { isHookTask } from "../../manifests/hook-annotations.ts";
+import { retentionOf } from "../../manifests/hooks/retention.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { countText } from "../../model/base/text.ts";
@@ -21,7 +21,9 @@ export function explainPruneLimit(
 ): string | undefined {
   const { desired, members, rules } = snapshot;
   if (snapshot.confirmedPrune === desired.revision) return undefined;
-  const toDelete = prunable.filter(({ object }) => !isTerminating(object) && !isHookTask(object));
+  const toDelete = prunable.filter(
+    ({ object }) => !isTerminating(object) && retentionOf(object) !== "disposable",
+  );
   const count = withoutReplaced(toDelete, snapshot).length;
   if (count === 0) return undefined;
   const isEmpty = desired.manifests.length === 0;

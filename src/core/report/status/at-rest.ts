@@ -84,6 +84,8 @@ interface TargetStates {
 
 /** Whether any of the object's gates is permanently closed. */
 function isPermanentlyHeld(object: ObjectStatus, targetStates: TargetStates): boolean {
+  // The post hook of an install stops waiting for a stalled workload after some time.
+  if (object.conditions.some(({ type }) => type === "Waiting")) return false;
   return object.blockers.some((blocker) => isStuck(object, blocker, targetStates));
 }
 

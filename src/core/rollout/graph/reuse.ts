@@ -39,16 +39,17 @@ export function isGraphReusable(
  * Everything that `buildGraph` reads from an object. Extend this when you add a new kind of edge.
  */
 function graphInputsOf(
-  { id, body, hook }: Manifest,
+  { id, body, hook, twins }: Manifest,
   associationIndex: AssociationIndex,
   { templates = new Map(), versionPaths = new Map() }: GraphInput,
 ): string {
   if (id.kind === "CustomResourceDefinition" || associationIndex.has(kindKey(id))) {
-    return JSON.stringify([id, hook, body]);
+    return JSON.stringify([id, hook, twins, body]);
   }
   return JSON.stringify([
     id,
     hook,
+    twins,
     body["apiVersion"],
     body["metadata"],
     podTemplateOf(body)?.["metadata"],

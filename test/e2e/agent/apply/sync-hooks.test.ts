@@ -193,6 +193,64 @@ describeReal("hook failures", () => {
   });
 });
 
+describeReal("hooks that would wait for ever", () => {
+  test.concurrent("a commit replaces a run that is past the progress deadline", async (context) => {
+    const stack = await HookStack.open(context, { config: ["gates: { progressDeadline: 2s }"] });
+    await stack.commit(hookJob("migrate", PRE, PAUSED), app(1));
+    await stack.agent.pass();
+    await stack.commit(hookJob("renamed", PRE), app(1));
+    await passUntil(stack.agent, "the stack is in sync", ({ inSync }) => inSync);
+    expect(await stack.writes()).toEqual([
+      "+jobs/migrate",
+      "-jobs/migrate",
+      "+jobs/renamed",
+      "+configmaps/app",
+    ]);
+  });
+
+  test.concurrent.for(
+    sampleRows([["helm: { wait: false }"], ["helm: {}"]] as const, ([line]) =>
+      line.includes("wait"),
+    ),
+  )(
+    "with %s, a post-install hook starts although the pods crash",
+    { timeout: 90_000 },
+    async ([line], context) => {
+      const stack = await HookStack.open(context, { config: [line] });
+      const pod = { containers: [{ name: "web", image: "web:crash-1" }] };
+      await stack.commit(deployment("web", { pod }), hookJob("migrate", helmHook("post-install")));
+      await stack.agent.sync(line.includes("wait") ? 25_000 : 60_000);
+      expect(await stack.writes()).toEqual(["+deployments/web", "+jobs/migrate"]);
+    },
+  );
+});
+
+describeReal("a removed stack", () => {
+  test.concurrent.for([
+    ["runs its install hook again", false, ["+jobs/setup", "+statefulsets/db", "-jobs/setup"]],
+    ["is only restored if a claim has survived", true, ["+statefulsets/db"]],
+  ] as const)("%s", async ([, hasClaim, writes], context) => {
+    const stack = await HookStack.open(context);
+    const claim = {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: "data-db-0" },
+      spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+    };
+    const volumeClaimTemplates = [{ metadata: { name: "data" }, spec: claim.spec }];
+    const database = {
+      ...deployment("db", { spec: { replicas: 0, serviceName: "db", volumeClaimTemplates } }),
+      kind: "StatefulSet",
+    };
+    await stack.commit(hookJob("setup", helmHook("pre-install", "hook-succeeded")), database);
+    await stack.sync();
+    if (hasClaim) await stack.create(claim);
+    await stack.delete(database);
+    await stack.restart();
+    expect(await stack.sync()).toEqual(writes);
+  });
+});
+
 describeReal("hook permissions", () => {
   test.concurrent("a hook's permissions exist from before the first Job until after the last", async (context) => {
     const stack = await HookStack.open(context);
@@ -239,5 +297,41 @@ describeReal("hooks of a chart", () => {
     expect(await stack.sync()).toEqual([]);
     await stack.agent.commit({ "templates/app.yaml": JSON.stringify(app(2)) });
     expect(await stack.sync()).toEqual(["+jobs/migrate", "~configmaps/app", "-jobs/migrate"]);
+  });
+});
+
+describeReal("hooks that depend on the release", () => {
+  test("an install hook's Secret survives upgrades, and a reinstall starts at revision 1", async (context) => {
+    const stack = await HookStack.open(context);
+    const setup = hookJob(
+      "setup-{{ .Release.Revision }}",
+      helmHook("pre-install", "hook-succeeded"),
+    );
+    const migrate = hookJob(
+      "migrate-{{ .Release.Revision }}",
+      helmHook("pre-upgrade", "hook-succeeded"),
+    );
+    const login = secret("a", helmHook("pre-install"));
+    const install = ["+secrets/login", "+jobs/setup-1", "+configmaps/app", "-jobs/setup-1"];
+    await stack.agent.commit({
+      "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
+      "templates/hooks.yaml": `{{ if .Release.IsInstall }}
+${JSON.stringify(login)}
+---
+${JSON.stringify(setup)}
+{{ else }}
+${JSON.stringify(migrate)}
+{{ end }}`,
+      "templates/app.yaml": JSON.stringify(app(1)),
+    });
+    expect(await stack.sync()).toEqual(install);
+    await stack.agent.commit({ "templates/app.yaml": JSON.stringify(app(2)) });
+    expect(await stack.sync()).toEqual(["+jobs/migrate-2", "~configmaps/app", "-jobs/migrate-2"]);
+    await stack.delete(login);
+    await stack.delete(app(2));
+    await stack.restart();
+    expect(await stack.sync()).toEqual(install);
+    await stack.restart();
+    expect(await stack.sync()).toEqual([]);
   });
 });

@@ -79,6 +79,18 @@ test("main objects wait for the install hook of a reinstall", async () => {
   expect(await stack.sync({ inSync: false })).toEqual(["+jobs/setup"]);
 });
 
+test("a commit during a reinstall is still an install, although a ClusterRole survived", async () => {
+  const paused = hookJob("setup", helmHook("pre-install"), { spec: { suspend: true } });
+  const stack = await install(...HOOKS, app(1), ROLE);
+  stack.emptyNamespace();
+  stack.commit(paused, ...HOOKS.slice(1), app(1), ROLE);
+  await stack.passes(3);
+  stack.commit(paused, ...HOOKS.slice(1), app(2), ROLE);
+  await stack.passes(1);
+  stack.patch(paused, { spec: { suspend: false } });
+  expect(await stack.sync()).toEqual(INSTALL);
+});
+
 test("a stack that is removed while suspended is installed again when it resumes", async () => {
   const stack = await install(...HOOKS, app(1));
   await suspendStack(stack.reconciler, { reason: "freeze", until: "" });

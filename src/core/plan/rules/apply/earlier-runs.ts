@@ -1,17 +1,23 @@
+import { isHookTask } from "../../../manifests/hook-annotations.ts";
+import { findDeadlineMs } from "../../../manifests/hooks/task.ts";
 import type { ObjectId } from "../../../model/object/object-id.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
 import { type PlanContext, type Queried, selectOrphan } from "../../context/plan-context.ts";
+import { isOverdue } from "../../desired/hook-runs.ts";
 import { findActiveTask } from "../../hooks/cleanup.ts";
+import { findKeepReason } from "../../policy/keep.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
 /**
  * Holds a hook until unfinished runs have finished: its own, and those of hooks that Git has since
- * renamed or removed.
+ * renamed or removed. Past the progress deadline, its own run is replaced and the others are pruned.
  */
 export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
+  const { nowMs, rules } = context.snapshot;
   const orphans = context.shared(findActiveOrphans);
-  const ownRun = findActiveTask(item.key, context);
+  const deadlineMs = findDeadlineMs(item.live ?? {}, rules.progressDeadlineMs);
+  const ownRun = nowMs < deadlineMs ? findActiveTask(item.key, context) : undefined;
   const runs = ownRun === undefined ? orphans : [ownRun, ...orphans];
   if (runs.length === 0) return PASS;
   const blockers = runs.map(
@@ -26,13 +32,19 @@ export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
   );
   return holdWith(
     { blockers },
-    "event",
-    [...orphans, ...(ownRun ? [ownRun] : [])].flatMap(({ queries }) => queries),
+    ownRun === undefined || deadlineMs === Infinity ? "event" : deadlineMs,
+    runs.flatMap(({ queries }) => queries),
   );
 }
 
+/** An overdue run that is never pruned is left out, because it would hold the hooks for ever. */
 function findActiveOrphans(context: PlanContext): readonly Queried<ObjectId>[] {
-  return [...context.select(selectOrphan).keys()].flatMap(
-    (key) => findActiveTask(key, context) ?? [],
-  );
+  const { snapshot } = context;
+  return [...context.select(selectOrphan)]
+    .filter(([, object]) => isHookTask(object))
+    .filter(
+      ([, object]) =>
+        !isOverdue(object, snapshot) || findKeepReason(object, snapshot) === undefined,
+    )
+    .flatMap(([key]) => findActiveTask(key, context) ?? []);
 }

@@ -10,6 +10,7 @@ import { checkPendingHooks } from "./pending-hooks.ts";
 import { checkPodUse } from "./pod-use.ts";
 import { checkRollouts } from "./rollouts.ts";
 import { checkRunningHook } from "./running-hook.ts";
+import { checkRunningJob } from "./running-job.ts";
 import { checkStackRollouts } from "./stack-rollouts.ts";
 import type { PruneHold, PruneSubject } from "./subject.ts";
 import { checkUnparsedFiles } from "./unparsed-files.ts";
@@ -26,8 +27,9 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkUnparsedFiles,
     checkUnreadableObjects,
     checkInvalidOrder,
-    checkPendingHooks,
     checkRunningHook,
+    checkPendingHooks,
+    checkRunningJob,
     checkConfirmation,
     checkDependents,
     checkForbiddenLists,
@@ -37,4 +39,10 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkRollouts,
     checkOtherStacks,
   ],
+};
+
+/** Checked instead for a hook that runs past the progress deadline. Newer hooks wait for its delete. */
+export const OVERDUE_HOOK_RULES: RuleList<PruneSubject, PruneHold> = {
+  stopAt: ["hold"],
+  rules: [checkFailedLists, checkUnparsedFiles, checkConfirmation, checkDeleteBackoff],
 };

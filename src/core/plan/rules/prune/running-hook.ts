@@ -1,11 +1,17 @@
+import { isHookTask } from "../../../manifests/hook-annotations.ts";
+import { findDeadlineMs } from "../../../manifests/hooks/task.ts";
 import { findActiveTask } from "../../hooks/cleanup.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
 
-/** Holds the prune of a hook until its run has finished. */
+/** Holds the prune of a hook until its run has finished or passed the progress deadline. */
 export function checkRunningHook({ orphan, context }: PruneSubject): PruneCheck {
-  const task = findActiveTask(orphan.key, context);
-  return task === undefined
-    ? PASS
-    : holdWith({ reason: "the hook is still running" }, "event", task.queries);
+  const task = isHookTask(orphan.object) ? findActiveTask(orphan.key, context) : undefined;
+  if (task === undefined) return PASS;
+  const deadlineMs = findDeadlineMs(orphan.object, context.snapshot.rules.progressDeadlineMs);
+  return holdWith(
+    { reason: "the hook is still running", endsByItself: true },
+    deadlineMs === Infinity ? "event" : deadlineMs,
+    task.queries,
+  );
 }

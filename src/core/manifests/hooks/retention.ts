@@ -1,0 +1,40 @@
+import type { JsonObject } from "../../model/object/json.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
+import { readHooks } from "../hook-annotations.ts";
+
+const DISPOSABLE_KINDS: ReadonlySet<string> = new Set([
+  "ConfigMap",
+  "ServiceAccount",
+  "NetworkPolicy.networking.k8s.io",
+  ...["Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"].map(
+    (kind) => `${kind}.rbac.authorization.k8s.io`,
+  ),
+]);
+
+/**
+ * Whether a delete policy removes support objects of this kind. Other kinds may hold data or
+ * generated values.
+ */
+export function isDisposableKind(id: ObjectId): boolean {
+  return DISPOSABLE_KINDS.has(kindKey(id));
+}
+
+/**
+ * What happens to a hook that is no longer rendered. `kept`: Helm leaves it too, and it may hold the
+ * only copy of a password. `disposable`: it served one rollout, so it does not count towards the
+ * prune limit. `ordinary`: it is pruned like an object that is not a hook.
+ */
+export function retentionOf(object: JsonObject): "kept" | "disposable" | "ordinary" {
+  const hooks = readHooks(object);
+  const [hook] = hooks;
+  if (hook === undefined) return "ordinary";
+  if (hook.isTask) return "disposable";
+  if (hook.tool !== "helm") return "ordinary";
+  const id = idOf(object);
+  const runsOnUpgrade = hooks.some(({ operations }) => operations.includes("upgrade"));
+  const isTemporary = hook.deleteWhen.complete;
+  if (kindKey(id) === "Secret") return runsOnUpgrade && isTemporary ? "disposable" : "kept";
+  if (isDisposableKind(id)) return runsOnUpgrade || isTemporary ? "disposable" : "kept";
+  return runsOnUpgrade ? "ordinary" : "kept";
+}

@@ -1,0 +1,174 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  objectAt,
+} from "../../model/object/json.ts";
+import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { type Hook, PHASE_RANK } from "../hook-annotations.ts";
+import { formatLocation, type Manifest, type Warning } from "../manifest.ts";
+
+type HookManifest = Manifest & { readonly hook: Hook };
+
+/** Gives a hook a name that no other object has. */
+type Rename = (manifest: Manifest, hook: Hook) => Manifest;
+
+/** The manifest that keeps a shared name, and the hooks that share it. */
+interface Twins {
+  readonly keeper: Manifest;
+  readonly others: readonly HookManifest[];
+}
+
+/** The fields of a pod spec that name a ConfigMap or Secret: the parent's key, then the field's. */
+const REFERENCES: ReadonlyMap<string, readonly string[]> = new Map([
+  ["ConfigMap", ["configMap.name", "configMapRef.name", "configMapKeyRef.name"]],
+  [
+    "Secret",
+    [
+      "secret.name",
+      "secret.secretName",
+      "secretRef.name",
+      "secretKeyRef.name",
+      "imagePullSecrets.name",
+    ],
+  ],
+]);
+
+/**
+ * Resolves hooks that have the name of a main object or of another hook. Helm deletes one to create
+ * the next, which would lose data. Here a Job or Pod gets another name, and so does a ConfigMap or
+ * Secret that gives one different content. Any other twins become one object.
+ */
+export function resolveTwins(
+  manifests: readonly Manifest[],
+  rename: Rename,
+): { readonly manifests: readonly Manifest[]; readonly warnings: readonly Warning[] } {
+  const groups = findTwins(manifests);
+  const twins = new Set(groups.flatMap(({ keeper, others }) => [keeper, ...others]));
+  let resolved = [
+    ...manifests.filter((each) => !twins.has(each)),
+    ...groups
+      .filter(({ others }) => others.some(isTask))
+      .flatMap(({ keeper, others }) => [
+        { ...keeper, twins: [] },
+        ...others.map((each) => rename(each, each.hook)),
+      ]),
+  ];
+  const warnings: Warning[] = [];
+  for (const { keeper, others } of groups.filter((each) => !each.others.some(isTask))) {
+    const merged: Hook[] = [];
+    for (const twin of others) {
+      const isSame = hasSameContent(twin, keeper);
+      if (!isSame && resolved.some((each) => isUser(each, twin))) {
+        resolved = [...separate(twin, resolved, rename)];
+        continue;
+      }
+      merged.push(twin.hook);
+      if (!isSame) warnings.push(warnOfIgnoredContent(twin, keeper));
+    }
+    resolved.push(merge(keeper, merged));
+  }
+  return { manifests: resolved, warnings };
+}
+
+/** Two main objects, or two of Argo CD's hooks in one phase, are not twins but a mistake. */
+function findTwins(manifests: readonly Manifest[]): readonly Twins[] {
+  const hookKeys = new Set(manifests.filter(isHook).map(({ id }) => objectKey(id)));
+  if (hookKeys.size === 0) return [];
+  const candidates = manifests.filter(({ id }) => hookKeys.has(objectKey(id)));
+  return [...groupBy(candidates, ({ id }) => objectKey(id)).values()].flatMap((group) => {
+    const keeper = group.find((each) => !isHook(each)) ?? group[0];
+    const others = group.filter((each) => each !== keeper);
+    const argoPhases = group.flatMap(({ hook }) => (hook?.tool === "argo" ? [hook.phase] : []));
+    const isMistake = new Set(argoPhases).size < argoPhases.length;
+    return keeper !== undefined && others.length > 0 && others.every(isHook) && !isMistake
+      ? [{ keeper, others }]
+      : [];
+  });
+}
+
+function isHook(manifest: Manifest): manifest is HookManifest {
+  return manifest.hook !== undefined;
+}
+
+function isTask({ hook }: Manifest): boolean {
+  return hook?.isTask === true;
+}
+
+function hasSameContent(a: Manifest, b: Manifest): boolean {
+  return isJsonEqual({ ...a.body, metadata: null }, { ...b.body, metadata: null });
+}
+
+/** Lets one object stand in for its twins, from the earliest phase on and for all their events. */
+function merge(keeper: Manifest, twins: readonly Hook[]): Manifest {
+  if (keeper.hook === undefined) return { ...keeper, twins };
+  const hooks = [keeper.hook, ...twins];
+  const [earliest = keeper.hook] = hooks.toSorted(
+    (a, b) => PHASE_RANK[a.phase] - PHASE_RANK[b.phase] || a.weight - b.weight,
+  );
+  const operations = [...new Set(hooks.flatMap((each) => each.operations))].toSorted();
+  const complete = hooks.every(({ deleteWhen }) => deleteWhen.complete);
+  const deleteWhen = { ...earliest.deleteWhen, complete };
+  return { ...keeper, twins, hook: { ...earliest, operations, deleteWhen } };
+}
+
+/** Whether the manifest is a Job or Pod that refers to the twin in one of the twin's events. */
+function isUser(manifest: Manifest, { id, hook }: HookManifest): manifest is HookManifest {
+  const spec = objectAt(manifest.body, "spec") ?? {};
+  return (
+    manifest.hook?.isTask === true &&
+    manifest.id.namespace === id.namespace &&
+    manifest.hook.phase === hook.phase &&
+    manifest.hook.operations.some((each) => hook.operations.includes(each)) &&
+    !isJsonEqual(spec, redirect(spec, id, ""))
+  );
+}
+
+/**
+ * Adds the twin under a name of its own, and points its users at it. A user that also runs for
+ * another event is split in two.
+ */
+function separate(
+  twin: HookManifest,
+  manifests: readonly Manifest[],
+  rename: Rename,
+): readonly Manifest[] {
+  const renamed = rename(twin, twin.hook);
+  const redirected = manifests.flatMap((each): readonly Manifest[] => {
+    if (!isUser(each, twin)) return [each];
+    const spec = redirect(objectAt(each.body, "spec") ?? {}, twin.id, renamed.id.name);
+    const user = { ...each, body: { ...each.body, spec } };
+    const rest = each.hook.operations.filter((event) => !twin.hook.operations.includes(event));
+    if (rest.length === 0) return [user];
+    return [
+      { ...each, hook: { ...each.hook, operations: rest } },
+      rename(user, { ...each.hook, operations: twin.hook.operations }),
+    ];
+  });
+  return [...redirected, renamed];
+}
+
+/** Replaces the references to a ConfigMap or Secret. */
+function redirect(value: Json, from: ObjectId, name: string, parent = ""): Json {
+  if (isJsonList(value)) return value.map((each) => redirect(each, from, name, parent));
+  if (!isJsonObject(value)) return value;
+  const fields = REFERENCES.get(kindKey(from)) ?? [];
+  return Object.fromEntries(
+    Object.entries(value).map(([key, each]) => [
+      key,
+      each === from.name && fields.includes(`${parent}.${key}`)
+        ? name
+        : redirect(each, from, name, key),
+    ]),
+  );
+}
+
+function warnOfIgnoredContent(twin: HookManifest, keeper: Manifest): Warning {
+  const other = keeper.hook === undefined ? "the main object" : "the first hook";
+  return {
+    where: formatLocation(twin.location),
+    what: `${objectKey(twin.id)}: this ${twin.hook.phase} hook differs from ${other} of the same name, which is applied in its place`,
+  };
+}

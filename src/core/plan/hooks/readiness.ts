@@ -1,0 +1,64 @@
+import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import type { Edge } from "../../rollout/graph/model/edge.ts";
+import type { Blocker } from "../../rollout/verdict.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
+import type { Condition } from "../model/plan.ts";
+
+/** How long a workload may make no progress before the post hooks of an install start without it. */
+const PATIENCE_MS = 30_000;
+
+/**
+ * Lets a Helm post hook start before main objects are ready: at once with `helm.wait: false`, and
+ * during an install when they make no progress. Helm does not wait by default, so a chart's pods may
+ * need the hook to become ready. The objects must still have been applied.
+ */
+export function withoutReadinessWaits(
+  item: ObjectState,
+  edges: readonly Edge[],
+  context: PlanContext,
+): readonly Edge[] {
+  if (!isHelmPostHook(item)) return edges;
+  const { nowMs, rules } = context.snapshot;
+  return edges.map((edge) => {
+    if (!isReadinessWait(edge.origin, edge.target, context)) return edge;
+    const stuckAtMs =
+      item.hook?.isInstall === true ? findStuckTime(edge.target, context) : undefined;
+    const isOver = rules.startsPostHooksAtOnce === true || nowMs >= (stuckAtMs ?? Infinity);
+    return isOver ? { ...edge, gate: { kind: "exists" } } : edge;
+  });
+}
+
+/** Explains a Helm post hook's wait for unready objects, and says when it ends by itself. */
+export function describeReadinessWait(
+  item: ObjectState,
+  blockers: readonly Blocker[],
+  context: PlanContext,
+): { readonly condition: Condition; readonly untilMs?: number } | undefined {
+  if (!isHelmPostHook(item)) return undefined;
+  const stuckTimesMs = blockers
+    .filter(({ origin, to, gate }) => gate !== "exists" && isReadinessWait(origin, to, context))
+    .flatMap(({ to }) => findStuckTime(to, context) ?? []);
+  if (stuckTimesMs.length === 0) return undefined;
+  if (item.hook?.isInstall !== true) {
+    const message =
+      "it starts when the workloads are ready; if they need it first, set helm.wait: false";
+    return { condition: { type: "Hook", message } };
+  }
+  const message = `it starts when the workloads are ready or have made no progress for ${PATIENCE_MS / 1_000} seconds`;
+  return { condition: { type: "Waiting", message }, untilMs: Math.min(...stuckTimesMs) };
+}
+
+function isHelmPostHook({ manifest: { hook } }: ObjectState): boolean {
+  return hook?.tool === "helm" && hook.phase === "post";
+}
+
+function isReadinessWait(origin: string, target: ObjectId, { states }: PlanContext): boolean {
+  return origin === "hook:post" && states.get(objectKey(target))?.manifest.hook === undefined;
+}
+
+/** When an applied object that is not ready counts as stuck; `undefined` for any other. */
+function findStuckTime(id: ObjectId, { decided }: PlanContext): number | undefined {
+  const progress = decided.get(objectKey(id))?.nextHistory.progress;
+  return progress && progress.sinceMs + PATIENCE_MS;
+}

@@ -1,0 +1,258 @@
+import { describe, expect, test } from "vitest";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { isAtRest } from "../../../../src/core/report/status/at-rest.ts";
+import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
+import {
+  argoHook,
+  helmHook,
+  hookJob,
+  runnerAccount,
+} from "../../../support/manifests/hook-manifests.ts";
+import {
+  configMapManifest,
+  deployment,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
+
+const ALWAYS = helmHook("pre-install,pre-upgrade");
+const OUT_OF_SYNC = { inSync: false };
+const DEADLINE_MS = 600_000;
+const COMPLETE = { conditions: [{ type: "Complete", status: "True" }] };
+
+function app(version: number): JsonObject {
+  return configMapManifest("app", { version: String(version) });
+}
+
+function secret(name: string, annotations: JsonObject): JsonObject {
+  return { apiVersion: "v1", kind: "Secret", metadata: { name, annotations } };
+}
+
+function podUsing(name: string): JsonObject {
+  return {
+    containers: [{ name: "main", image: "tools:1", envFrom: [{ configMapRef: { name } }] }],
+  };
+}
+
+describe("hooks that share a name", () => {
+  const temporary = helmHook("pre-install", "hook-succeeded");
+
+  test("a main object stands in for its hook, in time and without being deleted", async () => {
+    const stack = new FakeHookStack();
+    const hooks = [withMetadata(app(1), { annotations: temporary }), hookJob("setup", ALWAYS)];
+    stack.commit(...hooks, app(1), secret("late", {}));
+    expect(await stack.sync()).toEqual(["+configmaps/app", "+jobs/setup", "+secrets/late"]);
+    expect(stack.find(app(1))).not.toHaveProperty(["metadata", "annotations", "helm.sh/hook"]);
+  });
+
+  test("a Job gets the content of the hook for its event, and of the main object otherwise", async () => {
+    const stack = new FakeHookStack();
+    const hooks = [
+      withMetadata(app(0), { annotations: helmHook("pre-install") }),
+      hookJob("migrate", ALWAYS, { pod: podUsing("app") }),
+    ];
+    stack.commit(...hooks, app(1));
+    expect(await stack.sync()).toEqual(expect.arrayContaining(["+jobs/migrate-pre"]));
+    expect(stack.find(hookJob("migrate", {}))).toBeUndefined();
+    expect(stack.find(hookJob("migrate-pre", {}))).toMatchObject({
+      spec: { template: { spec: podUsing("app-pre") } },
+    });
+    expect(stack.find(configMapManifest("app-pre", {}))).toMatchObject({ data: { version: "0" } });
+    stack.commit(...hooks, app(2));
+    expect(await stack.sync()).toEqual(["~configmaps/app", "+jobs/migrate"]);
+  });
+
+  test("content that cannot be applied gets a warning", async () => {
+    const stack = new FakeHookStack();
+    stack.commit(withMetadata(app(0), { annotations: temporary }), app(1));
+    expect(await stack.sync()).toEqual(["+configmaps/app"]);
+    expect(JSON.stringify(stack.reconciler.status.lints)).toContain("differs from the main object");
+  });
+
+  test("each of two Jobs runs for its own event", async () => {
+    const stack = new FakeHookStack();
+    const hooks = ["post-install", "pre-upgrade"].map((event) =>
+      hookJob("migrate", helmHook(event)),
+    );
+    stack.commit(...hooks, app(1));
+    expect(await stack.sync()).toEqual(["+configmaps/app", "+jobs/migrate"]);
+    stack.commit(...hooks, app(2));
+    expect(await stack.sync()).toEqual(["+jobs/migrate-pre", "~configmaps/app"]);
+  });
+
+  test("two support hooks become one that serves both events", async () => {
+    const stack = new FakeHookStack();
+    const hooks = [secret("login", helmHook("post-upgrade")), secret("login", temporary)];
+    stack.commit(...hooks, hookJob("setup", ALWAYS), app(1));
+    expect(await stack.sync()).toEqual(["+secrets/login", "+jobs/setup", "+configmaps/app"]);
+  });
+});
+
+describe("a post hook that the pods need", () => {
+  const migrate = hookJob("migrate", helmHook("post-install,post-upgrade"));
+  const web = deployment("web");
+
+  test("starts on an install after 30 seconds without progress", async () => {
+    const stack = new FakeHookStack();
+    stack.commit(web, migrate);
+    await stack.passes(20);
+    stack.setStatus(stack.find(web), { observedGeneration: 1, replicas: 1 });
+    await stack.passes(29);
+    expect(stack.writes()).toEqual(["+deployments/web"]);
+    expect((await stack.reconciler.pass()).requeueAtMs).toBe(stack.clock.now() + 2_000);
+    await stack.passes(2);
+    expect(stack.writes()).toEqual(["+jobs/migrate"]);
+  });
+
+  test("keeps a sync waiting although the workload has stalled", async () => {
+    const stack = new FakeHookStack(["gates: { progressDeadline: 10s }"]);
+    stack.commit(web, migrate);
+    await stack.passes(15);
+    expect(stack.reconciler.status.objects[0]?.phase).toBe("Stalled");
+    expect(isAtRest(stack.reconciler.status)).toBe(false);
+  });
+
+  test("starts although a commit interrupts the install", async () => {
+    const stack = new FakeHookStack();
+    stack.commit(web, migrate, app(1));
+    await stack.passes(5);
+    stack.commit(web, migrate, app(2));
+    await stack.passes(40);
+    expect(stack.writes()).toContain("+jobs/migrate");
+  });
+
+  test("keeps waiting on an upgrade, and the status names the way out", async () => {
+    const stack = new FakeHookStack();
+    stack.commit(app(1));
+    await stack.sync();
+    stack.commit(app(1), web, migrate);
+    await stack.passes(40);
+    expect(stack.writes()).toEqual(["+deployments/web"]);
+    expect(JSON.stringify(stack.reconciler.status)).toContain("helm.wait: false");
+  });
+
+  test("starts at once with helm.wait: false", async () => {
+    const stack = new FakeHookStack(["helm: { wait: false }"]);
+    stack.commit(app(1));
+    await stack.sync();
+    stack.commit(app(1), web, migrate);
+    await stack.passes(2);
+    expect(stack.writes()).toEqual(["+deployments/web", "+jobs/migrate"]);
+  });
+
+  test.each([
+    ["is Argo CD's", argoHook("PostSync")],
+    [
+      "names the workload",
+      { ...helmHook("post-install"), "lockstep.dev/after": "Deployment.apps/web" },
+    ],
+  ])("keeps waiting if it %s", async (_, annotations) => {
+    const stack = new FakeHookStack(["helm: { wait: false }"]);
+    stack.commit(web, hookJob("migrate", annotations));
+    await stack.passes(40);
+    expect(stack.writes()).toEqual(["+deployments/web"]);
+  });
+});
+
+/** A stack whose hook `migrate` has just started, and never finishes. */
+async function hang(
+  annotations: JsonObject,
+  config: readonly string[] = [],
+): Promise<FakeHookStack> {
+  const stack = new FakeHookStack(config);
+  const job = hookJob("migrate", annotations);
+  stack.commit(job, app(1));
+  await stack.reconciler.source.fetch();
+  await stack.reconciler.pass();
+  stack.startJob(job);
+  await stack.passes(1);
+  stack.writes();
+  return stack;
+}
+
+describe("a hook that hangs", () => {
+  test.each([
+    ["changes the hook", ALWAYS, hookJob("migrate", ALWAYS, { tag: "2" }), "migrate"],
+    ["renames the hook", ALWAYS, hookJob("migrate-2", ALWAYS), "migrate-2"],
+    [
+      "changes only a main object",
+      helmHook("pre-install"),
+      hookJob("migrate", helmHook("pre-install")),
+      "migrate",
+    ],
+  ])("is replaced at the deadline by a commit that %s", async (_, annotations, fixed, name) => {
+    const stack = await hang(annotations);
+    stack.commit(fixed, app(2));
+    await stack.passes(1);
+    await stack.clock.advance(DEADLINE_MS - 20_000);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+    stack.restart();
+    expect(await stack.sync()).toEqual(["-jobs/migrate", `+jobs/${name}`, "+configmaps/app"]);
+  });
+
+  test("is left alone without a newer commit", async () => {
+    const stack = await hang(ALWAYS);
+    await stack.clock.advance(2 * DEADLINE_MS);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+  });
+
+  test("does not hold a renamed hook for ever if pruning is off", async () => {
+    const stack = await hang(ALWAYS, ["prune: { enabled: false }"]);
+    stack.commit(hookJob("migrate-2", ALWAYS), app(1));
+    await stack.clock.advance(DEADLINE_MS);
+    expect(await stack.sync()).toEqual(["+jobs/migrate-2", "+configmaps/app"]);
+  });
+});
+
+describe("a render that differs between revisions", () => {
+  test("each hook runs once, and install-only objects survive", async () => {
+    const stack = new FakeHookStack(["prune: { allowKinds: [PersistentVolumeClaim] }"]);
+    const annotations = helmHook("pre-install");
+    stack.commit(
+      secret("login", helmHook("pre-install", "hook-succeeded")),
+      secret("key", ALWAYS),
+      configMapManifest("identity", {}, { annotations }),
+      { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data", annotations } },
+      hookJob("setup", annotations),
+      app(1),
+    );
+    await stack.passes(8);
+    expect(stack.writes()).toContain("+configmaps/app");
+    stack.commit(hookJob("migrate-2", helmHook("pre-upgrade")), app(2));
+    expect(await stack.sync()).toEqual(["+jobs/migrate-2", "~configmaps/app", "-jobs/setup"]);
+    stack.commit(hookJob("migrate-3", helmHook("pre-upgrade")), app(3));
+    expect(await stack.sync()).toEqual(["+jobs/migrate-3", "~configmaps/app", "-jobs/migrate-2"]);
+  });
+
+  test("a hook that returns with the same content runs again", async () => {
+    const stack = new FakeHookStack(["prune: { enabled: false }"]);
+    stack.commit(hookJob("migrate", ALWAYS), app(1));
+    await stack.sync();
+    stack.commit(app(2));
+    await stack.sync();
+    stack.commit(hookJob("migrate", ALWAYS), app(1));
+    expect(await stack.sync()).toEqual(["-jobs/migrate", "+jobs/migrate", "~configmaps/app"]);
+  });
+
+  test("earlier hooks do not count towards the prune limit", async () => {
+    const stack = new FakeHookStack(["prune: { limit: { objects: 1, percent: 1 } }"]);
+    stack.commit(...runnerAccount(ALWAYS), hookJob("migrate", ALWAYS), app(1));
+    await stack.sync();
+    stack.commit(app(1));
+    expect(await stack.sync()).toHaveLength(4);
+  });
+
+  test("a main Job is pruned only when it has finished", async () => {
+    const stack = new FakeHookStack();
+    const job = hookJob("import-1", {});
+    stack.commit(job, app(1));
+    await stack.reconciler.source.fetch();
+    await stack.reconciler.pass();
+    stack.startJob(job);
+    stack.writes();
+    stack.commit(hookJob("import-2", {}), app(1));
+    await stack.clock.advance(2 * DEADLINE_MS);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual(["+jobs/import-2"]);
+    stack.setStatus(stack.find(job), COMPLETE);
+    expect(await stack.sync()).toEqual(["-jobs/import-1"]);
+  });
+});

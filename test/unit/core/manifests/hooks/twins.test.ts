@@ -1,0 +1,54 @@
+import { assert, expect, it } from "vitest";
+import type { ParsedManifest } from "../../../../../src/core/manifests/manifest.ts";
+import { assembleManifests } from "../../../../../src/core/manifests/parsing/assembly.ts";
+import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
+import { reassemble } from "../../../../../src/core/manifests/parsing/reassembly.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { argoHook, helmHook, hookJob } from "../../../../support/manifests/hook-manifests.ts";
+import { configMapManifest } from "../../../../support/manifests/kube-manifests.ts";
+
+const OPTIONS = {
+  defaultNamespace: "shop",
+  scopeOf: () => undefined,
+  ownObjects: new Set([]),
+};
+const MAIN = configMapManifest("env", {});
+
+function parse(path: string, ...items: readonly JsonObject[]): readonly ParsedManifest[] {
+  const parsed = parseFile({
+    path,
+    text: JSON.stringify({ apiVersion: "v1", kind: "List", items }),
+  });
+  assert(parsed.ok);
+  return parsed.value.manifests;
+}
+
+function twin(data: JsonObject): JsonObject {
+  return configMapManifest("env", data, { annotations: helmHook("pre-install") });
+}
+
+it.each([
+  ["two main objects beside a hook", [MAIN, MAIN, twin({})]],
+  ["two PreSync hooks", [hookJob("a", argoHook("PreSync")), hookJob("a", argoHook("PreSync"))]],
+])("rejects %s with one name", (_, items) => {
+  expect(JSON.stringify(assembleManifests(parse("all.json", ...items), OPTIONS))).toContain(
+    "is already defined",
+  );
+});
+
+it("a main Job keeps its name, and the hook gets another", () => {
+  const items = [hookJob("a", helmHook("pre-upgrade")), hookJob("a", {})];
+  expect(assembleManifests(parse("all.json", ...items), OPTIONS)).toMatchObject({
+    value: {
+      manifests: [{ id: { name: "a" } }, { id: { name: "a-pre" }, hook: { phase: "pre" } }],
+    },
+  });
+});
+
+it("an edit of a hook's file does not replace its twin in another file", () => {
+  const before = parse("hook.json", twin({}));
+  const base = assembleManifests([...before, ...parse("main.json", MAIN)], OPTIONS);
+  assert(base.ok);
+  const after = parse("hook.json", twin({ a: "b" }));
+  expect(reassemble(base.value, { before, after }, OPTIONS)).toBeUndefined();
+});
