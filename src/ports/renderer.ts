@@ -2,7 +2,7 @@ import type { SelectedFile } from "../core/manifests/files/selection.ts";
 import type { TreeEntry } from "../core/manifests/files/source-tree.ts";
 import type { LookupRequest } from "../core/manifests/render/lookup.ts";
 import type { Capabilities, RenderedFile } from "../core/manifests/render/rendered-file.ts";
-import type { HelmSettings } from "../core/manifests/render/settings.ts";
+import type { HelmSettings, PublishedChart } from "../core/manifests/render/settings.ts";
 import type { JsonObject } from "../core/model/object/json.ts";
 import type { SourcePort } from "./source-port.ts";
 
@@ -15,6 +15,8 @@ export interface Renderer {
   readonly markers: readonly string[];
   /** Finds the inputs. It runs for every commit, so it must be cheap. */
   prepare(file: SelectedFile, context: RenderContext): Promise<RenderJob>;
+  /** Asks a chart's repository for the newest version in its range. */
+  readonly resolveVersion?: (chart: PublishedChart) => Promise<string>;
 }
 
 export interface RenderContext {

@@ -2,10 +2,12 @@ import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { RemoteSettings } from "../../core/manifests/render/settings.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourceOptions } from "../git/source.ts";
 import { Builder } from "./build/builder.ts";
 import { HELM } from "./helm/program.ts";
+import { withRepositoryHost } from "./helm/published.ts";
 import { helmRenderer } from "./helm/renderer.ts";
 import { kustomizeRenderer } from "./kustomize/renderer.ts";
 import { plainRenderer } from "./plain/renderer.ts";
@@ -49,13 +51,20 @@ export function openRenderers(
           stack.decryption && { ageKeyFile: keyFile && resolve(configFolder, keyFile) },
           host,
         );
-  const access = new RemoteAccess(stack.remotes, configFolder, variables, options.resolveHost);
   const cache = new DownloadCache(join(workDir, "downloads"));
-  const http = new Downloader(access, { httpsProxy, noProxy, timeoutMs });
+  function openRemotes(remotes: RemoteSettings): { access: RemoteAccess; downloads: Downloads } {
+    const access = new RemoteAccess(remotes, configFolder, variables, options.resolveHost);
+    const http = new Downloader(access, { httpsProxy, noProxy, timeoutMs });
+    const puller = new ChartPuller(HELM, host, access, http);
+    return { access, downloads: new Downloads(access, http, cache, puller) };
+  }
+  const { access, downloads } = openRemotes(stack.remotes);
   const tools = {
     sops,
     builder: new Builder(host, sops),
-    downloads: new Downloads(access, http, cache, new ChartPuller(HELM, host, access, http)),
+    downloads,
+    downloadsFrom: (repository: string) =>
+      openRemotes(withRepositoryHost(stack.remotes, repository)).downloads,
     repositories: new Repositories({ source: stack.source, sourceOptions: options, access, cache }),
   };
   return RENDERERS.map((open) => open(tools));

@@ -53,7 +53,10 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
   options.signal.addEventListener("abort", stopRun, { once: true });
   const stopFunctions = [
     setup.ports.source.watch(() => source.fetchTrigger.fire()),
-    options.schedule.repeat(setup.config.schedule, wake),
+    options.schedule.repeat(setup.config.schedule, () => {
+      source.chart.check();
+      wake();
+    }),
   ];
   requests.enable();
   try {

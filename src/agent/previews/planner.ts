@@ -83,8 +83,11 @@ export class PreviewPlanner {
   constructor(stack: PreviewedStack, ports: PreviewPorts, source: SourcePort) {
     const { setup } = stack;
     const { digest } = setup.ports;
-    const { variables = { ok: true, value: undefined }, capabilities } =
-      stack.source.inputs.current;
+    const {
+      variables = { ok: true, value: undefined },
+      capabilities,
+      helm,
+    } = stack.source.inputs.current;
     this.#stack = stack;
     this.#ports = ports;
     this.#tip = stack.source.tip;
@@ -96,6 +99,7 @@ export class PreviewPlanner {
         { ...setup.ports, source, cache: openSourceCache() },
       ),
       capabilities,
+      helm,
       release: this.#release.next,
       variables: withPlaceholders(variables, digest),
       digests: async () => ({ plain: digest, keyed: digest }),
@@ -138,9 +142,12 @@ export class PreviewPlanner {
     release: CheckOutOptions["release"],
   ): Promise<readonly [RenderResult | undefined, RenderResult]> {
     const { source, path } = this.#options;
+    // A pull request may repair a new version of a published chart that the active revision fails with.
+    const helm = { ...this.#options.helm, chart: this.#stack.source.inputs.applied.helm.chart };
     const activeRender =
       this.#activeRenders.get(release) ??
-      (this.#activeState && (await this.#render(this.#activeState.revision, { source, release })));
+      (this.#activeState &&
+        (await this.#render(this.#activeState.revision, { source, release, helm })));
     this.#activeRenders.set(release, activeRender);
     if (activeRender?.ok === false) return [activeRender, activeRender];
     return [
@@ -206,7 +213,7 @@ export class PreviewPlanner {
 
   async #render(
     commit: string,
-    options: Pick<CheckOutOptions, "source" | "release">,
+    options: Pick<CheckOutOptions, "source" | "release"> & Partial<Pick<CheckOutOptions, "helm">>,
   ): Promise<RenderResult> {
     let placeholders: readonly string[] = [];
     try {
@@ -306,7 +313,13 @@ export class PreviewPlanner {
       isUnmerged: true,
       rules: { ...setup.rules, isPreflighted: true },
       concurrency: Math.min(setup.concurrency, CONCURRENCY),
-      config: { ...setup.config, substitute: undefined, dependsOn: undefined, promote: undefined },
+      config: {
+        ...setup.config,
+        helm: this.#options.helm,
+        substitute: undefined,
+        dependsOn: undefined,
+        promote: undefined,
+      },
       renderers: this.#options.renderers,
       openRenderers: this.#ports.openRenderers,
       openOtherSource: (otherStack) =>

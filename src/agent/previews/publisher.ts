@@ -71,7 +71,7 @@ export class PreviewPublisher {
    */
   onPassEnded(): void {
     const { elector, source, hasFinished } = this.#stack;
-    const state = `${elector.isLeader} ${source.tip} ${source.desired?.revision}`;
+    const state = `${elector.isLeader} ${source.tip} ${source.desired?.revision} ${this.#stack.status.chart?.version}`;
     // Once the stack has settled at a commit (`hasFinished` was true), later changes of health are
     // ignored, because pods are replaced all the time.
     if (
@@ -145,7 +145,7 @@ export class PreviewPublisher {
     const { elector, errors, source, status, hasFinished } = this.#stack;
     const { tip } = source;
     const isHolding = status.objects.some(({ action }) => action === "hold");
-    const stackState = `${isHolding} ${status.suspended !== undefined}`;
+    const stackState = `${isHolding} ${status.suspended !== undefined} ${status.chart?.version}`;
     const duePulls = this.#findDuePulls(pulls, `${tip} ${stackState}`, hasFinished);
     if (duePulls.length === 0) return;
     // A pull request may be based on a commit that the stack has not fetched yet.

@@ -197,12 +197,18 @@ export class Reconciler {
    * Whether the stack has settled at the tip, or is stopped by something that waiting does not fix.
    */
   get hasFinished(): boolean {
-    const { errors, source, status } = this;
+    const { errors, source } = this;
     if (this.planning.hasSlowObjects || this.executor.slowKeys.length > 0) return false;
     if (source.isRendering) return false;
     if (errors.get("cluster")?.code === "throttled") return false;
     if (errors.has("cluster") || errors.has("source")) return true;
-    if (status.problems.length > 0 && source.desired === undefined) return true;
+    return !source.chart.isProvisional && this.#isSettled;
+  }
+
+  get #isSettled(): boolean {
+    const { source, status } = this;
+    const isUnrenderable = status.problems.length > 0 || source.chart.isUnresolved;
+    if (isUnrenderable && source.desired === undefined) return true;
     if (this.#dependencies.isWaiting) return false;
     if (this.planning.history.isRetrying) return false;
     return (

@@ -159,6 +159,7 @@ export class StatusTracker {
       ...(promotion && { promotion }),
       inSync:
         status.inSync &&
+        !source.chart.isProvisional &&
         staleWarnings.length === 0 &&
         !planning.hasSlowObjects &&
         source.isCurrent(plan.revision),
@@ -169,9 +170,16 @@ export class StatusTracker {
   #progress(
     rollout: ReturnType<typeof assessRollout>,
     isFullyObserved: boolean,
-  ): Pick<StackStatus, "rollout" | "reconciling"> {
-    if (this.#parts.source.isRendering) return { reconciling: true };
-    return isFullyObserved || rollout === "incomplete" ? { rollout } : {};
+  ): Pick<StackStatus, "rollout" | "reconciling" | "chart"> {
+    const { source } = this.#parts;
+    const chart = source.chart.describe(source.inputs.applied.helm.chart);
+    const fields = chart === undefined ? {} : { chart };
+    if (source.isRendering || source.chart.isProvisional) return { ...fields, reconciling: true };
+    // The commit does not show that the chart is behind, and dependent stacks must wait for it.
+    if (chart?.pending !== undefined || source.chart.isUnresolved) {
+      return { ...fields, rollout: "incomplete" };
+    }
+    return isFullyObserved || rollout === "incomplete" ? { ...fields, rollout } : fields;
   }
 }
 

@@ -39,6 +39,7 @@ const HISTORY_KEY = "inputs.json";
 const historySchema = z.array(
   z.object({
     helm: z.object({
+      chart: z.object({ repository: z.string(), name: z.string(), version: z.string() }).optional(),
       releaseName: z.string(),
       valuesFiles: z.array(z.string()),
       values: z.record(z.string(), z.json()),

@@ -3,6 +3,7 @@ import { SecretValues, type StackSecrets } from "../../core/manifests/inputs/sec
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import type { Capabilities } from "../../core/manifests/render/rendered-file.ts";
+import type { HelmSettings, PublishedChart } from "../../core/manifests/render/settings.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
@@ -109,20 +110,22 @@ export class StackInputs {
 
   /**
    * Reads the variables and the cluster's capabilities again. @returns whether an input changed.
+   * @param helm The configured settings, with the version of a published chart chosen.
    */
-  async refresh(tip: string): Promise<boolean> {
+  async refresh(tip: string, helm: HelmSettings): Promise<boolean> {
     const variables = await this.#sources.read();
     const previousCapabilities = this.#capabilities;
     if (previousCapabilities !== undefined) await this.#readCapabilities(tip !== this.#tip);
     this.#tip = tip;
     if (
+      helm === this.#current.helm &&
       isSame(variables, this.#current.variables) &&
       isSame(previousCapabilities, this.#capabilities)
     ) {
       return false;
     }
     this.#current = {
-      ...this.#optionsOf({ helm: this.#setup.config.helm, capabilities: this.#capabilities }),
+      ...this.#optionsOf({ helm, capabilities: this.#capabilities }),
       variables,
     };
     return true;
@@ -141,12 +144,18 @@ export class StackInputs {
     return newest && { release: newest.release, options: this.#optionsOf(newest) };
   }
 
+  /** The published chart of the active revision, or else the one that was last applied. */
+  async readAppliedChart(): Promise<PublishedChart | undefined> {
+    return (this.#active?.options ?? (await this.#history.read())[0])?.helm.chart;
+  }
+
   /** The inputs of the last good revision, for use while the tip cannot be rendered. */
   async readLastGood(): Promise<InputOptions> {
     if (this.#active !== undefined) return this.#active.options;
     const { substitute, helm } = this.#setup.config;
     const hasInputs =
       substitute !== undefined ||
+      helm.chart !== undefined ||
       this.#capabilities !== undefined ||
       helm.valuesFiles.length + Object.keys(helm.values).length > 0;
     return (hasInputs ? (await this.readHistory())[0] : undefined) ?? this.#current;

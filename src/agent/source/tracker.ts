@@ -2,6 +2,7 @@ import type { SourceConfig } from "../../core/config/agent-config.ts";
 import { followsBranch } from "../../core/config/git/ref.ts";
 import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
+import { hasVersionRange } from "../../core/manifests/render/published-chart.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
@@ -16,6 +17,7 @@ import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { StateStore } from "../state/store.ts";
+import { ChartTracker } from "./chart-tracker.ts";
 import {
   buildCheckOutOptions,
   type CheckOutOptions,
@@ -68,6 +70,7 @@ interface TipRender {
 /** Tracks the tip of a stack's source and the active revision, which is the last one without errors. */
 export class SourceTracker {
   readonly inputs: StackInputs;
+  readonly chart: ChartTracker;
   /** Fired when the repository may have a new commit. */
   readonly fetchTrigger = new Trigger();
   readonly #setup: StackSetup;
@@ -109,6 +112,7 @@ export class SourceTracker {
     this.#setup = setup;
     this.#parts = parts;
     this.inputs = new StackInputs(setup, () => parts.queue.requestPass(), parts.secrets);
+    this.chart = new ChartTracker(setup, parts);
     this.#renderer = new ReleaseRenderer(setup, {
       inputs: this.inputs,
       readState: async () => (await parts.state.read()).content,
@@ -137,15 +141,15 @@ export class SourceTracker {
   }
 
   get problems(): readonly Problem[] {
-    return this.#rejectedTip?.problems ?? [];
+    return this.#rejectedTip?.problems ?? this.chart.problems;
   }
 
   get isTipRejected(): boolean {
-    return (this.#rejectedTip?.commit ?? "") === this.#tip;
+    return (this.#rejectedTip?.commit ?? "") === this.#tip || this.chart.isUnresolved;
   }
 
   get retryAtMs(): number | undefined {
-    return this.#rejectedTip?.retryAtMs;
+    return this.#rejectedTip?.retryAtMs ?? this.chart.retryAtMs;
   }
 
   /** Whether the tip is being rendered in the background. Meanwhile only drift is reverted. */
@@ -158,7 +162,8 @@ export class SourceTracker {
     if (this.desired?.revision !== revision || this.isRendering) return false;
     return (
       ["", revision, this.#rejectedTip?.commit].includes(this.#tip) ||
-      this.#parts.errors.has("source")
+      this.#parts.errors.has("source") ||
+      this.chart.isUnresolved
     );
   }
 
@@ -173,6 +178,7 @@ export class SourceTracker {
     this.#hasCaughtUpWithCluster = false;
     this.#deactivate();
     this.#renderer.reset();
+    this.chart.reset();
     this.fetchTrigger.fire();
   }
 
@@ -355,7 +361,8 @@ export class SourceTracker {
 
   async #activate(): Promise<void> {
     const { inputs } = this;
-    const hasNewInputs = await inputs.refresh(this.#tip);
+    const helm = await this.chart.pin(async () => inputs.readAppliedChart());
+    const hasNewInputs = await inputs.refresh(this.#tip, helm);
     if (hasNewInputs && this.#rejectedTip !== undefined) {
       this.#rejectedTip = { ...this.#rejectedTip, commit: "", retryAtMs: undefined };
     }
@@ -371,7 +378,9 @@ export class SourceTracker {
       this.#tipRender = undefined;
       return;
     }
-    if (this.#tip !== "") await this.#tryActivateTip(this.#tip, inputs.current);
+    if (this.#tip !== "" && !this.chart.isUnresolved) {
+      await this.#tryActivateTip(this.#tip, inputs.current);
+    }
     if (this.#active === undefined) await this.#tryActivateRecorded();
     if (this.#active === undefined && this.#tipRender !== undefined) {
       // There is no drift to revert meanwhile.
@@ -399,6 +408,7 @@ export class SourceTracker {
     const { revision } = (await this.#parts.state.read()).content;
     if (revision === "") return;
     const lastGoodInputs = await this.inputs.readLastGood();
+    if (hasVersionRange(lastGoodInputs.helm.chart)) return;
     const wasTried = revision === this.#tip && lastGoodInputs === this.inputs.current;
     if (!wasTried && epoch === this.#epoch) {
       await this.#tryActivateApplied(revision, lastGoodInputs);

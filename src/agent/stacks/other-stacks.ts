@@ -219,7 +219,7 @@ export class OtherStacks {
 }
 
 function isAtTip({ source, errors }: RegisteredStack): boolean {
-  return source.isCurrent(source.tip) && !errors.has("source");
+  return source.isCurrent(source.tip) && !errors.has("source") && !source.chart.isUnresolved;
 }
 
 /**

@@ -18,7 +18,7 @@ import { SecretCollector } from "./secrets.ts";
 export interface RegisteredStack {
   readonly source: Pick<
     SourceTracker,
-    "tip" | "active" | "fetch" | "fetchTrigger" | "activate" | "inputs" | "isCurrent"
+    "tip" | "active" | "fetch" | "fetchTrigger" | "activate" | "inputs" | "isCurrent" | "chart"
   >;
   readonly cache: Pick<ClusterCache, "rollouts" | "referringKeys" | "version" | "watches">;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;

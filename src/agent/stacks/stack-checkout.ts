@@ -1,5 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
+import { hasVersionRange, keptVersion } from "../../core/manifests/render/published-chart.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
@@ -59,7 +60,8 @@ export class StackCheckout {
       const isReusable =
         previous?.desired.revision === tip &&
         previous.unknownKinds.length === 0 &&
-        this.#stack.substitute === undefined;
+        this.#stack.substitute === undefined &&
+        !hasVersionRange(this.#stack.helm.chart);
       this.#checkout = isReusable ? previous : await this.#read(source, tip);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
@@ -97,16 +99,28 @@ export class StackCheckout {
     return result.value;
   }
 
-  /** Renders the charts at the revision that the stack's leader would choose. */
+  /**
+   * Renders the charts at the revision that the stack's leader would choose. A version range is
+   * left to the leader too: its repository is asked only if no version is stored.
+   */
   async #checkOut(
     tip: string,
     cluster: ScopedCluster,
-    options: CheckOutOptions,
+    configured: CheckOutOptions,
   ): Promise<CheckOutResult> {
-    if (this.#setup.isUnmerged === true) return checkOut(tip, options);
     const ports = { ...this.#setup.ports, cluster };
     const setup = { ...this.#setup.idsOf(this.#stack), config: this.#stack, ports };
     this.#inputs ??= new StackInputs(setup);
+    const { chart } = configured.helm;
+    const version =
+      chart && hasVersionRange(chart)
+        ? keptVersion(chart, await this.#inputs.readAppliedChart())
+        : undefined;
+    const options =
+      chart && version
+        ? { ...configured, helm: { ...configured.helm, chart: { ...chart, version } } }
+        : configured;
+    if (this.#setup.isUnmerged === true) return checkOut(tip, options);
     const renderer = new ReleaseRenderer(setup, {
       inputs: this.#inputs,
       async readState() {

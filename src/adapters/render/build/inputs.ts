@@ -109,7 +109,9 @@ export class BuildInputs {
         for (const [name, part] of parts) {
           totalBytes += part.length;
           if (totalBytes > MIB_MAX * 2 ** 20) throw this.#tooLargeError(`${MIB_MAX} MiB`);
-          files.set(posix.join(path, name), part);
+          const partPath = posix.join(path, name);
+          // A file that was added on its own replaces the archive's.
+          if (partPath === path || !this.#files.has(partPath)) files.set(partPath, part);
         }
         const plaintext = handling.startsWith("decrypt")
           ? await sops.decrypt(file.path, bytes)

@@ -1,6 +1,8 @@
 import { posix } from "node:path";
+import type { SelectedFile } from "../../../core/manifests/files/selection.ts";
 import { folderOf } from "../../../core/manifests/files/source-tree.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { PUBLISHED_CHART_FOLDER } from "../../../core/manifests/render/published-chart.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { textAt } from "../../../core/model/object/json.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
@@ -12,11 +14,13 @@ import type { Downloads } from "../remote/downloads.ts";
 import { addChart } from "./chart.ts";
 import { CrdApis } from "./crds.ts";
 import { assumeCapabilities } from "./program.ts";
+import { addPublishedChart, type DownloadsFrom, resolveVersion } from "./published.ts";
 import { TemplateRun, type TemplateTools } from "./template.ts";
 
 interface Tools {
   readonly builder: Builder;
   readonly downloads: Downloads;
+  readonly downloadsFrom: DownloadsFrom;
 }
 
 /** Renders a chart with `helm template`. */
@@ -24,15 +28,17 @@ export function helmRenderer(tools: Tools): Renderer {
   const crdApis = new CrdApis();
   return {
     markers: ["Chart.yaml"],
-    prepare: async ({ path }, context) => prepare(path, context, { ...tools, crdApis }),
+    prepare: async (file, context) => prepare(file, context, { ...tools, crdApis }),
+    resolveVersion: async (chart) => resolveVersion(chart, tools.downloadsFrom),
   };
 }
 
 async function prepare(
-  where: string,
+  { path: chartPath, published }: SelectedFile,
   context: RenderContext,
   tools: Tools & TemplateTools,
 ): Promise<RenderJob> {
+  const where = published === undefined ? chartPath : PUBLISHED_CHART_FOLDER;
   if (context.helm.needsReleaseName === true) {
     const what = "the stack was renamed, and a new release name would replace the chart's objects";
     throw new RenderError({
@@ -41,17 +47,28 @@ async function prepare(
       expected: "helm.releaseName, set to the name of the installed release",
     });
   }
-  const { downloads } = tools;
   const tree = Tree.of(await context.entries(), context.source);
   const inputs = new BuildInputs(where);
-  const folder = folderOf(where);
+  const folder = folderOf(chartPath);
   const chartBuildPath = posix.join(REPOSITORY_FOLDER, folder);
-  const chart = await addChart({ tree, inputs, downloads }, { folder, buildPath: chartBuildPath });
-  const valuesPaths = await addValues(tree, inputs, folder, context.helm);
+  const collector = { ...tools, tree, inputs };
+  const chart =
+    published && context.helm.chart
+      ? await addPublishedChart(collector, { ...context.helm.chart, ...published }, chartBuildPath)
+      : await addChart(collector, { folder, buildPath: chartBuildPath });
+  const valuesPaths = await addValues(
+    tree,
+    inputs,
+    published?.valuesFolder ?? folder,
+    context.helm,
+  );
   const clusterCapabilities = await context.capabilities();
   const capabilities =
     clusterCapabilities ??
-    assumeCapabilities(context.assumedApiVersions, textAt(chart, "kubeVersion"));
+    assumeCapabilities(
+      context.assumedApiVersions,
+      textAt(typeof chart === "function" ? await chart() : chart, "kubeVersion"),
+    );
   const args = [
     "template",
     context.helm.releaseName,

@@ -20,11 +20,18 @@ export function parseVersionRange(range: string): string | undefined {
   return semver.validRange(range.replaceAll(",", " ")) ?? undefined;
 }
 
-/** Whether a version is in a Helm range. As in Helm, pre-releases count only if the range names one. */
-export function isInRange(version: string, range: string): boolean {
-  return semver.satisfies(version, range.replaceAll(",", " "), {
-    includePrerelease: /\d-/.test(range),
-  });
+/**
+ * The applied version, if the configured range still includes it. As in Helm, pre-releases count
+ * only if the range names one.
+ */
+export function keptVersion(
+  { name, version: range }: PublishedChart,
+  applied: PublishedChart | undefined,
+): string | undefined {
+  if (applied?.name !== name) return undefined;
+  const options = { includePrerelease: /\d-/.test(range) };
+  const isInRange = semver.satisfies(applied.version, range.replaceAll(",", " "), options);
+  return isInRange ? applied.version : undefined;
 }
 
 /** The folder that the values files of a published chart are relative to. `source.path` may name a file in it. */

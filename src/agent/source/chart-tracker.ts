@@ -1,0 +1,195 @@
+import semver from "semver";
+import { RenderError } from "../../core/manifests/render/error.ts";
+import {
+  hasVersionRange,
+  keptVersion,
+  PUBLISHED_CHART_FOLDER,
+} from "../../core/manifests/render/published-chart.ts";
+import type { HelmSettings, PublishedChart } from "../../core/manifests/render/settings.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { invariant } from "../../core/model/base/invariant.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
+import type { ChartStatus } from "../../core/report/documents/status-document.ts";
+import { describeValidationError } from "../../core/report/messages/errors.ts";
+import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
+import type { StackErrors } from "../runtime/errors.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { SlowRequests } from "../runtime/slow-requests.ts";
+import { Timer } from "../runtime/timers.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
+
+/** How long a running agent's first pass waits for the repository, to avoid two upgrades in a row. */
+const FIRST_CHECK_MS = 2_000;
+
+const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 300_000 };
+
+interface Parts {
+  readonly errors: Pick<StackErrors, "set" | "clear">;
+  readonly queue: Pick<WorkQueue, "requestPass">;
+  readonly requests: Pick<SlowRequests, "isEnabled">;
+}
+
+interface FailedCheck {
+  readonly error: unknown;
+  readonly count: number;
+  readonly retryAtMs: number;
+}
+
+/**
+ * Chooses the version of a stack's published chart. A range is checked in the background, so that a
+ * repository that hangs delays no pass.
+ */
+export class ChartTracker {
+  readonly #setup: Pick<StackSetup, "config" | "ports" | "renderers">;
+  readonly #parts: Parts;
+  /** The configured chart, if its version is a range. */
+  readonly #ranged: PublishedChart | undefined;
+  /** The result of the last successful check. */
+  #newestMatch: string | undefined;
+  #failure: FailedCheck | undefined;
+  #runningCheck: Promise<void> | undefined;
+  #hasWaited = false;
+  /** What `pin` last returned, and whether a check had ended by then. */
+  #pinned: { readonly helm: HelmSettings; readonly isChecked: boolean };
+  #problems: readonly Problem[] = [];
+
+  constructor(setup: Pick<StackSetup, "config" | "ports" | "renderers">, parts: Parts) {
+    const { helm } = setup.config;
+    this.#setup = setup;
+    this.#parts = parts;
+    this.#ranged = hasVersionRange(helm.chart) ? helm.chart : undefined;
+    this.#pinned = { helm, isChecked: this.#ranged === undefined };
+  }
+
+  /** Whether the version is provisional, because the first check has not ended. */
+  get isProvisional(): boolean {
+    return !this.#pinned.isChecked;
+  }
+
+  /** Whether no version is known, so that the stack's new inputs cannot be rendered. */
+  get isUnresolved(): boolean {
+    return hasVersionRange(this.#pinned.helm.chart);
+  }
+
+  /** Why no version is known, unless the cause is an outage. */
+  get problems(): readonly Problem[] {
+    return this.#problems;
+  }
+
+  get retryAtMs(): number | undefined {
+    return this.#runningCheck === undefined ? this.#failure?.retryAtMs : undefined;
+  }
+
+  /** Looks for the newest match of the range, and requests a pass if the result is new. */
+  check(): void {
+    const chart = this.#ranged;
+    if (chart === undefined) return;
+    this.#runningCheck ??= this.#check(chart).finally(() => {
+      this.#runningCheck = undefined;
+    });
+  }
+
+  /** Forgets the last check, because another leader may have seen a newer version since. */
+  reset(): void {
+    this.#newestMatch = undefined;
+    this.#failure = undefined;
+    this.#hasWaited = false;
+  }
+
+  /**
+   * The stack's Helm settings with an exact version: the newest match, but never one below an
+   * applied version that is still in the range. The range stays if neither is known. The result
+   * keeps its identity while the version does.
+   */
+  async pin(readApplied: () => Promise<PublishedChart | undefined>): Promise<HelmSettings> {
+    const { helm } = this.#setup.config;
+    const chart = this.#ranged;
+    if (chart === undefined) return helm;
+    await this.#checkIfDue();
+    const floor = keptVersion(chart, await readApplied());
+    const newest = this.#newestMatch;
+    const isBelowFloor = newest !== undefined && floor !== undefined && semver.lt(newest, floor);
+    const version = (isBelowFloor ? floor : (newest ?? floor)) ?? chart.version;
+    const previous = this.#pinned.helm;
+    this.#pinned = {
+      helm:
+        previous.chart?.version === version ? previous : { ...helm, chart: { ...chart, version } },
+      isChecked: this.#hasResult,
+    };
+    this.#report(
+      this.#failure?.error ?? (isBelowFloor ? downgradeError(chart, floor, newest) : undefined),
+    );
+    return this.#pinned.helm;
+  }
+
+  /** @param active The chart of the active revision. */
+  describe(active: PublishedChart | undefined): ChartStatus | undefined {
+    const chosen = this.#pinned.helm.chart;
+    if (chosen === undefined) return undefined;
+    const { repository, name } = chosen;
+    const version = active?.repository === repository && active.name === name ? active.version : "";
+    return {
+      repository,
+      name,
+      version,
+      ...(this.#ranged && { range: this.#ranged.version }),
+      ...(version !== chosen.version && !this.isUnresolved && { pending: chosen.version }),
+    };
+  }
+
+  get #hasResult(): boolean {
+    return this.#newestMatch !== undefined || this.#failure !== undefined;
+  }
+
+  /** Starts the first check, or a retry. Only the first is waited for: to its end, if no pass follows. */
+  async #checkIfDue(): Promise<void> {
+    const { clock } = this.#setup.ports;
+    if (!this.#hasResult || clock.now() >= (this.retryAtMs ?? Infinity)) this.check();
+    if (this.#hasWaited) return;
+    this.#hasWaited = true;
+    const timer = new Timer(clock);
+    await new Promise<void>((resolve, reject) => {
+      Promise.resolve(this.#runningCheck).then(resolve, reject);
+      if (this.#parts.requests.isEnabled) timer.set(FIRST_CHECK_MS, resolve);
+    });
+    timer.stop();
+  }
+
+  async #check(chart: PublishedChart): Promise<void> {
+    const { config, ports, renderers } = this.#setup;
+    try {
+      const renderer = renderers.find((each) => each.resolveVersion !== undefined);
+      invariant(renderer?.resolveVersion !== undefined, "a renderer resolves chart versions");
+      const version = await renderer.resolveVersion(chart);
+      if (version === this.#newestMatch && this.#failure === undefined) return;
+      ports.log.info(`the newest match of ${chart.name} ${chart.version} is ${version}`, {
+        stack: config.name,
+      });
+      this.#newestMatch = version;
+      this.#failure = undefined;
+    } catch (error) {
+      const count = (this.#failure?.count ?? 0) + 1;
+      const retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: ports.clock.now(), count });
+      this.#failure = { error, count, retryAtMs };
+    }
+    this.#parts.queue.requestPass();
+  }
+
+  /** Puts an expected error into the stack's status, and rethrows an internal one in the pass. */
+  #report(error: unknown): void {
+    const { errors } = this.#parts;
+    this.#problems = error instanceof RenderError && this.isUnresolved ? [error.problem] : [];
+    if (error === undefined || this.#problems.length > 0) errors.clear("chart");
+    else if (error instanceof SourceError) errors.set("chart", error);
+    else if (error instanceof RenderError) {
+      errors.set("chart", { code: "not-found", message: describeValidationError(error.problem) });
+    } else throw error instanceof Error ? error : new Error("the check failed", { cause: error });
+  }
+}
+
+function downgradeError(chart: PublishedChart, applied: string, newest: string): SourceError {
+  return new SourceError(
+    "not-found",
+    `${PUBLISHED_CHART_FOLDER}: ${chart.repository} no longer lists ${chart.name} ${applied}, which is kept; to downgrade to ${newest}, set helm.chart.version so that it excludes ${applied}`,
+  );
+}

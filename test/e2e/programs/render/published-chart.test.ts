@@ -1,0 +1,55 @@
+import { expect, test } from "vitest";
+import { stringify } from "yaml";
+import { startChartRepository } from "../../../support/network/chart-repository.ts";
+import {
+  chart,
+  configMap,
+  type Files,
+  openRenderStack,
+  packageChart,
+} from "../../../support/stack/render-stack.ts";
+
+async function openPublished(files: Files, version: string) {
+  const repository = await startChartRepository();
+  await repository.publish(files, "1.0.0");
+  const helm = {
+    chart: { repository: repository.url, name: "words", version },
+    valuesFiles: ["/common.yaml", "values.yaml"],
+  };
+  return { repository, ...(await openRenderStack({ config: { helm } })) };
+}
+
+const VALUES = { "common.yaml": "greeting: hi\n", "app/values.yaml": "" };
+
+test("renders the chart with its dependencies, its values files and the manifests beside them", async () => {
+  const { render } = await openPublished(
+    {
+      ...chart("chart", "words", { kubeVersion: "<1.30.0" }),
+      // In an archive, this rule does not hide the dependency's template.
+      "chart/.helmignore": "charts/db/templates/map.yaml\n",
+      "chart/charts/db-1.0.0.tgz": await packageChart("db"),
+    },
+    "1.x",
+  );
+  const { files, errors, objects } = await render({ ...VALUES, "app/a.yaml": configMap("plain") });
+  expect(errors).toEqual([]);
+  expect(objects).toMatchObject([
+    { metadata: { name: "shop-db" } },
+    { metadata: { name: "shop-words" }, data: { value: "hi" } },
+    { metadata: { name: "plain" } },
+  ]);
+  expect(files.map(({ path }) => path)).toContain("helm.chart/templates/map.yaml");
+});
+
+test("a version that is not published is an error, and Git may not use the chart's host", async () => {
+  const { render, repository } = await openPublished(chart("chart", "words"), "2.x");
+  const helmCharts = [{ name: "words", repo: repository.url, version: "1.0.0" }];
+  const { errors } = await render({
+    ...VALUES,
+    "app/extra/kustomization.yaml": stringify({ helmCharts }),
+  });
+  expect(errors).toEqual([
+    expect.stringContaining("are not allowed"),
+    expect.stringMatching(/^helm.chart: .*does not list words 2.x/),
+  ]);
+});

@@ -1,0 +1,205 @@
+import { once } from "node:events";
+import { expect, test } from "vitest";
+import { previewStack } from "../../../../src/agent/operations/preview.ts";
+import { RenderError } from "../../../../src/core/manifests/render/error.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import type { Renderer } from "../../../../src/ports/renderer.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+
+const OUTAGE = new SourceError("unreachable", "the registry is down");
+const INVALID = new RenderError({ where: "helm.chart", what: "it is invalid", expected: "" });
+const SETTINGS = {
+  id: { group: "", kind: "ConfigMap", namespace: "shop", name: "settings" },
+  apiVersion: "v1",
+};
+
+/** A repository whose chart renders its version into a ConfigMap. Versions that end in 9 are broken. */
+class FakeRegistry {
+  newest: string | Error | Promise<string> = "1.1.0";
+  checkCount = 0;
+  readonly renderer: Renderer = {
+    markers: ["Chart.yaml"],
+    resolveVersion: async () => {
+      this.checkCount += 1;
+      if (this.newest instanceof Error) throw this.newest;
+      return this.newest;
+    },
+    prepare: async ({ path }, { helm }) => {
+      const version = helm.chart?.version ?? "";
+      if (version.endsWith("9")) throw INVALID;
+      const text = configMapText("settings", version);
+      return {
+        key: version,
+        run: async () => [{ path, text, isBuilt: true, hasExternalInputs: true }],
+      };
+    },
+  };
+}
+
+function open(registry: FakeRegistry, version = "1.x", reuseFrom?: FakeStack): FakeStack {
+  const chart = { repository: "https://charts.example", name: "web", version };
+  const fake = openFakeStack({
+    config: [`helm: ${JSON.stringify({ chart })}`],
+    renderers: [registry.renderer, ...PLAIN_RENDERERS],
+    ...(reuseFrom && { reuseFrom }),
+  });
+  if (reuseFrom === undefined) fake.source.commit({ "README.md": "" });
+  return fake;
+}
+
+async function start(registry: FakeRegistry, version?: string, reuseFrom?: FakeStack) {
+  const fake = open(registry, version, reuseFrom);
+  const running = runFakeStack(fake);
+  await fake.clock.advance(3_000);
+  async function readLive() {
+    const observation = await fake.cluster.read(SETTINGS);
+    return observation.kind === "present" ? textAt(observation.object, "data", "x") : undefined;
+  }
+  return {
+    ...fake,
+    running,
+    readLive,
+    async check(newest: FakeRegistry["newest"]) {
+      registry.newest = newest;
+      running.fireSchedule();
+      await fake.clock.advance(1_000);
+    },
+    /** Deletes the ConfigMap, and returns the version that it comes back with. */
+    async drift() {
+      fake.cluster.remove("ConfigMap/shop/settings");
+      await fake.clock.advance(1_000);
+      return readLive();
+    },
+  };
+}
+
+async function restart(registry: FakeRegistry, newest: FakeRegistry["newest"], version?: string) {
+  const before = await start(registry);
+  await before.running.stop();
+  registry.newest = newest;
+  return start(registry, version, before);
+}
+
+test("a range is checked on the schedule, not in other passes, and a new match is not drift", async () => {
+  const registry = new FakeRegistry();
+  const agent = await start(registry);
+  registry.newest = "1.2.0";
+  expect(await agent.drift()).toBe("1.1.0");
+  expect(registry.checkCount).toBe(1);
+  const { drift } = agent.stack.status;
+  await agent.check("1.2.0");
+  expect(await agent.readLive()).toBe("1.2.0");
+  expect(agent.stack.status).toMatchObject({
+    inSync: true,
+    drift,
+    chart: { version: "1.2.0", range: "1.x" },
+  });
+});
+
+test("an exact version is never checked", async () => {
+  const registry = new FakeRegistry();
+  const agent = await start(registry, "1.0.0");
+  await agent.check("1.2.0");
+  expect([registry.checkCount, await agent.readLive()]).toEqual([0, "1.0.0"]);
+});
+
+test("an outage is reported and retried, and drift is still reverted", async () => {
+  const registry = new FakeRegistry();
+  const agent = await start(registry);
+  await agent.check(OUTAGE);
+  expect(agent.stack.status).toMatchObject({
+    inSync: false,
+    refusals: [{ service: "chart", code: "unreachable" }],
+  });
+  expect(await agent.drift()).toBe("1.1.0");
+  registry.newest = "1.1.0";
+  await agent.clock.advance(10_000);
+  expect(agent.stack.status).toMatchObject({ inSync: true, refusals: [] });
+});
+
+test.each([
+  ["1.x", "complete"],
+  ["2.x", "incomplete"],
+])(
+  "after a restart with range %s and a repository that hangs, the stored version is enforced",
+  async (range, rollout) => {
+    const registry = new FakeRegistry();
+    const timeout = new AbortController();
+    const hang = once(timeout.signal, "abort").then(async () => Promise.reject(OUTAGE));
+    const agent = await restart(registry, hang, range);
+    agent.source.commit({ "README.md": "changed" });
+    agent.running.fireSchedule();
+    expect(await agent.drift()).toBe("1.1.0");
+    expect(agent.stack.status).toMatchObject({
+      inSync: false,
+      reconciling: true,
+      chart: { version: "1.1.0" },
+    });
+    expect([agent.stack.hasFinished, registry.checkCount]).toEqual([false, 2]);
+    timeout.abort();
+    expect(await agent.drift()).toBe("1.1.0");
+    expect(agent.stack.status).toMatchObject({
+      inSync: false,
+      rollout,
+      refusals: [{ service: "chart" }],
+    });
+    expect(agent.stack.hasFinished).toBe(true);
+  },
+);
+
+test("an older match is reported and not applied, also after a restart", async () => {
+  const agent = await restart(new FakeRegistry(), "1.0.0");
+  expect(await agent.drift()).toBe("1.1.0");
+  expect(agent.stack.status.refusals[0]?.message).toContain("no longer lists web 1.1.0");
+  await agent.check("1.1.0");
+  expect(agent.stack.status.inSync).toBe(true);
+  await agent.check("1.0.0");
+  expect([await agent.readLive(), agent.stack.status.inSync]).toEqual(["1.1.0", false]);
+});
+
+test("a range that excludes the applied version downgrades", async () => {
+  const agent = await restart(new FakeRegistry(), "1.0.0", ">=1.0.0, <1.1.0");
+  expect([await agent.readLive(), agent.stack.status.inSync]).toEqual(["1.0.0", true]);
+});
+
+test("a match with errors stays pending, and may be withdrawn", async () => {
+  const agent = await restart(new FakeRegistry(), "1.1.9");
+  expect(await agent.drift()).toBe("1.1.0");
+  expect(agent.stack.status).toMatchObject({
+    problems: [INVALID.problem],
+    rollout: "incomplete",
+    chart: { version: "1.1.0", pending: "1.1.9" },
+  });
+  await agent.check("1.1.0");
+  expect(agent.stack.status.inSync).toBe(true);
+});
+
+test("a new stack whose range has no match is invalid until one is published", async () => {
+  const registry = new FakeRegistry();
+  registry.newest = INVALID;
+  const agent = await start(registry);
+  expect(agent.stack.status).toMatchObject({ problems: [INVALID.problem], refusals: [] });
+  expect(agent.stack.hasFinished).toBe(true);
+  registry.newest = "1.1.0";
+  await agent.clock.advance(10_000);
+  expect([await agent.readLive(), agent.stack.status.inSync]).toEqual(["1.1.0", true]);
+});
+
+test("a plan waits for a slow repository, and shows the new match as a change", async () => {
+  const registry = new FakeRegistry();
+  const before = await start(registry);
+  await before.running.stop();
+  registry.newest = new Promise((resolve) => {
+    before.clock.after(30_000, () => resolve("1.2.0"));
+  });
+  const plan = previewStack(open(registry, "1.x", before).stack);
+  await before.clock.advance(30_000);
+  expect(await plan).toMatchObject({
+    chart: { version: "1.2.0" },
+    objects: [{ action: "apply" }],
+    drift: [],
+  });
+});
