@@ -170,10 +170,11 @@ export class StatusTracker {
   #progress(
     rollout: ReturnType<typeof assessRollout>,
     isFullyObserved: boolean,
-  ): Pick<StackStatus, "rollout" | "reconciling" | "chart"> {
+  ): Pick<StackStatus, "rollout" | "reconciling" | "chart" | "helmRevision"> {
     const { source } = this.#parts;
     const chart = source.chart.describe(source.inputs.applied.helm.chart);
-    const fields = chart === undefined ? {} : { chart };
+    const { release } = source.inputs;
+    const fields = { ...(chart && { chart }), ...(release && { helmRevision: release.revision }) };
     if (source.isRendering || source.chart.isProvisional) return { ...fields, reconciling: true };
     // The commit does not show that the chart is behind, and dependent stacks must wait for it.
     if (chart?.pending !== undefined || source.chart.isUnresolved) {

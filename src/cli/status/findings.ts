@@ -49,6 +49,9 @@ export function listFindings(
     ...(stack.chart === undefined
       ? []
       : [findingLine("chart", describeChart(stack.chart), "faint")]),
+    ...(stack.helmRevision === undefined
+      ? []
+      : [findingLine("release", `Helm revision ${stack.helmRevision}`, "faint")]),
     ...stack.drift
       .slice(0, DRIFTS_MAX)
       .map((each) => findingLine("drift", describeDrift(each, { ...view, name }), "wait")),

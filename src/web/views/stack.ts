@@ -90,6 +90,9 @@ function renderFacts({ status, source, mode, lastPassAt }: PageStack): PageNode 
       `${source.url}, ${describeRef(source)}${source.path === "." ? "" : `, ${source.path}`}`,
     ),
     status.chart && fact("Chart", describeChart(status.chart)),
+    status.helmRevision === undefined
+      ? undefined
+      : fact("Helm revision", String(status.helmRevision)),
     mode === "enforce" ? undefined : fact("Mode", mode, ...modeNote(mode, status)),
     fact("Writes since startup", String(writes)),
     fact("Last checked", ...(lastPassAt === "" ? ["not yet"] : [timeElement(lastPassAt), " ago"])),

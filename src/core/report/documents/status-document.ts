@@ -423,6 +423,8 @@ export const stackSchema = z.object({
   timedOut: z.literal(true).exactOptional(),
   promotion: promotion.exactOptional(),
   chart: chart.exactOptional(),
+  /** `.Release.Revision`, for a stack with charts. */
+  helmRevision: z.int().exactOptional(),
   /** The number of writes since the process started; zero in a plan. */
   writes: z.int(),
   objects: z.array(object),

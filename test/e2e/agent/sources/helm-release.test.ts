@@ -92,7 +92,7 @@ describeReal("the revision of a release", () => {
     expect(await valueOf(stack, "release")).toBe("1 true false info");
 
     await stack.commit({ "values.yaml": "level: debug\n" });
-    await stack.sync();
+    expect(await stack.sync()).toMatchObject({ helmRevision: 2 });
     expect(await valueOf(stack, "release")).toBe("2 false true debug");
     expect(await loginOf(stack)).toEqual({ password, found: "yes" });
     expect(await writesAfterRestart(stack)).toEqual([]);

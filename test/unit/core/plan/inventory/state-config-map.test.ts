@@ -32,6 +32,7 @@ describe("the state ConfigMap", () => {
       offers: "",
       queue: "",
       hooks: "",
+      release: "",
       receipts: "",
       restarts: "",
       suspension: undefined,
@@ -69,6 +70,7 @@ describe("the state ConfigMap", () => {
       offers: fc.string(),
       queue: fc.string(),
       hooks: fc.string(),
+      release: fc.string(),
       receipts: fc.string(),
       restarts: fc.string(),
       endedJobs: fc
