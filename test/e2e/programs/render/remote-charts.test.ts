@@ -91,11 +91,19 @@ async function startRegistry(): Promise<{ host: string; caFile: string }> {
   return { host, caFile };
 }
 
-test("pulls dependencies and helmCharts from an OCI registry with credentials", async () => {
+test("pulls dependencies, a published chart and helmCharts from an OCI registry with credentials", async () => {
   const { host, caFile } = await startRegistry();
   const repo = `oci://${host}/team`;
   const options = loginOptions(host, { caFile });
   expect(await renderOnce(chartDependingOn(repo), options)).toMatchObject(BOTH_CHARTS_RENDERED);
+  const helm = { chart: { repository: repo, name: "db", version: "1.x" } };
+  const source = { ...options.source, allowHosts: [] };
+  expect(
+    await renderOnce({ "app/README.md": "" }, { ...options, source, config: { helm } }),
+  ).toMatchObject({
+    errors: [],
+    objects: [{ metadata: { name: "shop-db" } }],
+  });
   const helmCharts = [
     { name: "db", repo, version: "1.0.0", releaseName: "a", valuesInline: { greeting: "hi" } },
   ];

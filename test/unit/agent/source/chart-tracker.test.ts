@@ -1,22 +1,28 @@
 import { once } from "node:events";
 import { expect, test } from "vitest";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
+import { PreviewPlanner } from "../../../../src/agent/previews/planner.ts";
+import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
+import { StackCheckout } from "../../../../src/agent/stacks/stack-checkout.ts";
 import { RenderError } from "../../../../src/core/manifests/render/error.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
+import { objectKey } from "../../../../src/core/model/object/object-id.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
 
 const OUTAGE = new SourceError("unreachable", "the registry is down");
 const INVALID = new RenderError({ where: "helm.chart", what: "it is invalid", expected: "" });
+const CLOSED_GATE = "{ lockstep.dev/after: ConfigMap/shop/missing@exists }";
 const SETTINGS = {
   id: { group: "", kind: "ConfigMap", namespace: "shop", name: "settings" },
   apiVersion: "v1",
 };
 
-/** A repository whose chart renders its version into a ConfigMap. Versions that end in 9 are broken. */
+/** A repository whose chart renders its version into a ConfigMap. Versions that end in 9 are broken, and those that end in 8 wait for a gate. */
 class FakeRegistry {
   newest: string | Error | Promise<string> = "1.1.0";
   checkCount = 0;
@@ -30,7 +36,7 @@ class FakeRegistry {
     prepare: async ({ path }, { helm }) => {
       const version = helm.chart?.version ?? "";
       if (version.endsWith("9")) throw INVALID;
-      const text = configMapText("settings", version);
+      const text = configMapText("settings", version, version.endsWith("8") ? CLOSED_GATE : "{}");
       return {
         key: version,
         run: async () => [{ path, text, isBuilt: true, hasExternalInputs: true }],
@@ -202,4 +208,38 @@ test("a plan waits for a slow repository, and shows the new match as a change", 
     objects: [{ action: "apply" }],
     drift: [],
   });
+});
+
+test("while a gate holds a new match, edits are reverted to the applied version", async () => {
+  const agent = await restart(new FakeRegistry(), "1.1.8");
+  const live = agent.cluster.objects.get(objectKey(SETTINGS.id)) ?? {};
+  agent.cluster.put(editObject(live, "kubectl-edit", { data: { x: "edited" } }));
+  await agent.clock.advance(1_000);
+  expect(await agent.readLive()).toBe("1.1.0");
+  expect(agent.stack.status.objects).toMatchObject([{ action: "hold" }]);
+});
+
+test("previews and other stacks see the applied version, without asking the repository", async () => {
+  const registry = new FakeRegistry();
+  const { stack, source, running, forge, reportBranch } = await start(registry);
+  await running.stop();
+  const { setup } = stack;
+  const checkout = new StackCheckout(setup, setup.config, new StackRegistry().secrets);
+  await checkout.refresh(() => source);
+  expect(checkout.checkout?.desired.manifests).toMatchObject([{ body: { data: { x: "1.1.0" } } }]);
+
+  const ports = {
+    forge,
+    reportBranch,
+    openSource: () => source,
+    openRenderers: setup.openRenderers,
+  };
+  const head = source.commit({ "a.yaml": configMapText("added", "1") });
+  const { review } = await new PreviewPlanner(stack, ports, source).preview({
+    head,
+    sourceAt: () => source,
+  });
+  expect(JSON.stringify(review)).toContain("added");
+  expect(JSON.stringify(review)).not.toContain("settings");
+  expect(registry.checkCount).toBe(1);
 });
