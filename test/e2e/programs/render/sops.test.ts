@@ -5,6 +5,7 @@ import { beforeEach, expect, test } from "vitest";
 import { findUnadoptableReason } from "../../../../src/core/drift/adopt/eligibility.ts";
 import { withRenderingInfo } from "../../../../src/core/manifests/inputs/rendering.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
+import { startChartRepository } from "../../../support/network/chart-repository.ts";
 import { programPath } from "../../../support/real/programs.ts";
 import {
   chart,
@@ -188,4 +189,23 @@ test("passes SOPS_AGE_KEY from the environment to sops", async () => {
   expect(
     (await renderOnce(files, { config: { decryption: {} }, variables })).objects,
   ).toMatchObject([{ kind: "ConfigMap" }]);
+});
+
+test("decrypts the values of a published chart, and a manifest beside them", async () => {
+  const repository = await startChartRepository();
+  await repository.publish(chart("chart", "words"), "1.0.0");
+  const helm = {
+    chart: { repository: repository.url, name: "words", version: "1.0.0" },
+    valuesFiles: ["secrets.yaml"],
+  };
+  const { errors, objects, files } = await renderOnce(
+    {
+      "app/secrets.yaml": await encrypt("a.yaml", `greeting: ${PASSWORD}\n`),
+      "app/a.yaml": await encrypt("a.yaml", configMap("a", "second"), "^data$"),
+    },
+    { config: { ...config, helm } },
+  );
+  expect(errors).toEqual([]);
+  expect(objects).toMatchObject([{ data: { value: PASSWORD } }, { data: { value: "second" } }]);
+  expect(files.flatMap(({ secrets }) => secrets)).toContain(PASSWORD);
 });

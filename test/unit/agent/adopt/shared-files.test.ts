@@ -1,0 +1,22 @@
+import { expect, test } from "vitest";
+import { SharedFiles } from "../../../../src/agent/adopt/shared-files.ts";
+import { FakeSource } from "../../../support/agent/fake-source.ts";
+import { openFakeStack } from "../../../support/agent/fake-stack.ts";
+
+test.each([
+  ["app", "values.yaml", true],
+  ["app/staging.yaml", "values.yaml", true],
+  [".", "app/values.yaml", true],
+  ["other", "/app/values.yaml", true],
+  ["other", "values.yaml", false],
+])("a published chart at %s with %s shares app/values.yaml: %s", async (path, file, isShared) => {
+  const { config } = openFakeStack().stack.setup;
+  const chart = { repository: "https://charts.example", name: "web", version: "1.0.0" };
+  const other = {
+    ...config,
+    source: { ...config.source, path },
+    helm: { ...config.helm, chart, valuesFiles: [file] },
+  };
+  const files = await SharedFiles.read([], new FakeSource(), [other]);
+  expect(files.isFileShared("app/values.yaml", "helm.chart/Chart.yaml")).toBe(isShared);
+});
