@@ -6,7 +6,7 @@ import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { CheckOutResult, Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
-import { readHelmRevision } from "./release/helm-records.ts";
+import { readHelmRecord, warnOfLeftovers } from "./release/helm-records.ts";
 import { digestOutput, type ReleaseRevision, warnOfDenials } from "./release/release.ts";
 import { type Baseline, isBaseline, isUntracked, type Revisions } from "./release/revisions.ts";
 
@@ -179,9 +179,14 @@ export class ReleaseRenderer {
     if (!result.ok || release === undefined) return { result, release };
     const { desired, warnings } = result.value;
     const outputDigest = digestOutput(desired.manifests, this.#setup.ports.digest);
+    const helmIds = this.#baseline.kind === "inherited" ? this.#baseline.ids : undefined;
     const value = {
       ...result.value,
-      warnings: [...warnings, ...warnOfDenials((probe ?? release).lookups)],
+      warnings: [
+        ...warnings,
+        ...warnOfDenials((probe ?? release).lookups),
+        ...warnOfLeftovers(helmIds ?? [], desired.manifests),
+      ],
     };
     return {
       result: { ok: true, value },
@@ -221,7 +226,7 @@ export class ReleaseRenderer {
       const isFrozen = !this.#parts.inputs.isHistoryAccessible;
       if (baseline) return isFrozen ? { kind: "applied", revision: 1, key } : baseline;
     }
-    return { kind: "inherited", revision: (await readHelmRevision(config, ports.cluster)) ?? 0 };
+    return { kind: "inherited", revision: 0, ...(await readHelmRecord(config, ports.cluster)) };
   }
 
   /**

@@ -70,6 +70,7 @@ interface LoadedBuild extends Build {
 export class Builder {
   readonly #host: Host;
   readonly #sops: Pick<Sops, "decrypt">;
+  readonly #versions = new Map<string, string>();
   readonly #queue = pLimit(CONCURRENT_BUILDS_MAX);
 
   constructor(host: Host, sops: Pick<Sops, "decrypt">) {
@@ -79,6 +80,18 @@ export class Builder {
 
   async find(program: Program, where: string): Promise<string> {
     return findProgram(program, this.#host.variables, where);
+  }
+
+  /** What `<program> version --short` prints, or nothing if that fails. It is cached. */
+  async readVersion(path: string, where: string): Promise<string> {
+    const known = this.#versions.get(path);
+    if (known !== undefined) return known;
+    const { timeoutMs } = this.#host;
+    const args = ["version", "--short"];
+    const result = await runProgram({ path, args, cwd: "/", env: {}, timeoutMs, where });
+    const version = result.ok ? String(result.output).trim() : "";
+    this.#versions.set(path, version);
+    return version;
   }
 
   async build(build: Build): Promise<RenderedFile> {

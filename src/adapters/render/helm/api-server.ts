@@ -20,6 +20,7 @@ const API_PATH =
   /^\/(?:api\/(v1)|apis\/([^/]+\/[^/]+))(?:(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?)?$/;
 
 interface Options {
+  readonly args: readonly string[];
   readonly capabilities: Capabilities;
   readonly lookups: LookupPort;
   /** Whether a value is written in the chart or its values files, and so is no secret. */
@@ -32,7 +33,7 @@ interface Options {
  * `lookup`. Helm never receives the agent's credentials, and reads only what `lookups` returns.
  */
 export class HelmApiServer implements Connection {
-  readonly args = ["--dry-run=server"];
+  readonly args: readonly string[];
   readonly secrets = new Set<string>();
   hasForeignSecrets = false;
   env: Connection["env"] = {};
@@ -76,6 +77,7 @@ export class HelmApiServer implements Connection {
   }
 
   private constructor(options: Options) {
+    this.args = options.args;
     this.#options = options;
     this.#kindsByVersion = indexKinds(options.capabilities.apiVersions);
   }

@@ -21,6 +21,9 @@ const REVISION_TEMPLATE = `templates/${"z/".repeat(32)}lockstep-revision.yaml`;
 /** The words by which a template, or a value that is passed to `tpl`, reads the cluster. */
 const CLUSTER_WORDS = ["lookup", "APIVersions"];
 
+/** The first minor version of Helm 3 that has `--dry-run=server`. */
+const LOOKUP_MINOR_MIN = 13;
+
 /** A chart with its values, ready to be rendered. */
 export interface ChartBuild {
   /** The file that errors point to. */
@@ -122,7 +125,24 @@ export class TemplateRun {
     if (!CLUSTER_WORDS.some(isInChart)) return undefined;
     this.#files = files;
     const { lookups } = this.#release;
-    return lookups && HelmApiServer.start({ capabilities, lookups, isInChart, hidesSecrets });
+    if (lookups === undefined) return undefined;
+    const args = await this.#serverArgs();
+    return HelmApiServer.start({ args, capabilities, lookups, isInChart, hidesSecrets });
+  }
+
+  /** The flags with which `helm template` takes capabilities and lookups from the server. */
+  async #serverArgs(): Promise<readonly string[]> {
+    const { builder } = this.#tools;
+    const { where } = this.#chart;
+    const version = await builder.readVersion(await builder.find(HELM, where), where);
+    const [, minor] = /^v3\.(\d+)/.exec(version) ?? [];
+    if (Number(minor) < LOOKUP_MINOR_MIN) {
+      const what = `the chart reads the cluster, which helm ${version} cannot do in a render`;
+      const expected = `Helm 3.${LOOKUP_MINOR_MIN} or later`;
+      throw new RenderError({ where, what, expected }, { isTransient: true });
+    }
+    // Helm 4 rejects `--validate` here. Without it, Helm 3 would add its built-in APIs.
+    return ["--dry-run=server", ...(minor === undefined ? [] : ["--validate"])];
   }
 
   #crdTexts(): readonly string[] {

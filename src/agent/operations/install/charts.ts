@@ -6,7 +6,7 @@ import { objectKey } from "../../../core/model/object/object-id.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
 import type { CheckOutOptions, CheckOutResult } from "../../source/checkout.ts";
-import { readHelmRevision } from "../../source/release/helm-records.ts";
+import { readHelmRecord } from "../../source/release/helm-records.ts";
 import { LookupReader } from "../../source/release/lookup-reader.ts";
 import { Lookups } from "../../source/release/lookups.ts";
 
@@ -58,7 +58,7 @@ export async function checkOutAllRevisions(
     value: {
       desired: second === undefined ? first : unite(first, second),
       lookups: allowedLookups,
-      hasHelmRecords: (await readHelmRevision(stack, cluster)) !== undefined,
+      hasHelmRecords: (await readHelmRecord(stack, cluster)) !== undefined,
     },
   };
 }

@@ -1,28 +1,78 @@
+import { gunzipSync } from "node:zlib";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
+import { parseFile } from "../../../core/manifests/parsing/file.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
+import { type JsonObject, parseJson, textAt } from "../../../core/model/object/json.ts";
 import { labelOf } from "../../../core/model/object/live-object.ts";
+import { kindKey, type ObjectId } from "../../../core/model/object/object-id.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 
+const UNPACKED_BYTES_MAX = 64 * 2 ** 20;
+const NAMES_MAX = 10;
+
+/** The newest revision that Helm itself has recorded for a release. */
+export interface HelmRecord {
+  readonly revision: number;
+  /** Its objects, without hooks. */
+  readonly ids: readonly ObjectId[];
+}
+
 /**
- * The revision of the release according to Helm's own records. `undefined` if there are none, or
- * if the stack may not list them.
+ * Returns `undefined` if Helm has no record, or if the stack may not list them.
  *
  * @throws {ClusterError}
  * @see https://github.com/helm/helm/blob/v4.2.0/pkg/storage/driver/secrets.go
  */
-export async function readHelmRevision(
+export async function readHelmRecord(
   { namespace, helm }: StackConfig,
   cluster: Pick<ClusterPort, "list">,
-): Promise<number | undefined> {
+): Promise<HelmRecord | undefined> {
   const labelSelector = `owner=helm,name=${helm.releaseName},status notin (superseded,uninstalled)`;
-  const records = await cluster
+  const secrets = await cluster
     .list({ apiVersion: "v1", kind: "Secret", namespace, name: "", labelSelector })
     .catch((error: unknown) => {
       if (error instanceof ClusterError && error.code === "forbidden") return [];
       throw error;
     });
-  const revisions = records
-    .map((each) => Number(labelOf(each, "version")))
-    .filter((each) => Number.isSafeInteger(each) && each > 0);
-  return revisions.length === 0 ? undefined : Math.max(...revisions);
+  const [newest] = secrets
+    .map((secret) => ({ secret, revision: Number(labelOf(secret, "version")) }))
+    .filter(({ revision }) => Number.isSafeInteger(revision) && revision > 0)
+    .toSorted((a, b) => b.revision - a.revision);
+  return newest && { revision: newest.revision, ids: readIds(newest.secret) };
+}
+
+/** Helm stores a release as gzipped JSON in base64. A damaged record has no objects. */
+function readIds(secret: JsonObject): readonly ObjectId[] {
+  const encoded = Buffer.from(textAt(secret, "data", "release") ?? "", "base64").toString();
+  let json: string;
+  try {
+    json = String(
+      gunzipSync(Buffer.from(encoded, "base64"), { maxOutputLength: UNPACKED_BYTES_MAX }),
+    );
+  } catch {
+    return [];
+  }
+  const text = textAt(parseJson(json), "manifest") ?? "";
+  const parsed = parseFile({ path: "release.yaml", text, allowsRepeatedKeys: true });
+  return (parsed.ok ? parsed.value.manifests : parsed.readableManifests).map(({ id }) => id);
+}
+
+/** Warns of the objects that `helm upgrade` would delete. Lockstep prunes only what it has applied. */
+export function warnOfLeftovers(
+  recordedIds: readonly ObjectId[],
+  manifests: readonly Manifest[],
+): readonly Warning[] {
+  if (recordedIds.length === 0) return [];
+  const rendered = new Set(manifests.map(({ id }) => nameOf(id)));
+  const names = recordedIds.map(nameOf).filter((name) => !rendered.has(name));
+  if (names.length === 0) return [];
+  const list = names.slice(0, NAMES_MAX).join(", ") + (names.length > NAMES_MAX ? ", …" : "");
+  const what = `Helm's last revision has objects that the chart no longer renders; delete them if they are not needed: ${list}`;
+  return [{ where: "take-over", what }];
+}
+
+/** Leaves out the namespace, as Helm's manifests usually do. */
+function nameOf(id: ObjectId): string {
+  return `${kindKey(id)}/${id.name}`;
 }

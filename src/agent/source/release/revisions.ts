@@ -7,6 +7,7 @@ import {
   isReleaseLive,
 } from "../../../core/plan/desired/live-release.ts";
 import type { Snapshot } from "../../../core/plan/model/snapshot.ts";
+import type { HelmRecord } from "./helm-records.ts";
 import type { LookupReader } from "./lookup-reader.ts";
 import { Lookups } from "./lookups.ts";
 import type { ReleaseRevision, StoredRelease } from "./release.ts";
@@ -19,7 +20,7 @@ export type Baseline =
   /** Lockstep has applied this revision. Without `lookups`, it predates the tracking of revisions. */
   | ({ readonly kind: "applied" } & StoredRelease)
   /** Only the number is known, from Helm or from a stack that lost its inputs. It is 0 if there is none. */
-  | { readonly kind: "inherited"; readonly revision: number };
+  | ({ readonly kind: "inherited"; readonly revision: number } & Partial<HelmRecord>);
 
 /** Numbers the revisions of a stack's Helm release, and keeps their lookups. */
 export class Revisions {

@@ -15,7 +15,6 @@ interface Difference {
 }
 
 interface Circumstances {
-  readonly program: "helm" | "helm3";
   readonly step: Step;
   /** Lockstep's namespace after the previous step. */
   readonly before: Observation | undefined;
@@ -62,11 +61,6 @@ const INTENDED_DIFFERENCES: Readonly<
     ["Job/snapshot", "Job/flush"].includes(object) &&
     field === "exists" &&
     helm === undefined,
-
-  "With Helm 3, .Capabilities also has the built-in APIs that the cluster no longer serves": (
-    { field },
-    { program },
-  ) => program === "helm3" && field === "metadata.annotations.has-removed-api",
 };
 
 /** Together, the sample's histories have an install, a take-over and most kinds of step. */
@@ -113,7 +107,7 @@ describeReal("a chart under Helm and under Lockstep", () => {
           droppedAtTakeOver = keysOf(before.objects).filter((id) => !expected.objects.has(id));
         }
         isAtHelmRevision = (isAtHelmRevision || step.isTakeOver) && !step.isRelease;
-        const circumstances = { program, step, before, droppedAtTakeOver, isAtHelmRevision };
+        const circumstances = { step, before, droppedAtTakeOver, isAtHelmRevision };
         const differences = differencesOf(expected, actual).filter(
           (each) => !isIntended(each, circumstances),
         );

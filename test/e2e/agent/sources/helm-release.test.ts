@@ -153,7 +153,14 @@ describeReal("the revision of a release", () => {
       for (let run = 0; run < runs; run += 1) {
         await runTool(helm, `upgrade --install ${stack.name} . ${target}`, folder);
       }
-      await stack.commit({ ...files, "values.yaml": `level: ${level}\n` });
+      await stack.commit({
+        ...files,
+        "values.yaml": `level: ${level}\n`,
+        "templates/other.yaml": "",
+      });
+      expect((await stack.preview()).lints).toEqual([
+        { where: "take-over", what: expect.stringMatching(/: ConfigMap\/other$/) },
+      ]);
       expect(await stack.sync()).toMatchObject({ inSync: true });
       expect(await valueOf(stack, "release")).toBe(expected);
       expect(await valueOf(stack, "url")).toBe("pg://web:first-password@db");

@@ -88,6 +88,14 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     expect(files[0]?.secrets).toEqual(["s3cret-value"]);
   });
 
+  test("the capabilities are exactly those of the cluster", async () => {
+    const expression =
+      "cat .Capabilities.KubeVersion.Version (sortAlpha .Capabilities.APIVersions)";
+    expect((await render(printing(expression))).values).toEqual([
+      `v1.33.2 [${CLUSTER.apiVersions.toSorted().join(" ")}]`,
+    ]);
+  });
+
   test("an error is shown only if it does not depend on a looked-up Secret", async () => {
     const password = '(lookup "v1" "Secret" "store" "db").data.password';
     expect((await render(printing(`fail (${password} | b64dec | trunc 6)`))).errors).toEqual([
