@@ -6,6 +6,7 @@ import { EmbeddedError } from "../simulator/src/base/embedded-error.ts";
 import type { EmbeddedClusterHandle } from "../simulator/src/open-embedded.ts";
 import { cronSchedule } from "./adapters/clock/cron-schedule.ts";
 import { createSystemClock } from "./adapters/clock/system-clock.ts";
+import { createCryptography } from "./adapters/cryptography/cryptography.ts";
 import { digests, sha256Base64Url } from "./adapters/digest/digests.ts";
 import { createExternalClient } from "./adapters/external/client.ts";
 import { createConfigFile, readConfigFile, watchConfigFile } from "./adapters/files/config-file.ts";
@@ -307,6 +308,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       metrics,
       receivers: openReceivers(request),
       ...digests,
+      cryptography: createCryptography(),
     },
     version,
     sha256: sha256Base64Url,

@@ -16,7 +16,7 @@ import {
 } from "../../core/rollout/graph/associations/association-index.ts";
 import { findVersionGated } from "../../core/rollout/graph/unversioned.ts";
 import { namespacesOf } from "../../core/rollout/owned/scope.ts";
-import { podTemplatePathOf, restartAnnotationOf } from "../../core/rollout/restart/rules.ts";
+import { podTemplatePathOf, restartSettingOf } from "../../core/rollout/restart/rules.ts";
 import { configSourceId } from "../../core/rollout/restart/source-view.ts";
 import { findConfigSources, findOperatorSources } from "../../core/rollout/restart/sources.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
@@ -106,7 +106,7 @@ function findReferences(
   catalogue: AssociationIndex,
 ): readonly Reference[] {
   const { id, body } = manifest;
-  const restartSetting = restartAnnotationOf(body);
+  const restartSetting = restartSettingOf(manifest);
   if (restarts.watch === "off" || restartSetting === "off") return [];
   const template = podTemplatePathOf(id, restarts);
   const podSources = template === undefined ? [] : findConfigSources(body, template, restarts);

@@ -112,7 +112,7 @@ async function readDesired(
   const desired = { manifests: stack.source.desired?.manifests ?? [] };
   const inputs = findUnmanagedPathInputs({ autoscalers, desired, nowMs: ports.clock.now(), rules });
   const fields = applied.rendering?.generated ?? [];
-  const { body } = keepLiveValues({ body: applied.body, fields, live: [live] }, new Map());
+  const { body } = keepLiveValues({ body: applied.body, fields, live: [live] });
   const buildOptions = { rules, revision, digest: ports.digest, memos: new Memos() };
   return {
     desired: buildDesiredObject({ ...applied, body }, buildOptions).body,

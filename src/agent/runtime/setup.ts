@@ -8,6 +8,7 @@ import {
 import { compilePattern } from "../../core/drift/ownership/rules/field-managers.ts";
 import type { ProposalRules } from "../../core/drift/proposals/tracking.ts";
 import type { IgnoreRule } from "../../core/drift/unmanaged/unmanaged-path.ts";
+import type { Cryptography } from "../../core/model/base/cryptography.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import type { ObjectId } from "../../core/model/object/object-id.ts";
@@ -60,6 +61,7 @@ interface StackIds
 /** The ports and settings of a stack, which do not change while it runs. */
 export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "ports" | "clusterAs"> {
   readonly ports: StackPorts;
+  readonly cryptography: Cryptography;
   readonly policy: AccessPolicy;
   /** The cluster with the identity and limits of any stack. */
   readonly clusterFor: (stack: StackConfig) => ScopedCluster;
@@ -93,7 +95,10 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
 }
 
 interface SetupOptions {
-  readonly ports: Omit<StackPorts, "cluster" | "agentCluster"> & { readonly cluster: ClusterPort };
+  readonly ports: Omit<StackPorts, "cluster" | "agentCluster"> & {
+    readonly cluster: ClusterPort;
+    readonly cryptography: Cryptography;
+  };
   readonly clusterAs: (account: NonNullable<StackConfig["serviceAccount"]>) => ClusterPort;
   readonly version: string;
   /** SHA-256 of a text in base64url without padding. */
@@ -169,6 +174,7 @@ export function createSetup(
     agentNamespace: config.agent.namespace,
     concurrency: config.agent.concurrency,
     version: options.version,
+    cryptography: options.ports.cryptography,
     stateId,
     earlierStateIds,
     applySetIdOf: (name) =>
@@ -230,7 +236,7 @@ function noop(): undefined {
 
 /** Ports that publish nothing. */
 function readOnlyPorts(
-  { cluster, external, clock, digest, contentKeys }: SetupOptions["ports"],
+  { cluster, external, clock, digest, contentKeys, cryptography }: SetupOptions["ports"],
   source: SourcePort,
 ): SetupOptions["ports"] {
   return {
@@ -239,6 +245,7 @@ function readOnlyPorts(
     clock,
     digest,
     contentKeys,
+    cryptography,
     source,
     reportBranch: {
       readFiles: async () => new Map(),

@@ -77,6 +77,11 @@ export interface Manifest {
    * secret.
    */
   readonly digest?: string;
+  /**
+   * The manifest as it was last applied, if a generated value has to change. The digest leaves
+   * those out, so it cannot show that the change is pending.
+   */
+  readonly asApplied?: Manifest;
 }
 
 /** A likely mistake that does not stop the sync. */

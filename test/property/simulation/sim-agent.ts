@@ -1,7 +1,8 @@
 import { hash } from "node:crypto";
+import { createCryptography } from "../../../src/adapters/cryptography/cryptography.ts";
 import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { type PassOutcome, Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
-import { createSetup, type StackPorts } from "../../../src/agent/runtime/setup.ts";
+import { createSetup, type StackPorts, type StackSetup } from "../../../src/agent/runtime/setup.ts";
 import type { CheckOutResult } from "../../../src/agent/source/checkout.ts";
 import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
@@ -115,7 +116,7 @@ export function startAgent(
 function portsOf(
   { port, source }: Pick<SimAgent, "port" | "source">,
   clock: ClockPort,
-): StackPorts {
+): StackPorts & Pick<StackSetup, "cryptography"> {
   return {
     cluster: port,
     source,
@@ -132,6 +133,7 @@ function portsOf(
       contested: noop,
     },
     contentKeys,
+    cryptography: createCryptography(),
     digest,
   };
 }

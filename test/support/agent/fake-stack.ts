@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { createCryptography } from "../../../src/adapters/cryptography/cryptography.ts";
 import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { createSetup } from "../../../src/agent/runtime/setup.ts";
@@ -68,6 +69,7 @@ export function openFakeStack(
       log: recordingLog(warnings, infos),
       metrics: NO_METRICS,
       contentKeys,
+      cryptography: createCryptography(),
       proposals: stackConfig.reports.pullRequest && { forge, branch: forge },
       digest,
       promotion: options.promotion,

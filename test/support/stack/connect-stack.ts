@@ -1,5 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { createCryptography } from "../../../src/adapters/cryptography/cryptography.ts";
 import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { createExternalClient } from "../../../src/adapters/external/client.ts";
 import { openProposalPorts } from "../../../src/adapters/forge/connection.ts";
@@ -131,6 +132,7 @@ export function connectStack(settings: ConnectStackOptions): {
           contested: () => undefined,
         },
         contentKeys,
+        cryptography: createCryptography(),
         digest: (value) => createHash("sha256").update(value).digest("hex"),
       },
       version: "0.0.0-test",

@@ -15,6 +15,7 @@ import {
 import { withScratchFolder } from "../process/scratch.ts";
 import type { Sops } from "../sops/sops.ts";
 import { unpackCharts } from "./archive.ts";
+import { findHashInputs } from "./hash-inputs.ts";
 import { type BuildInputs, type Files, REPOSITORY_FOLDER } from "./inputs.ts";
 import { rejectRenderedPointers } from "./lfs.ts";
 
@@ -116,6 +117,11 @@ export class Builder {
         isBuilt: true,
         hasExternalInputs: secrecy !== undefined || build.hasTemplates,
         ...(secondText === text ? {} : { secondText }),
+        hashInputs: findHashInputs(
+          new Map([...loaded.files, ...loaded.decrypted]),
+          secrecy?.areSecretsGenerated === true ? [] : (secrecy?.secrets ?? []),
+          texts,
+        ),
         ...secrecy,
       };
     });

@@ -1,18 +1,38 @@
 import { isDeepStrictEqual } from "node:util";
+import { serializeOwnedValues } from "../../../core/drift/owned-values.ts";
+import {
+  isOwnEntry,
+  readManagerEntries,
+} from "../../../core/drift/ownership/fields/manager-entry.ts";
 import {
   findLiveField,
-  findReplacements,
-  type GeneratedField,
-  type GeneratedObject,
+  findLiveValue,
   keepLiveValues,
+  setField,
 } from "../../../core/manifests/inputs/generated/generated-fields.ts";
+import type { WriterOf } from "../../../core/manifests/inputs/kept/copies.ts";
+import {
+  findFixedTexts,
+  type RenderedObject,
+} from "../../../core/manifests/inputs/kept/kept-text.ts";
+import {
+  type KeptObject,
+  keepValues,
+  toGenerated,
+} from "../../../core/manifests/inputs/kept/kept-values.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
-import { memoizeScan } from "../../../core/model/base/memoize.ts";
-import type { Problem } from "../../../core/model/base/problem.ts";
-import { pathText } from "../../../core/model/base/text.ts";
-import { isJsonEqual, type JsonObject } from "../../../core/model/object/json.ts";
+import type { Cryptography } from "../../../core/model/base/cryptography.ts";
+import { memoizeScan, once } from "../../../core/model/base/memoize.ts";
+import { isJsonEqual, type JsonObject, type Step } from "../../../core/model/object/json.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
-import type { DesiredState, EarlierManifest, Snapshot } from "../../../core/plan/model/snapshot.ts";
+import { modeOf } from "../../../core/plan/model/mode.ts";
+import { findSkip } from "../../../core/plan/model/skip.ts";
+import {
+  type DesiredState,
+  type EarlierManifest,
+  findLive,
+  type Snapshot,
+} from "../../../core/plan/model/snapshot.ts";
 
 /**
  * Copies live values into the fields that a chart generates, such as random passwords. This is done
@@ -20,6 +40,7 @@ import type { DesiredState, EarlierManifest, Snapshot } from "../../../core/plan
  * precondition.
  */
 export class GeneratedValues {
+  readonly #cryptography: Cryptography;
   /**
    * The last live version of each object that had all its generated fields, so that a deleted
    * Secret is recreated with the same password.
@@ -28,7 +49,7 @@ export class GeneratedValues {
   /** Each manifest's copy with live values. It is reused because the planner caches by identity. */
   readonly #copiesWithLiveValues = new WeakMap<Manifest, Manifest>();
   readonly #findWithGeneratedFields = memoizeScan((manifests: readonly Manifest[]) =>
-    manifests.filter((each) => fieldsOf(each).length > 0),
+    manifests.filter(hasGeneratedFields),
   );
 
   /** Earlier manifests that have generated fields, keyed by `manifestAtKey`. */
@@ -41,8 +62,12 @@ export class GeneratedValues {
       }
     | undefined;
 
+  constructor(cryptography: Cryptography) {
+    this.#cryptography = cryptography;
+  }
+
   addEarlierManifest(key: string, manifest: EarlierManifest): void {
-    if (typeof manifest !== "string" && fieldsOf(manifest).length > 0) {
+    if (typeof manifest !== "string" && hasGeneratedFields(manifest)) {
       this.#earlierManifests.set(key, manifest);
     }
   }
@@ -51,7 +76,7 @@ export class GeneratedValues {
    * Returns the snapshot with live values in its generated fields. Objects whose values differ from
    * the previous call are added to `changedKeys`.
    */
-  withLiveValues(snapshot: Snapshot, changedKeys: Set<ObjectKey>): Snapshot {
+  async withLiveValues(snapshot: Snapshot, changedKeys: Set<ObjectKey>): Promise<Snapshot> {
     const { desired } = snapshot;
     if (this.#active?.desired !== desired) {
       this.#active = {
@@ -64,37 +89,31 @@ export class GeneratedValues {
     for (const [key, each] of this.#earlierManifests) {
       if (snapshot.earlierManifests.get(key) !== each) this.#earlierManifests.delete(key);
     }
-    const objects = new Map(
-      [...this.#earlierManifests.values(), ...active.manifestsWithGeneratedFields].map((each) => [
-        each,
-        this.#toGeneratedObject(each, snapshot),
-      ]),
-    );
-    this.#rememberCompleteVersions(objects);
-    if (objects.size === 0) return snapshot;
-    const replacements = new Map([...objects.values()].flatMap(findReplacements));
-    const refused = new Map(desired.graph.refused);
+    const [earlier = [], current = []] = [
+      [...this.#earlierManifests.values()],
+      active.manifestsWithGeneratedFields,
+    ].map((manifests) => manifests.map((each) => this.#observe(each, snapshot)));
+    this.#rememberCompleteVersions([...earlier, ...current]);
+    if (earlier.length + current.length === 0) return snapshot;
+    const { objects, held } = await this.#keepValues(current, snapshot);
+    const copies = new Map([
+      ...earlier.map((each) => [each.manifest, toEarlierCopy(each)] as const),
+      ...[...objects].map(
+        ([object, kept]) => [object.manifest, toCopy(object, kept, snapshot)] as const,
+      ),
+    ]);
     let isSame = active.desiredWithLiveValues !== desired;
-    for (const [manifest, object] of objects) {
-      const { body, conflicts } = keepLiveValues(object, replacements);
-      if (!isJsonEqual(this.#copiesWithLiveValues.get(manifest)?.body, body)) {
-        this.#copiesWithLiveValues.set(manifest, { ...manifest, body });
-        changedKeys.add(objectKey(manifest.id));
-        isSame = false;
-      }
-      if (conflicts.length > 0 && active.manifestsWithGeneratedFields.includes(manifest)) {
-        refused.set(
-          objectKey(manifest.id),
-          conflicts.map((field) => describeConflict(manifest, field)),
-        );
-      }
+    for (const [manifest, copy] of copies) {
+      if (isSameCopy(this.#copiesWithLiveValues.get(manifest), copy)) continue;
+      this.#copiesWithLiveValues.set(manifest, copy);
+      changedKeys.add(objectKey(manifest.id));
+      isSame = false;
     }
+    const refused = new Map([...desired.graph.refused, ...held]);
     if (!isSame || !isDeepStrictEqual(refused, active.desiredWithLiveValues.graph.refused)) {
-      const graph =
-        refused.size === desired.graph.refused.size ? desired.graph : { ...desired.graph, refused };
       active.desiredWithLiveValues = {
         ...desired,
-        graph,
+        graph: held.size === 0 ? desired.graph : { ...desired.graph, refused },
         manifests: desired.manifests.map((each) => this.#copiesWithLiveValues.get(each) ?? each),
       };
     }
@@ -110,43 +129,116 @@ export class GeneratedValues {
     };
   }
 
-  #toGeneratedObject(manifest: Manifest, { observations }: Snapshot): GeneratedObject {
-    const key = objectKey(manifest.id);
-    const observation = observations.get(key);
-    const versions = [
-      observation?.kind === "present" ? observation.object : undefined,
-      this.#lastCompleteVersions.get(key),
-    ];
-    return {
-      body: manifest.body,
-      fields: fieldsOf(manifest),
-      live: versions.filter((each) => each !== undefined),
-    };
+  async #keepValues(
+    objects: readonly RenderedObject[],
+    snapshot: Snapshot,
+  ): ReturnType<typeof keepValues> {
+    const { desired, digest, memos, nowMs } = snapshot;
+    const byManifest = new Map(objects.map((each) => [each.manifest, each]));
+    const fixedTexts = once(() =>
+      desired.manifests
+        .filter(({ rendering }) => rendering?.isBuilt === true)
+        .map((manifest) => ({
+          ...memos.call(findFixedTexts, manifest),
+          object: byManifest.get(manifest) ?? this.#observe(manifest, snapshot),
+        })),
+    );
+    return keepValues(objects, {
+      cryptography: this.#cryptography,
+      digest,
+      nowMs,
+      fixedTexts,
+      writerOf: ({ object, path }) => findWriter(object, path, snapshot),
+    });
   }
 
-  #rememberCompleteVersions(objects: ReadonlyMap<Manifest, GeneratedObject>): void {
+  #observe(manifest: Manifest, snapshot: Snapshot): RenderedObject {
+    const key = objectKey(manifest.id);
+    const versions = [findLive(key, snapshot), this.#lastCompleteVersions.get(key)];
+    const live = versions.filter((each) => each !== undefined);
+    return { manifest, live, access: findAccess(manifest, snapshot) };
+  }
+
+  #rememberCompleteVersions(objects: readonly RenderedObject[]): void {
     this.#lastCompleteVersions = new Map();
-    for (const [{ id }, object] of objects) {
+    for (const each of objects) {
+      const object = toGenerated(each);
       const completeVersion = object.live.find((live) =>
         object.fields.every(
           (field) => findLiveField({ ...object, live: [live] }, field) !== undefined,
         ),
       );
       const version = completeVersion ?? object.live[0];
-      if (version !== undefined) this.#lastCompleteVersions.set(objectKey(id), version);
+      if (version !== undefined) {
+        this.#lastCompleteVersions.set(objectKey(each.manifest.id), version);
+      }
     }
   }
 }
 
-function fieldsOf({ rendering }: Manifest): readonly GeneratedField[] {
-  return rendering?.generated ?? [];
+function hasGeneratedFields({ rendering }: Manifest): boolean {
+  return (rendering?.generated.length ?? 0) > 0;
 }
 
-function describeConflict({ id, location }: Manifest, { path }: GeneratedField): Problem {
-  return {
-    where: location.file,
-    what: `${objectKey(id)}: ${pathText(path)} mixes a generated value with text that changed, so its live value cannot be kept`,
-    expected:
-      "the value set explicitly in the chart's values, or the live field edited to the new form",
-  };
+function findAccess(manifest: Manifest, snapshot: Snapshot): RenderedObject["access"] {
+  const { hook } = manifest;
+  const { rules, nowMs, observations } = snapshot;
+  const observation = observations.get(objectKey(manifest.id));
+  const { mode } = modeOf(manifest, rules);
+  if (observation?.kind === "unreadable") return "unknown";
+  if (observation?.kind !== "present") {
+    const mayStayAbsent =
+      mode === "off" || mode === "observe" || hook?.isTask === true || isInstallOnly(manifest);
+    return mayStayAbsent ? "optional" : "writable";
+  }
+  const { skip } = findSkip(observation.object, rules, nowMs, manifest.body);
+  if (mode !== "enforce" || skip !== undefined) return "frozen";
+  return isInstallOnly(manifest) ? "install-only" : "writable";
+}
+
+function isInstallOnly({ hook }: Manifest): boolean {
+  return hook?.isTask === false && !hook.operations.includes("upgrade");
+}
+
+function toEarlierCopy(object: RenderedObject): Manifest {
+  return { ...object.manifest, body: keepLiveValues(toGenerated(object)).body };
+}
+
+/**
+ * The manifest with the values to apply. Replacing a value that Lockstep wrote is a pending change.
+ * A wrong value that another client wrote is drift, so the rules for drift and fights apply to it.
+ */
+function toCopy(
+  object: RenderedObject,
+  { body, outdated }: KeptObject,
+  snapshot: Snapshot,
+): Manifest {
+  const { manifest } = object;
+  const ours = outdated.filter(({ path }) => findWriter(object, path, snapshot) !== "other");
+  if (ours.length === 0 || findLive(objectKey(manifest.id), snapshot) === undefined) {
+    return { ...manifest, body };
+  }
+  const appliedBody = ours.reduce((result, { path, live }) => setField(result, path, live), body);
+  return { ...manifest, body, asApplied: { ...manifest, body: appliedBody } };
+}
+
+/** Finds the owners by the field's value, which is random enough to identify it. */
+function findWriter(
+  { manifest, live: [live = {}] }: RenderedObject,
+  path: readonly Step[],
+  { rules }: Snapshot,
+): ReturnType<WriterOf> {
+  const value = JSON.stringify(findLiveValue(manifest.body, live, path) ?? null);
+  const owners = readManagerEntries(live).entries.filter((entry) =>
+    serializeOwnedValues(live, entry).includes(value),
+  );
+  if (!owners.some((entry) => isOwnEntry(entry, rules.manager))) return "other";
+  return owners.length > 1 ? "both" : "lockstep";
+}
+
+function isSameCopy(before: Manifest | undefined, copy: Manifest): boolean {
+  return (
+    isJsonEqual(before?.body, copy.body) &&
+    isJsonEqual(before?.asApplied?.body, copy.asApplied?.body)
+  );
 }

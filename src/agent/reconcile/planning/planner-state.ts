@@ -83,7 +83,7 @@ export class PlannerState {
   readonly #parts: Parts;
   readonly #queries: QueryRunner;
   readonly #builder = new SnapshotBuilder();
-  readonly #generatedValues = new GeneratedValues();
+  readonly #generatedValues: GeneratedValues;
   readonly #podUsers = new PodUsers();
   /**
    * Objects in Git that exist in the cluster without the stack's ApplySet label, so the
@@ -103,6 +103,7 @@ export class PlannerState {
     this.#setup = setup;
     this.#parts = parts;
     this.#queries = new QueryRunner(setup, parts);
+    this.#generatedValues = new GeneratedValues(setup.cryptography);
     this.receipts = new Receipts(setup.ports.digest, [setup.version, setup.rules]);
     this.external = new ExternalTargets(setup);
   }
@@ -294,7 +295,7 @@ export class PlannerState {
 
   async #planOnce(snapshot: Snapshot): Promise<Plan> {
     const changed = this.#builder.takeChangedKeys();
-    const input = this.#generatedValues.withLiveValues(snapshot, changed);
+    const input = await this.#generatedValues.withLiveValues(snapshot, changed);
     for (const key of changed) this.#changedKeys.add(key);
     const isFull = this.#needsFullPlan;
     this.#needsFullPlan = false;

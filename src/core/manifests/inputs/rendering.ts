@@ -38,7 +38,9 @@ export function withRenderingInfo(
   const markedManifests = manifests.map((manifest, index) => {
     const other = counterparts[index] ?? manifest;
     const stable = withStableName(manifest, other);
-    const generated = findGeneratedFields(stable.body, withStableName(other, manifest).body);
+    const generated = findGeneratedFields(stable.body, withStableName(other, manifest).body).map(
+      (field) => ({ ...field, hashInputs: file.hashInputs }),
+    );
     const holdsSecret =
       secrets !== undefined &&
       (file.isEncrypted === true ||

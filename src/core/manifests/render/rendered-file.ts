@@ -1,3 +1,4 @@
+import type { HashInput } from "../inputs/generated/generated-fields.ts";
 import type { SourceFile } from "../manifest.ts";
 
 /** Manifest text that a renderer produced. `path` is the file that messages point to. */
@@ -9,6 +10,8 @@ export interface RenderedFile extends SourceFile {
    * values.
    */
   readonly secondText?: string;
+  /** The strings that went into the render, if it has a salted hash. They may be secret. */
+  readonly hashInputs?: readonly HashInput[] | undefined;
   /** Whether the file at `path` is itself encrypted, so that all of its objects are sensitive. */
   readonly isEncrypted?: boolean;
   /** Whether it is part of the stack's Helm release. */

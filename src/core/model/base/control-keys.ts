@@ -20,6 +20,8 @@ export const CONTROL_KEYS = {
    * manifest.
    */
   rendered: "lockstep.dev/rendered",
+  /** Annotation on an object with a salted hash of an unknown password: a hash of the chart's inputs. */
+  hashInputs: "lockstep.dev/hash-inputs",
   /** Annotation on a Secret or ConfigMap: a JSON list of the field managers that filled it before Git gave it data. */
   filledBy: "lockstep.dev/filled-by",
   /** Annotation on a chart's CRD that someone else installed. Lockstep never narrows or prunes it. */

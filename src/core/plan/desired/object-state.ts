@@ -365,7 +365,7 @@ function findAppliedManifest(
       ? revision === snapshot.desired.revision
       : observed.digest === manifest.digest;
   const appliedManifest = isCurrent
-    ? manifest
+    ? (manifest.asApplied ?? manifest)
     : snapshot.earlierManifests.get(manifestAtKey(key, revision, observed.digest));
   if (appliedManifest === undefined) return undefined;
   if (appliedManifest === "unreachable") return { kind: "unreachable", revision };

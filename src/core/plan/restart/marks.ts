@@ -15,7 +15,11 @@ import {
   withoutBaselines,
 } from "../../rollout/restart/marks.ts";
 import { findDeferredUntil, rateLimitRules } from "../../rollout/restart/rate-limit.ts";
-import { podTemplatePathOf, restartAnnotationOf } from "../../rollout/restart/rules.ts";
+import {
+  podTemplatePathOf,
+  restartAnnotationOf,
+  restartSettingOf,
+} from "../../rollout/restart/rules.ts";
 import { configSourceId } from "../../rollout/restart/source-view.ts";
 import {
   findConfigSources,
@@ -96,6 +100,10 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
   // `recorded` marks leave the pod template alone; `restarted` marks change it.
   const { recorded, restarted } = timing.markDecision;
   const reportedDecision = decideReportedSources(inputs, timing, context);
+  const recordedSources = recordSources(reportedDecision.recorded, liveMarks);
+  if (canStayUnmarked(inputs, timing)) {
+    return { ...item, restart: { ...item.restart, recordedSources } };
+  }
   const markOptions = { template, digest: context.snapshot.digest };
   const wanted = withRestartMarks(item.wanted, timing.isDue ? restarted : recorded, markOptions);
   const lastApplied = markLastApplied(item.lastApplied, liveMarks ?? recorded, markOptions);
@@ -111,9 +119,31 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
       ...describeTiming(inputs, timing, context),
       changedSources: keysOf(item, reportedDecision.changed),
       lastAppliedWithMarks: findMarksToWrite(lastApplied, withRecordedMarks),
-      recordedSources: recordSources(reportedDecision.recorded, liveMarks),
+      recordedSources,
     },
   };
+}
+
+/** Whether a running workload has no marks, and restarts only because its chart asks for that. */
+function isImplicitAndUnmarked({ item: { manifest }, liveMarks }: RestartInputs): boolean {
+  return (
+    liveMarks !== undefined &&
+    isUnmarked(liveMarks) &&
+    restartSettingOf(manifest) !== restartAnnotationOf(manifest.body)
+  );
+}
+
+/**
+ * Whether the baseline can stay in memory until the workload or one of its sources changes. An
+ * earlier version of Lockstep applied it without marks, and an upgrade must write nothing.
+ */
+function canStayUnmarked(inputs: RestartInputs, { isRestartOnly, markDecision }: Timing): boolean {
+  return (
+    isImplicitAndUnmarked(inputs) &&
+    isRestartOnly &&
+    markDecision.changed.length === 0 &&
+    !isSourceBeingWritten(inputs.observedSources)
+  );
 }
 
 /**
@@ -153,7 +183,7 @@ function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   const sources = observedSources.map(({ current, predicted }) =>
     isRestartOnly ? current : (predicted ?? current),
   );
-  const markDecision = decideSourceMarks(inputs, sources, findKnownMarks(inputs), context);
+  const markDecision = decideSourceMarks(inputs, sources, findKnownMarks(inputs, context), context);
   const { isSinglePass = false, nowMs, rules } = context.snapshot;
   const notDue = { markDecision, isRestartOnly, ...NOT_DUE };
   if (markDecision.changed.length === 0) return notDue;
@@ -182,10 +212,14 @@ function findRestartDeferral(
  * The marks to compare the sources with. A workload that was never applied takes the current
  * content as its baseline.
  */
-function findKnownMarks({ item, liveMarks }: RestartInputs): RestartMarks | undefined {
-  if (item.lastApplied.kind === "known") {
-    return chooseKnownMarks(item.history.recordedSources, liveMarks);
+function findKnownMarks(inputs: RestartInputs, context: PlanContext): RestartMarks | undefined {
+  const { item, liveMarks, observedSources } = inputs;
+  const marks = chooseKnownMarks(item.history.recordedSources, liveMarks);
+  if (isImplicitAndUnmarked(inputs) && marks === liveMarks) {
+    const sources = observedSources.map(({ current }) => current);
+    return decideSourceMarks(inputs, sources, liveMarks, context).recorded;
   }
+  if (item.lastApplied.kind === "known") return marks;
   return item.lastApplied.kind === "none" ? liveMarks && withoutBaselines(liveMarks) : liveMarks;
 }
 
@@ -253,7 +287,7 @@ function findMissing(
   { snapshot }: PlanContext,
 ): readonly ConfigSource[] {
   const isByLabel = snapshot.rules.restarts.watch === "labelled";
-  if (!isByLabel || restartAnnotationOf(item.manifest.body) === "on") return [];
+  if (!isByLabel || restartSettingOf(item.manifest) === "on") return [];
   return observedSources.flatMap(({ current }) => {
     const isAbsent = liveMarks?.bySlot.get(current.slot)?.baseline === ABSENT;
     const isUnlisted = current.state.kind === "absent" || current.state.kind === "unknown";
@@ -265,7 +299,12 @@ function findMissing(
 function findPredictedChanges(inputs: RestartInputs, context: PlanContext): readonly ObjectKey[] {
   const predictions = inputs.observedSources.flatMap(({ predicted }) => predicted ?? []);
   if (predictions.length === 0) return [];
-  const { changed } = decideSourceMarks(inputs, predictions, findKnownMarks(inputs), context);
+  const { changed } = decideSourceMarks(
+    inputs,
+    predictions,
+    findKnownMarks(inputs, context),
+    context,
+  );
   return keysOf(inputs.item, changed);
 }
 

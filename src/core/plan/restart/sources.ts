@@ -2,7 +2,11 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { ConfigSource, ConfigSourceState } from "../../rollout/restart/decision.ts";
 import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../rollout/restart/marks.ts";
-import { hasWatchLabel, restartAnnotationOf } from "../../rollout/restart/rules.ts";
+import {
+  hasWatchLabel,
+  restartAnnotationOf,
+  restartSettingOf,
+} from "../../rollout/restart/rules.ts";
 import {
   type ConfigSourceRead,
   configSourceId,
@@ -157,7 +161,7 @@ function stateOfObject(
 function isWatched(object: JsonObject, item: ObjectState, { snapshot }: PlanContext): boolean {
   return (
     snapshot.rules.restarts.watch === "all" ||
-    restartAnnotationOf(item.manifest.body) === "on" ||
+    restartSettingOf(item.manifest) === "on" ||
     hasWatchLabel(object, snapshot.rules.manager)
   );
 }

@@ -13,6 +13,7 @@ import {
   podTemplatePathOf,
   type RestartRules,
   restartAnnotationOf,
+  restartSettingOf,
 } from "./rules.ts";
 import { sourceFieldsOf } from "./sources.ts";
 
@@ -122,12 +123,13 @@ function findNoRestartReason(
 }
 
 function isWatched(manifest: Manifest, { agent, restarts, observation }: ConsumerInputs): boolean {
-  if (restarts.watch === "all" || restartAnnotationOf(manifest.body) === "on") return true;
+  if (restarts.watch === "all" || restartSettingOf(manifest) === "on") return true;
   return observation.kind === "present" && hasWatchLabel(observation.object, agent);
 }
 
 function explainWatch(manifest: Manifest, { agent, restarts }: ConsumerInputs): string {
   if (restartAnnotationOf(manifest.body) === "on") return `${CONTROL_KEYS.restart} is on`;
+  if (restartSettingOf(manifest) === "on") return "its pods have a random annotation or label";
   return restarts.watch === "all"
     ? "secrets.watch is all"
     : `it has the label ${CONTROL_KEYS.watchedBy}: ${agent}`;

@@ -1,3 +1,4 @@
+import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { ROLLING_KINDS } from "../../model/object/kind-family.ts";
@@ -59,6 +60,21 @@ export function podTemplatePathOf(
 export function restartAnnotationOf(manifest: JsonObject): "on" | "off" | undefined {
   const text = annotationOf(manifest, CONTROL_KEYS.restart);
   return text === "on" || text === "off" ? text : undefined;
+}
+
+/** The `restart` annotation in Git, or else `on` if the chart asks for restarts in its own way. */
+export function restartSettingOf(manifest: Manifest): "on" | "off" | undefined {
+  return restartAnnotationOf(manifest.body) ?? (hasRandomPodMetadata(manifest) ? "on" : undefined);
+}
+
+/**
+ * Whether a chart puts a random value or the time into the pods' annotations or labels, so that
+ * each Helm upgrade restarts them. Lockstep keeps that value, and restarts them when needed.
+ */
+function hasRandomPodMetadata({ rendering }: Manifest): boolean {
+  return (rendering?.generated ?? []).some(({ path }) =>
+    /template\.metadata\.(?:annotations|labels)\./i.test(path.join(".")),
+  );
 }
 
 /** Whether a Secret or ConfigMap has the `watched-by` label for this agent. */

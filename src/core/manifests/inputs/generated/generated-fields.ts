@@ -1,3 +1,4 @@
+import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
 import { decodeBytes, encodeBytes } from "../../../model/base/encoding.ts";
 import {
   canonicalText,
@@ -15,7 +16,6 @@ import {
   fillPattern,
   findLiveValues,
   findTextPattern,
-  generatedValues,
   type TextPattern,
 } from "./generated-text.ts";
 
@@ -26,7 +26,14 @@ export interface GeneratedField {
   readonly pattern?: TextPattern;
   /** Whether the field is base64. `pattern` then describes the decoded bytes. */
   readonly isBase64?: boolean;
+  /** The decoded string of the second render. */
+  readonly other?: string;
+  /** The strings that went into the render, if it has a salted hash. */
+  readonly hashInputs?: readonly HashInput[] | undefined;
 }
+
+/** A string of a chart's values or templates, with the key that it stands under. */
+export type HashInput = readonly [key: string, text: string];
 
 /** Finds the fields that differ between two renders of one object. */
 export function findGeneratedFields(
@@ -37,12 +44,19 @@ export function findGeneratedFields(
     const [firstValue = null, other = null] = [first, second].map((body) => valueAt(body, ...path));
     if (isJsonEqual(firstValue, other) || isReordered(firstValue, other)) return [];
     if (typeof firstValue === "string" && typeof other === "string") {
-      const mayBeBase64 =
-        (first["kind"] === "Secret" && path[0] === "data") || path.at(-1) === "caBundle";
-      const [bytes, otherBytes] = mayBeBase64 ? [firstValue, other].map(decodeBytes) : [];
+      const [bytes, otherBytes] = isBase64Field(first, path)
+        ? [firstValue, other].map(decodeBytes)
+        : [];
       return bytes === undefined || otherBytes === undefined
-        ? [{ path, pattern: findTextPattern(firstValue, other) }]
-        : [{ path, pattern: findTextPattern(bytes, otherBytes), isBase64: true }];
+        ? [{ path, pattern: findTextPattern(firstValue, other), other }]
+        : [
+            {
+              path,
+              pattern: findTextPattern(bytes, otherBytes),
+              isBase64: true,
+              other: otherBytes,
+            },
+          ];
     }
     if (isJsonList(firstValue)) return firstValue.flatMap((_, index) => compare([...path, index]));
     return isJsonObject(firstValue)
@@ -50,6 +64,10 @@ export function findGeneratedFields(
       : [{ path }];
   }
   return compare([]);
+}
+
+export function isBase64Field(body: JsonObject, path: readonly Step[]): boolean {
+  return (body["kind"] === "Secret" && path[0] === "data") || path.at(-1) === "caBundle";
 }
 
 /**
@@ -83,36 +101,25 @@ export interface GeneratedObject {
   readonly live: readonly JsonObject[];
 }
 
-/** Pairs each generated value with the live value that replaces it. */
-export function findReplacements(object: GeneratedObject): readonly (readonly [string, string])[] {
-  return object.fields.flatMap((field) => {
-    const rendered = generatedValues(field.pattern ?? []);
-    const live = liveValuesOf(field, findLiveField(object, field)) ?? [];
-    return live.map((value, index) => [unquote(rendered[index] ?? ""), unquote(value)] as const);
-  });
-}
+const STAMP_PATH = ["metadata", "annotations", CONTROL_KEYS.hashInputs];
 
 /**
- * Replaces the generated fields of the body with their live values.
+ * Replaces the generated fields of the body with their live values, right or not.
  *
- * @param replacements The pairs from the whole render, so that a new field reuses a password that
- * another object already has.
  * @returns Also `conflicts`: fields whose fixed text changed so much that the live value cannot be
  * located.
  */
-export function keepLiveValues(
-  object: GeneratedObject,
-  replacements: ReadonlyMap<string, string>,
-): { readonly body: JsonObject; readonly conflicts: readonly GeneratedField[] } {
+export function keepLiveValues(object: GeneratedObject): {
+  readonly body: JsonObject;
+  readonly conflicts: readonly GeneratedField[];
+} {
   const conflicts: GeneratedField[] = [];
-  let { body } = object;
+  const stamp = textAt(object.live[0], ...STAMP_PATH);
+  let body = stamp === undefined ? object.body : setField(object.body, STAMP_PATH, stamp);
   for (const field of object.fields) {
     const { path, pattern, isBase64 = false } = field;
     const live = findLiveField(object, field);
-    const values =
-      live === undefined
-        ? generatedValues(pattern ?? []).map((value) => applyReplacements(value, replacements))
-        : liveValuesOf(field, live);
+    const values = liveValuesOf(field, live);
     if (pattern !== undefined && values !== undefined) {
       const text = fillPattern(pattern, values);
       body = setField(body, path, isBase64 ? encodeBytes(text) : text);
@@ -122,22 +129,6 @@ export function keepLiveValues(
     }
   }
   return { body, conflicts };
-}
-
-/**
- * The shortest generated value that is replaced in other fields. Shorter ones may occur there by
- * chance.
- */
-const REPLACED_LENGTH_MIN = 5;
-
-function applyReplacements(value: string, replacements: ReadonlyMap<string, string>): string {
-  return [...replacements]
-    .filter(([rendered]) => rendered.length >= REPLACED_LENGTH_MIN)
-    .reduce((text, [rendered, live]) => text.replaceAll(rendered, () => live), value);
-}
-
-function unquote(value: string): string {
-  return value.replace(/^(["'])(.*)\1,?$/, "$2");
 }
 
 function liveValuesOf(
@@ -161,7 +152,7 @@ export function findLiveField(
  * Finds the live value at a path of the rendered object. List items may have moved, so they are
  * matched by name, and arguments by the preceding flag.
  */
-function findLiveValue(
+export function findLiveValue(
   body: Json | undefined,
   live: Json | undefined,
   [step, ...path]: readonly Step[],

@@ -87,11 +87,16 @@ export function findLiveValues(pattern: TextPattern, live: string): readonly str
   const candidates =
     pattern.length === 1 ? [live] : splitLines(live).filter((line) => !fixedParts.has(line));
   const generatedLines = pattern.filter((line) => typeof line !== "string");
+  const isAllClaimed =
+    candidates.length > 0 &&
+    candidates.every((line) => generatedLines.some(({ before }) => line.startsWith(before)));
   const values = generatedLines.map((generatedLine) => {
     const samePrefixLines = generatedLines.filter(({ before }) =>
       before.startsWith(generatedLine.before),
     );
     const matches = candidates.filter((line) => line.startsWith(generatedLine.before));
+    // The line is new, because no live line is left that could be its earlier form.
+    if (matches.length === 0 && isAllClaimed) return generatedLine.value;
     const afterPrefix = matches[samePrefixLines.indexOf(generatedLine)]?.slice(
       generatedLine.before.length,
     );

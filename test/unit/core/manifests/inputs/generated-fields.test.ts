@@ -11,10 +11,7 @@ import type { Json } from "../../../../../src/core/model/object/json.ts";
 
 function valueToApply(first: Json, second: Json, live: Json) {
   const fields = findGeneratedFields({ x: first }, { x: second });
-  const { body, conflicts } = keepLiveValues(
-    { body: { x: first }, fields, live: [{ x: live }] },
-    new Map(),
-  );
+  const { body, conflicts } = keepLiveValues({ body: { x: first }, fields, live: [{ x: live }] });
   return conflicts.length > 0 ? "conflict" : body["x"];
 }
 
@@ -99,7 +96,7 @@ test.each(["hex", "base64", "latin1"] as const)(
       const body = secret(`a${seed}`);
       const fields = findGeneratedFields(body, secret(`b${seed}`));
       expect(withoutGeneratedValues(body, fields)["data"]).toEqual({ k: "" });
-      expect(keepLiveValues({ body, fields, live: [live] }, new Map())).toEqual({
+      expect(keepLiveValues({ body, fields, live: [live] })).toEqual({
         body: live,
         conflicts: [],
       });

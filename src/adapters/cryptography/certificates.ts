@@ -1,0 +1,138 @@
+import { createHash, createPrivateKey, createPublicKey, sign, X509Certificate } from "node:crypto";
+import type { Certificate, CertificateRequest } from "../../core/model/base/cryptography.ts";
+import { childrenOf, contentOf, encode, SEQUENCE } from "./der.ts";
+
+// Node reads certificates but cannot write them. Their structure is in RFC 5280, section 4.1.
+const INTEGER = 0x02;
+const BIT_STRING = 0x03;
+const OCTET_STRING = 0x04;
+const UTC_TIME = 0x17;
+const GENERALIZED_TIME = 0x18;
+const KEY_IDENTIFIER = 0x80;
+const VERSION = 0xa0;
+const EXTENSIONS = 0xa3;
+
+const VERSION_3 = Buffer.from("a003020102", "hex");
+const SUBJECT_KEY_ID = Buffer.from("0603551d0e", "hex");
+const ALTERNATIVE_NAMES = Buffer.from("0603551d11", "hex");
+const AUTHORITY_KEY_ID = Buffer.from("0603551d23", "hex");
+
+/** The signature's AlgorithmIdentifier and digest, by the type of the issuer's key. */
+const ALGORITHMS = new Map([
+  ["rsa", { id: "300d06092a864886f70d01010b0500", digest: "sha256" }],
+  ["ec", { id: "300a06082a8648ce3d040302", digest: "sha256" }],
+  ["ed25519", { id: "300506032b6570", digest: null }],
+]);
+
+/** A certificate with the encoded fields that Node does not expose. */
+interface Parsed {
+  readonly x509: X509Certificate;
+  readonly subject: Buffer;
+  readonly extensions: readonly Buffer[];
+}
+
+function parse(pem: string): Parsed {
+  const x509 = new X509Certificate(pem);
+  const fields = childrenOf(childrenOf(x509.raw)[0]).filter(([tag]) => tag !== VERSION);
+  const [extensions] = childrenOf(fields.find(([tag]) => tag === EXTENSIONS));
+  return { x509, subject: fields[4] ?? encode(SEQUENCE), extensions: childrenOf(extensions) };
+}
+
+function hasId(extension: Buffer, id: Buffer): boolean {
+  return childrenOf(extension)[0]?.equals(id) === true;
+}
+
+function extensionValue({ extensions }: Parsed, id: Buffer): Buffer | undefined {
+  const value = childrenOf(extensions.find((each) => hasId(each, id))).at(-1);
+  return value && contentOf(value);
+}
+
+function subjectKeyId(certificate: Parsed): Buffer | undefined {
+  const value = extensionValue(certificate, SUBJECT_KEY_ID);
+  return value && contentOf(value);
+}
+
+function authorityKeyId(certificate: Parsed): Buffer | undefined {
+  const parts = childrenOf(extensionValue(certificate, AUTHORITY_KEY_ID));
+  const value = parts.find(([tag]) => tag === KEY_IDENTIFIER);
+  return value && contentOf(value);
+}
+
+const SPKI = { type: "spki", format: "der" } as const;
+
+/** @throws if it is not a certificate. */
+export function readCertificate(pem: string): Certificate {
+  const parsed = parse(pem);
+  const { x509 } = parsed;
+  const alternativeNames = childrenOf(extensionValue(parsed, ALTERNATIVE_NAMES));
+  return {
+    names: [
+      `subject ${x509.subject}`,
+      `CA ${x509.ca}`,
+      ...new Set(alternativeNames.map((name) => name.toString("latin1"))),
+    ],
+    issuer: `${x509.issuer} ${authorityKeyId(parsed)?.toString("hex") ?? ""}`,
+    publicKey: x509.publicKey.export(SPKI).toString("base64"),
+    notBeforeMs: Date.parse(x509.validFrom),
+    notAfterMs: Date.parse(x509.validTo),
+  };
+}
+
+/** @throws if it is not a key. */
+export function publicKeyOf(privateKey: string): string {
+  return createPublicKey(privateKey).export(SPKI).toString("base64");
+}
+
+/** Unlike Node's `checkIssued`, this accepts a self-signed certificate that is not a CA. */
+export function isIssuedBy(pem: string, issuerPem: string): boolean {
+  const [certificate, issuer] = [parse(pem), parse(issuerPem)];
+  const [wantedId, id] = [authorityKeyId(certificate), subjectKeyId(issuer)];
+  return (
+    certificate.x509.issuer === issuer.x509.subject &&
+    (wantedId === undefined || id === undefined || wantedId.equals(id)) &&
+    certificate.x509.verify(issuer.x509.publicKey)
+  );
+}
+
+export function issue(request: CertificateRequest): string | undefined {
+  const template = parse(request.template);
+  const issuer = request.issuer === undefined ? template : parse(request.issuer);
+  const issuerKey = createPrivateKey(request.issuerKey);
+  const algorithm = ALGORITHMS.get(issuerKey.asymmetricKeyType ?? "");
+  if (algorithm === undefined) return undefined;
+  const algorithmId = Buffer.from(algorithm.id, "hex");
+  const key = request.key === undefined ? template.x509.publicKey : createPublicKey(request.key);
+  const serial = createHash("sha256").update(JSON.stringify(request)).digest().subarray(0, 16);
+  const extensions = [
+    ...template.extensions.filter((each) => !hasId(each, AUTHORITY_KEY_ID)),
+    ...encodeAuthority(issuer),
+  ];
+  const content = encode(
+    SEQUENCE,
+    VERSION_3,
+    // The first byte makes the serial number positive.
+    encode(INTEGER, Buffer.of(1), serial),
+    algorithmId,
+    issuer.subject,
+    encode(SEQUENCE, encodeTime(request.notBeforeMs), encodeTime(request.notAfterMs)),
+    template.subject,
+    key.export(SPKI),
+    encode(EXTENSIONS, encode(SEQUENCE, ...extensions)),
+  );
+  const signature = encode(BIT_STRING, Buffer.of(0), sign(algorithm.digest, content, issuerKey));
+  return new X509Certificate(encode(SEQUENCE, content, algorithmId, signature)).toString().trim();
+}
+
+function encodeAuthority(issuer: Parsed): readonly Buffer[] {
+  const id = subjectKeyId(issuer);
+  if (id === undefined) return [];
+  const value = encode(OCTET_STRING, encode(SEQUENCE, encode(KEY_IDENTIFIER, id)));
+  return [encode(SEQUENCE, AUTHORITY_KEY_ID, value)];
+}
+
+function encodeTime(timeMs: number): Buffer {
+  const text = new Date(timeMs).toISOString().replace(/[-:T]|\.\d+/g, "");
+  return text < "2050"
+    ? encode(UTC_TIME, Buffer.from(text.slice(2)))
+    : encode(GENERALIZED_TIME, Buffer.from(text));
+}

@@ -1,0 +1,51 @@
+import { isPair, isScalar, parseDocument, visit } from "yaml";
+import type { HashInput } from "../../../core/manifests/inputs/generated/generated-fields.ts";
+import { findEmbedded, HASH } from "../../../core/manifests/inputs/kept/embedded.ts";
+import { unpackCharts } from "./archive.ts";
+import type { Files } from "./inputs.ts";
+
+const TEMPLATE = /\/templates\//;
+const VALUES = /(?<!\/Chart)\.(?:ya?ml|json)$/;
+const CALLS_HASH = /\b(?:htpasswd|bcrypt)\b/;
+
+/**
+ * The strings of a build's values, and of the templates that call a hash function, if its output
+ * has a salted hash. One of them is usually the password. Values that override others come first.
+ *
+ * @param secrets The values that were decrypted or looked up.
+ */
+export function findHashInputs(
+  files: Files,
+  secrets: readonly string[],
+  [text = "", secondText = text]: readonly string[],
+): readonly HashInput[] | undefined {
+  if (text === secondText || findEmbedded(text, HASH).length === 0) return undefined;
+  const inputs = [...unpackCharts(files)]
+    .toSorted(([a], [b]) => a.split("/").length - b.split("/").length || (a < b ? -1 : 1))
+    .flatMap(([path, bytes]) => {
+      if (TEMPLATE.test(path)) return findLiterals(bytes.toString());
+      return VALUES.test(path) && !path.includes("/crds/") ? findScalars(bytes.toString()) : [];
+    });
+  return [...inputs, ...secrets.toSorted().map((secret) => ["secret", secret] as const)];
+}
+
+/** The string literals of a template's actions, each with its action as the key. */
+function findLiterals(template: string): readonly HashInput[] {
+  if (!CALLS_HASH.test(template)) return [];
+  return (template.match(/\{\{[^{}]{0,2000}\}\}/g) ?? []).flatMap((action) =>
+    [...action.matchAll(/"([^"]*)"|`([^`]*)`/g)].map(
+      ([, quoted, raw = ""]) => [action, quoted ?? raw] as const,
+    ),
+  );
+}
+
+function findScalars(text: string): readonly HashInput[] {
+  const inputs: HashInput[] = [];
+  visit(parseDocument(text, { schema: "failsafe", uniqueKeys: false }), {
+    Scalar(role, { value }, ancestors) {
+      const key = ancestors.findLast(isPair)?.key;
+      if (role !== "key") inputs.push([isScalar(key) ? String(key.value) : "", String(value)]);
+    },
+  });
+  return inputs;
+}

@@ -1,0 +1,131 @@
+import type { Digest } from "../../../model/base/digest.ts";
+import { base64Of } from "../../../model/base/encoding.ts";
+import { groupBy } from "../../../model/base/group-by.ts";
+import { findLiveValues, generatedValues } from "../generated/generated-text.ts";
+import { isDerived } from "./embedded.ts";
+import type { KeptText, ObjectText } from "./kept-text.ts";
+import { pairItems } from "./lists.ts";
+
+/** A generated value of the render, and the value that is applied in its place. */
+export interface KeptValue {
+  readonly source: KeptText;
+  readonly rendered: string;
+  readonly value: string;
+}
+
+/** Who owns the live value of a field: only other clients, they and Lockstep, or only Lockstep. */
+export type WriterOf = (
+  field: Pick<ObjectText, "object" | "path">,
+) => "other" | "both" | "lockstep";
+
+/** The generated values of the fields. Fields that hold nothing else come first. */
+export function listValues(texts: readonly KeptText[]): readonly KeptValue[] {
+  const values = texts.flatMap((source) => {
+    const { pattern = [] } = source.field;
+    const [keptValues, otherValues] = [source.text, source.other].map(
+      (text) => findLiveValues(pattern, text) ?? [],
+    );
+    const pairs = generatedValues(pattern).flatMap((rendered, index) => {
+      const value = keptValues?.[index] ?? rendered;
+      const items = pairItems({ rendered, other: otherValues?.[index] ?? "" }, value);
+      return [[unquote(rendered), unquote(value)] as const, ...items];
+    });
+    return [...new Map([...pairs, ...pairItems(source, source.text)])].map(([rendered, value]) => ({
+      source,
+      rendered,
+      value,
+    }));
+  });
+  return values.toSorted((a, b) => Number(isWholeField(b)) - Number(isWholeField(a)));
+}
+
+function isWholeField({ source, rendered }: KeptValue): boolean {
+  return rendered === source.rendered;
+}
+
+function unquote(value: string): string {
+  return value.replace(/^(["'])(.*)\1,?$/, "$2");
+}
+
+/**
+ * The shortest generated value that is replaced in other fields. Shorter ones may occur there by
+ * chance.
+ */
+const SHARED_LENGTH_MIN = 5;
+
+/**
+ * Gives a new field or item the live value that the render also puts elsewhere, as it is, in base64
+ * or as a checksum.
+ */
+export function shareValues(texts: readonly KeptText[], digest: Digest): readonly KeptText[] {
+  const sources = listValues(texts).filter(
+    ({ source, rendered, value }) =>
+      rendered.length >= SHARED_LENGTH_MIN &&
+      (rendered !== value || source.object.access === "unknown"),
+  );
+  const replacements = sources.flatMap(({ source, rendered, value }) =>
+    [String, base64Of, digest].map((encode) => ({
+      source,
+      from: encode(rendered),
+      to: encode(value),
+    })),
+  );
+  return texts.map((kept) => {
+    if (kept.text === kept.live || kept.object.access === "unknown") return kept;
+    return replacements.reduce((result, { source, from, to }): KeptText => {
+      if (!result.text.includes(from) || kept.live?.includes(from) === true) return result;
+      return source.object.access === "unknown" || source.doubt !== undefined
+        ? { ...result, doubt: "unknown-source" }
+        : { ...result, text: result.text.replaceAll(from, () => to) };
+    }, kept);
+  });
+}
+
+/** A value that is too long to occur twice by chance, and is not a date or time. */
+const PASSWORD = /^(?![\d\W]*(?:T[\d\W]*Z?)?$)\S{8,}$/;
+
+const NEEDS_NO_ESCAPING = /^[\w.~-]+$/;
+
+/**
+ * Carries a password that a user edited in a Secret to the URLs and files that the render puts it
+ * in. Copies that differ in any other way are held.
+ */
+export function followEdits(texts: readonly KeptText[], writerOf: WriterOf): readonly KeptText[] {
+  const values = listValues(texts).filter(
+    ({ source: { object, path, live, doubt, rendered: text }, rendered, value }) =>
+      object.manifest.id.kind === "Secret" &&
+      object.access !== "unknown" &&
+      path[0] === "data" &&
+      doubt === undefined &&
+      live?.includes(value) === true &&
+      PASSWORD.test(rendered) &&
+      !isDerived(text),
+  );
+  const results = new Map<KeptText, KeptText>();
+  for (const copies of groupBy(values, ({ rendered }) => rendered).values()) {
+    if (new Set(copies.map(({ value }) => value)).size === 1) continue;
+    const byWriter = groupBy(copies, ({ source }) => writerOf(source));
+    const edits = byWriter.get("other") ?? byWriter.get("both") ?? [];
+    // A user who edited several copies may have meant them to differ, as with an escaped password.
+    if (new Set(edits.map(({ value }) => value)).size > 1) continue;
+    const edit = edits.find(isWholeField) ?? edits[0];
+    for (const copy of copies.filter(({ value }) => value !== edit?.value)) {
+      results.set(copy.source, withEdit(results.get(copy.source) ?? copy.source, copy, edit));
+    }
+  }
+  return texts.map((kept) => results.get(kept) ?? kept);
+}
+
+/** A field that holds only the password may be the original, so no edit elsewhere replaces it. */
+function withEdit(kept: KeptText, copy: KeptValue, edit: KeptValue | undefined): KeptText {
+  const parts = kept.text.split(copy.value);
+  const canFollow =
+    edit !== undefined &&
+    isWholeField(edit) &&
+    !isWholeField(copy) &&
+    NEEDS_NO_ESCAPING.test(edit.value) &&
+    parts.length === kept.rendered.split(copy.rendered).length;
+  return canFollow
+    ? { ...kept, text: parts.join(edit.value) }
+    : { ...kept, doubt: "copies-differ" };
+}

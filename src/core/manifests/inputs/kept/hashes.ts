@@ -1,0 +1,234 @@
+import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
+import type { Cryptography } from "../../../model/base/cryptography.ts";
+import type { Digest } from "../../../model/base/digest.ts";
+import { annotationOf } from "../../../model/object/live-object.ts";
+import type { KeptValue } from "./copies.ts";
+import { type Embedded, fillEmbedded, findEmbedded, HASH } from "./embedded.ts";
+import {
+  chooseFrame,
+  type Doubt,
+  type FixedTextsOf,
+  type KeptText,
+  type RenderedObject,
+} from "./kept-text.ts";
+
+interface Context {
+  readonly cryptography: Cryptography;
+  readonly digest: Digest;
+  readonly fixedTexts: FixedTextsOf;
+}
+
+/** A string that may be the password of a hash. */
+interface Candidate {
+  readonly rendered: string;
+  readonly value: string;
+  readonly isLikely: boolean;
+  readonly object?: RenderedObject;
+  /** It is generated, and its live value could not be found. */
+  readonly isUnknown?: boolean;
+}
+
+/** bcrypt reads no more than this. */
+const PASSWORD_LENGTH_MAX = 72;
+
+/** A comparison takes about 0.1 seconds, so the search ends after this many for one hash. */
+const TRIES_PER_HASH_MAX = 48;
+
+/** The same limit for all failed comparisons of one render. */
+const MISSES_MAX = 240;
+
+const PASSWORD_KEY = /pass|pwd|secret|token/i;
+
+/**
+ * Keeps each live bcrypt hash that matches its password, and replaces the others. The password is
+ * the string of the chart's inputs or output that the rendered hash matches.
+ *
+ * @returns Also the annotation `hashInputs` for each object with a hash whose password was not
+ * found. It is a hash of all inputs, which shows later whether the password may have changed.
+ */
+export async function keepHashes(
+  texts: readonly KeptText[],
+  values: readonly KeptValue[],
+  context: Context,
+): Promise<{
+  readonly texts: readonly KeptText[];
+  readonly stamps: ReadonlyMap<RenderedObject, string>;
+}> {
+  const search = new PasswordSearch(values, context);
+  const stamps = new Map<RenderedObject, string>();
+  const results: KeptText[] = [];
+  for (const kept of texts) {
+    const rendered = findEmbedded(kept.rendered, HASH);
+    const hashes: string[] = [];
+    let doubt: Doubt | undefined;
+    for (const hash of rendered) {
+      const subject = { kept, hash: hash.value, live: findLiveHash(kept, hash, rendered) };
+      const choice = kept.other.includes(hash.value)
+        ? { hash: hash.value }
+        : await chooseHash(subject, search, context);
+      hashes.push(choice.hash);
+      doubt ??= choice.doubt;
+      if (choice.stamp !== undefined) stamps.set(kept.object, choice.stamp);
+    }
+    results.push(hashes.length === 0 ? kept : withHashes(kept, hashes, doubt));
+  }
+  return { texts: results, stamps };
+}
+
+function withHashes(kept: KeptText, hashes: readonly string[], doubt: Doubt | undefined): KeptText {
+  const frame = chooseFrame(kept, HASH);
+  return (doubt ?? frame.doubt) === undefined
+    ? { ...kept, text: fillEmbedded(frame.text, HASH, hashes), doubt }
+    : { ...kept, doubt: doubt ?? frame.doubt };
+}
+
+/** The live hash of the same user. */
+function findLiveHash(
+  kept: KeptText,
+  hash: Embedded,
+  rendered: readonly Embedded[],
+): string | undefined {
+  const [wanted = [], found = []] = [rendered, findEmbedded(kept.live ?? "", HASH)].map((hashes) =>
+    hashes.filter(({ label }) => label === hash.label),
+  );
+  return found[wanted.indexOf(hash)]?.value;
+}
+
+interface Subject {
+  readonly kept: KeptText;
+  readonly hash: string;
+  readonly live: string | undefined;
+}
+
+interface Choice {
+  readonly hash: string;
+  readonly doubt?: Doubt;
+  readonly stamp?: string;
+}
+
+async function chooseHash(
+  subject: Subject,
+  search: PasswordSearch,
+  context: Context,
+): Promise<Choice> {
+  const { hash, live } = subject;
+  const { cryptography } = context;
+  const password = await search.find(subject);
+  if (password === undefined) return chooseByInputs(subject, search.hasKeptValues, context);
+  if (password.isUnknown === true) return { hash, doubt: "unknown-source" };
+  if (live !== undefined && (await cryptography.matchesHash(password.value, live))) {
+    return { hash: live };
+  }
+  if (password.value === password.rendered) return { hash };
+  return { hash: await cryptography.hashLike(password.value, hash) };
+}
+
+/**
+ * Decides on a hash whose password the template computes. The live one stays while the chart's
+ * inputs do. After that the rendered one is right, unless it may stem from a discarded random value.
+ */
+async function chooseByInputs(
+  { kept, hash, live }: Subject,
+  hasKeptValues: boolean,
+  { cryptography, digest }: Context,
+): Promise<Choice> {
+  const inputs = digest(JSON.stringify(kept.field.hashInputs ?? []));
+  const liveStamp = annotationOf(kept.object.live[0] ?? {}, CONTROL_KEYS.hashInputs);
+  const isStale = liveStamp !== undefined && !(await cryptography.matchesHash(inputs, liveStamp));
+  const salt = findEmbedded(kept.rendered, HASH)[0]?.value ?? hash;
+  const stamp =
+    liveStamp === undefined || isStale ? await cryptography.hashLike(inputs, salt) : liveStamp;
+  if (live !== undefined && !isStale) return { hash: live, stamp };
+  return hasKeptValues ? { hash, doubt: "hash-input" } : { hash, stamp };
+}
+
+/** Finds the passwords of the hashes of one render, in an order that is the same for each render. */
+class PasswordSearch {
+  readonly #values: readonly KeptValue[];
+  readonly #context: Context;
+  readonly #found = new Map<string, Candidate | undefined>();
+  #misses = 0;
+
+  constructor(values: readonly KeptValue[], context: Context) {
+    this.#values = values.filter(
+      ({ source, rendered }) =>
+        isPassword(rendered) &&
+        !source.path.includes("metadata") &&
+        findEmbedded(source.rendered, HASH).every(({ value }) => !overlap(value, rendered)),
+    );
+    this.#context = context;
+  }
+
+  /** Whether a live value replaces a rendered one that a password could be made from. */
+  get hasKeptValues(): boolean {
+    return this.#values.some(({ rendered, value }) => rendered !== value);
+  }
+
+  async find({ kept, hash }: Subject): Promise<Candidate | undefined> {
+    if (this.#found.has(hash)) return this.#found.get(hash);
+    let password: Candidate | undefined;
+    for (const candidate of this.#listCandidates(kept)) {
+      if (this.#misses >= MISSES_MAX) break;
+      if (await this.#context.cryptography.matchesHash(candidate.rendered, hash)) {
+        password = candidate;
+        break;
+      }
+      this.#misses += 1;
+    }
+    this.#found.set(hash, password);
+    return password;
+  }
+
+  #listCandidates(kept: KeptText): readonly Candidate[] {
+    const generated = this.#values.map(({ source, rendered, value }) => ({
+      rendered,
+      value: source.field.isBase64 === true ? decodeUtf8(value) : value,
+      isLikely: true,
+      object: source.object,
+      isUnknown: source.doubt !== undefined || source.object.access === "unknown",
+    }));
+    const inputs = (kept.field.hashInputs ?? []).map(([key, text]) => fixedCandidate(key, text));
+    const outputs = this.#context.fixedTexts().flatMap(({ object, short }) =>
+      short
+        .filter(({ path }) => object.manifest.id.kind === "Secret" && path[0] === "data")
+        .map(({ path, rendered }) => ({
+          ...fixedCandidate(path.join(), decodeUtf8(rendered)),
+          object,
+        })),
+    );
+    // Users rarely share a password, so one that was already found is tried later.
+    const used = new Set([...this.#found.values()].map((each) => each?.rendered));
+    function rankOf({ rendered, isLikely, object }: Candidate): number {
+      return (isLikely ? 0 : 4) + (used.has(rendered) ? 2 : 0) + (object === kept.object ? 0 : 1);
+    }
+    const seen = new Set<string>();
+    return [...generated, ...inputs, ...outputs]
+      .filter(({ rendered }) => isPassword(rendered))
+      .toSorted((a, b) => rankOf(a) - rankOf(b))
+      .filter(({ rendered }) => !seen.has(rendered) && seen.add(rendered))
+      .slice(0, TRIES_PER_HASH_MAX);
+  }
+}
+
+function fixedCandidate(key: string, text: string): Candidate {
+  return { rendered: text, value: text, isLikely: PASSWORD_KEY.test(key) };
+}
+
+function isPassword(text: string): boolean {
+  return text.length <= PASSWORD_LENGTH_MAX && !text.trimEnd().includes("\n");
+}
+
+function overlap(a: string, b: string): boolean {
+  return a.includes(b) || b.includes(a);
+}
+
+/** Reads bytes as UTF-8. Other bytes are returned as they are. */
+function decodeUtf8(bytes: string): string {
+  try {
+    return decodeURIComponent(
+      bytes.replace(/[%\u0080-\u00ff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`),
+    );
+  } catch {
+    return bytes;
+  }
+}

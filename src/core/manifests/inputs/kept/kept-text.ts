@@ -1,0 +1,110 @@
+import { decodeBytes } from "../../../model/base/encoding.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type Step,
+} from "../../../model/object/json.ts";
+import type { Manifest } from "../../manifest.ts";
+import { type GeneratedField, isBase64Field } from "../generated/generated-fields.ts";
+import { fillEmbedded, findEmbedded, findPemBlocks, PEM } from "./embedded.ts";
+
+/** An object of a render, with what the cluster has of it. */
+export interface RenderedObject {
+  readonly manifest: Manifest;
+  /** Versions of the live object, newest first. A deleted field is taken from an older version. */
+  readonly live: readonly JsonObject[];
+  /**
+   * What a change of its values leads to.
+   *
+   * - `writable`: it is applied.
+   * - `frozen`: it exists and is not updated, because of its mode or a skip.
+   * - `install-only`: it exists, and is a hook that no upgrade applies.
+   * - `optional`: it is absent and may stay so, like a finished hook.
+   * - `unknown`: its live values cannot be read.
+   */
+  readonly access: "writable" | "frozen" | "install-only" | "optional" | "unknown";
+}
+
+/** Why a field cannot be given a value that is known to be right. */
+export type Doubt =
+  | "mixed-text"
+  | "list-order"
+  | "copies-differ"
+  | "certificate-issuer"
+  | "certificate-holder"
+  | "hash-input"
+  | "unknown-source";
+
+/** A string field of an object. Base64 is decoded. */
+export interface ObjectText {
+  readonly object: RenderedObject;
+  readonly path: readonly Step[];
+  readonly rendered: string;
+}
+
+/** A generated string field, with the value to apply. */
+export interface KeptText extends ObjectText {
+  readonly field: GeneratedField;
+  /** The value in the second render. */
+  readonly other: string;
+  readonly live: string | undefined;
+  readonly text: string;
+  readonly doubt?: Doubt | undefined;
+  /** Fields of other objects that show the doubt. They are held too, or it would go unnoticed. */
+  readonly evidence?: readonly ObjectText[];
+}
+
+/** The strings of a manifest that are the same in each render, by what they may tell. */
+export interface FixedTexts {
+  /** Strings that are short enough to be a password or a list of names. */
+  readonly short: readonly Omit<ObjectText, "object">[];
+  readonly pemBlocks: readonly string[];
+}
+
+/** The fixed strings of each object of the render. */
+export type FixedTextsOf = () => readonly (FixedTexts & { readonly object: RenderedObject })[];
+
+const SHORT_LENGTH_MAX = 4096;
+
+export function findFixedTexts({ body, rendering }: Manifest): FixedTexts {
+  const generated = new Set(rendering?.generated.map(({ path }) => path.join("\n")));
+  function visit(value: Json, path: readonly Step[]): FixedTexts["short"] {
+    if (isJsonList(value)) return value.flatMap((item, index) => visit(item, [...path, index]));
+    if (isJsonObject(value)) {
+      return Object.entries(value).flatMap(([key, item]) => visit(item, [...path, key]));
+    }
+    if (typeof value !== "string" || generated.has(path.join("\n"))) return [];
+    return [{ path, rendered: decodeField(body, path, value) }];
+  }
+  const texts = body["kind"] === "CustomResourceDefinition" ? [] : visit(body, []);
+  return {
+    short: texts.filter(({ rendered }) => rendered.length <= SHORT_LENGTH_MAX),
+    pemBlocks: texts.flatMap(({ rendered }) => findPemBlocks(rendered)),
+  };
+}
+
+export function decodeField(body: JsonObject, path: readonly Step[], value: string): string {
+  return (isBase64Field(body, path) ? decodeBytes(value) : undefined) ?? value;
+}
+
+/**
+ * The text into which the right certificates or hashes are put. If nothing else in the field is
+ * generated, that is the render, so their number and the text around them follow Git.
+ */
+export function chooseFrame(kept: KeptText, pattern: RegExp): Pick<KeptText, "text" | "doubt"> {
+  const { length } = findEmbedded(kept.rendered, pattern);
+  const [frame, otherFrame] = [kept.rendered, kept.other].map((text) =>
+    fillEmbedded(
+      text,
+      pattern,
+      Array.from({ length }, () => ""),
+    ),
+  );
+  const hasSameCount = findEmbedded(kept.text, pattern).length === length;
+  // Keeps white space around a live certificate, which is no reason to write.
+  const isKeptUsable = hasSameCount && kept.doubt === undefined && pattern === PEM;
+  if (frame === otherFrame && !isKeptUsable) return { text: kept.rendered, doubt: undefined };
+  return { text: kept.text, doubt: hasSameCount ? kept.doubt : "mixed-text" };
+}

@@ -1,0 +1,182 @@
+import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
+import type { Cryptography } from "../../../model/base/cryptography.ts";
+import type { Digest } from "../../../model/base/digest.ts";
+import { encodeBytes } from "../../../model/base/encoding.ts";
+import { groupBy } from "../../../model/base/group-by.ts";
+import type { Problem } from "../../../model/base/problem.ts";
+import { pathText } from "../../../model/base/text.ts";
+import { type JsonObject, type Step, textAt } from "../../../model/object/json.ts";
+import { annotationOf } from "../../../model/object/live-object.ts";
+import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
+import {
+  findLiveField,
+  type GeneratedObject,
+  keepLiveValues,
+  setField,
+} from "../generated/generated-fields.ts";
+import { keepCertificates } from "./certificates.ts";
+import { followEdits, listValues, shareValues, type WriterOf } from "./copies.ts";
+import { isDerived } from "./embedded.ts";
+import { keepHashes } from "./hashes.ts";
+import {
+  type Doubt,
+  decodeField,
+  type FixedTextsOf,
+  type KeptText,
+  type RenderedObject,
+} from "./kept-text.ts";
+import { keepListItems } from "./lists.ts";
+
+interface Context {
+  readonly cryptography: Cryptography;
+  readonly digest: Digest;
+  readonly nowMs: number;
+  readonly fixedTexts: FixedTextsOf;
+  readonly writerOf: WriterOf;
+}
+
+export interface KeptObject {
+  readonly body: JsonObject;
+  /** The fields whose live value is no longer right, with that value. */
+  readonly outdated: readonly { readonly path: readonly Step[]; readonly live: string }[];
+}
+
+export interface KeptValues {
+  readonly objects: ReadonlyMap<RenderedObject, KeptObject>;
+  /** The objects to hold, because the right value of a field is unknown. */
+  readonly held: ReadonlyMap<ObjectKey, readonly Problem[]>;
+}
+
+/**
+ * Chooses the values of all generated fields of a render. Random values stay as they are in the
+ * cluster, and what is derived from them follows its inputs.
+ */
+export async function keepValues(
+  objects: readonly RenderedObject[],
+  context: Context,
+): Promise<KeptValues> {
+  const located = new Map(objects.map((each) => [each, keepLiveValues(toGenerated(each))]));
+  const listed = [...located]
+    .flatMap(([object, result]) => toTexts(object, result))
+    .map((kept) => (isDerived(kept.rendered) ? kept : keepListItems(kept, context.fixedTexts)));
+  const shared = shareValues(followEdits(listed, context.writerOf), context.digest);
+  const certified = keepCertificates(shared, context);
+  const { texts, stamps } = await keepHashes(certified, listValues(certified), context);
+  const textsByObject = groupBy(texts, ({ object }) => object);
+  const results = [...located].map(([object, { body }]) => {
+    const result = toKeptObject(body, textsByObject.get(object) ?? []);
+    return [object, withStamp(object, result, stamps.get(object))] as const;
+  });
+  const problems = groupBy(texts.flatMap(describeDoubt), ({ key }) => key);
+  return {
+    objects: new Map(results),
+    held: new Map([...problems].map(([key, each]) => [key, each.map(({ problem }) => problem)])),
+  };
+}
+
+export function toGenerated({ manifest, live }: Omit<RenderedObject, "access">): GeneratedObject {
+  return { body: manifest.body, fields: manifest.rendering?.generated ?? [], live };
+}
+
+function toTexts(
+  object: RenderedObject,
+  { body, conflicts }: ReturnType<typeof keepLiveValues>,
+): readonly KeptText[] {
+  const generated = toGenerated(object);
+  return generated.fields.flatMap((field) => {
+    const { path, other } = field;
+    if (other === undefined) return [];
+    const [rendered = "", text = "", live] = [
+      textAt(generated.body, ...path),
+      textAt(body, ...path),
+      textAt(findLiveField(generated, field)),
+    ].map((value) => (field.isBase64 === true ? value && decodeField(body, path, value) : value));
+    const doubt = conflicts.includes(field) ? "mixed-text" : undefined;
+    return { object, path, field, rendered, other, live, text, doubt };
+  });
+}
+
+function toKeptObject(located: JsonObject, texts: readonly KeptText[]): KeptObject {
+  const settled = texts.filter(({ doubt }) => doubt === undefined);
+  const body = settled.reduce(
+    (result, kept) =>
+      setField(
+        result,
+        kept.path,
+        kept.field.isBase64 === true ? encodeBytes(kept.text) : kept.text,
+      ),
+    located,
+  );
+  const outdated = settled.flatMap(({ path, live: liveText }) => {
+    const live = textAt(located, ...path) ?? "";
+    return liveText === undefined || live === textAt(body, ...path) ? [] : [{ path, live }];
+  });
+  return { body, outdated };
+}
+
+/** Adds the annotation `hashInputs`. Its absence alone is no reason to write the object. */
+function withStamp(
+  { manifest, live: [live = {}] }: RenderedObject,
+  kept: KeptObject,
+  stamp: string | undefined,
+): KeptObject {
+  const liveStamp = annotationOf(live, CONTROL_KEYS.hashInputs);
+  const isPending = annotationOf(live, CONTROL_KEYS.rendered) !== manifest.digest;
+  if (stamp === undefined || stamp === liveStamp || (liveStamp === undefined && !isPending)) {
+    return kept;
+  }
+  const path = ["metadata", "annotations", CONTROL_KEYS.hashInputs];
+  return {
+    body: setField(kept.body, path, stamp),
+    outdated: [...kept.outdated, ...(liveStamp === undefined ? [] : [{ path, live: liveStamp }])],
+  };
+}
+
+const DOUBTS: Readonly<Record<Doubt, readonly [what: string, expected: string]>> = {
+  "mixed-text": [
+    "mixes a generated value with text that changed, so its live value cannot be kept",
+    "the value set explicitly in the chart's values, or the live field edited to the new form",
+  ],
+  "list-order": [
+    "is a list of generated values whose items may have moved, so it is unknown which to keep",
+    "the values set explicitly in the chart's values, or the live list and its names edited to the new order",
+  ],
+  "copies-differ": [
+    "shares a generated value with another field, but their live values differ",
+    "the wrong live field edited to the right value, or the value set explicitly in the chart's values",
+  ],
+  "certificate-issuer": [
+    "needs a new certificate, and the key of its CA is not available",
+    "a change of the chart's values that renders it again, or the certificate set explicitly in them",
+  ],
+  "certificate-holder": [
+    "needs a new certificate together with an object that is not updated",
+    "all objects with the certificate or its CA enforced or deleted, or the certificate set explicitly in the chart's values",
+  ],
+  "hash-input": [
+    "is a salted hash of a password that may have changed, and that the template computes",
+    `the hash set explicitly in the chart's values, or the annotation ${CONTROL_KEYS.hashInputs} removed to keep the live one`,
+  ],
+  "unknown-source": [
+    "depends on a generated value of an object that is held or unreadable",
+    "the error of that object fixed",
+  ],
+};
+
+function describeDoubt(kept: KeptText): readonly { key: ObjectKey; problem: Problem }[] {
+  if (kept.doubt === undefined || kept.object.access === "unknown") return [];
+  const { id, location } = kept.object.manifest;
+  const [what, expected] = DOUBTS[kept.doubt];
+  const evidence = kept.evidence ?? [];
+  const names = evidence.map(
+    ({ object, path }) => `${objectKey(object.manifest.id)} ${pathText(path)}`,
+  );
+  const suffix = names.length === 0 ? "" : ` (the names are in ${names.join(", ")})`;
+  const problem = {
+    where: location.file,
+    what: `${objectKey(id)}: ${pathText(kept.path)} ${what}${suffix}`,
+    expected,
+  };
+  const keys = new Set([kept, ...evidence].map(({ object }) => objectKey(object.manifest.id)));
+  return [...keys].map((key) => ({ key, problem }));
+}

@@ -1,0 +1,193 @@
+import { findLiveValue } from "../generated/generated-fields.ts";
+import { fillPattern, findLiveValues, generatedValues } from "../generated/generated-text.ts";
+import { decodeField, type FixedTextsOf, type KeptText, type ObjectText } from "./kept-text.ts";
+
+/** A name or an item. The padding of base64 counts as a separator. */
+const WORD = /[\w+/.@-]{2,}|\w/g;
+const ONLY_SEPARATORS = /^[\s,;:=|"'[\]{}-]*$/;
+
+/** Shorter random items are too often equal, or mistaken for parts of a date. */
+const ITEM_LENGTH_MIN = 4;
+
+/** One text in both renders and in the cluster. */
+interface Versions {
+  readonly rendered: string;
+  readonly other: string;
+  readonly live: string;
+}
+
+/** For each rendered item the live one, or `undefined` if it is new. */
+type Match =
+  | { readonly items: readonly (string | undefined)[] }
+  | Pick<KeptText, "doubt" | "evidence">;
+
+/**
+ * Gives a list of generated values the length that it has in the render. Each live item stays with
+ * its name. The list may be the whole field, or the value of one line.
+ */
+export function keepListItems(kept: KeptText, fixedTexts: FixedTextsOf): KeptText {
+  const { live, field } = kept;
+  if (live === undefined || field.pattern === undefined) return kept;
+  function resolve(versions: Versions): Partial<KeptText> | undefined {
+    const match = matchNamedItems(versions) ?? matchBareItems(versions, kept, fixedTexts);
+    if (match === undefined || !("items" in match)) return match;
+    const words = [...match.items];
+    const text = versions.rendered.replace(WORD, (word) => words.shift() ?? word);
+    return { text, doubt: undefined };
+  }
+  const whole = resolve({ ...kept, live });
+  if (whole !== undefined) return { ...kept, ...whole };
+  const [liveValues, otherValues] = [live, kept.other].map((text) =>
+    findLiveValues(field.pattern ?? [], text),
+  );
+  if (liveValues === undefined || otherValues === undefined) return kept;
+  const lines = generatedValues(field.pattern).map((rendered, index) => {
+    const liveValue = liveValues[index] ?? "";
+    const versions = { rendered, other: otherValues[index] ?? "", live: liveValue };
+    return { text: liveValue, ...resolve(versions) };
+  });
+  const doubtful = lines.find(({ doubt }) => doubt !== undefined);
+  if (doubtful !== undefined) return { ...kept, ...doubtful, text: kept.text };
+  const values = lines.map(({ text }) => text);
+  return { ...kept, text: fillPattern(field.pattern, values) };
+}
+
+/** Pairs each generated item of a list with the one in the kept text. Empty for other texts. */
+export function pairItems(
+  renders: Omit<Versions, "live">,
+  text: string,
+): readonly (readonly [string, string])[] {
+  const stride = [1, 2].find((each) => findItemLength(renders, each) !== undefined);
+  const [words, keptWords] = [wordsOf(renders.rendered), wordsOf(text)];
+  if (stride === undefined || words.length !== keptWords.length) return [];
+  return words
+    .map((word, index) => [word, keptWords[index] ?? word] as const)
+    .filter((_, index) => (index + 1) % stride === 0);
+}
+
+/** The words of a text that has only words and separators. */
+function wordsOf(text: string): readonly string[] {
+  return ONLY_SEPARATORS.test(text.replace(WORD, "")) ? (text.match(WORD) ?? []) : [];
+}
+
+/**
+ * The length of the items, if every `stride`th word is generated and all have one length. A single
+ * random string with punctuation in it almost never looks like that in two renders.
+ */
+function findItemLength(
+  { rendered, other }: Omit<Versions, "live">,
+  stride: number,
+): number | undefined {
+  const [words, otherWords] = [wordsOf(rendered), wordsOf(other)];
+  const length = words.at(-1)?.length ?? 0;
+  const isList =
+    length >= ITEM_LENGTH_MIN &&
+    words.length % stride === 0 &&
+    rendered.replace(WORD, "x") === other.replace(WORD, "x") &&
+    words.every((word, index) =>
+      (index + 1) % stride === 0
+        ? word !== otherWords[index] &&
+          word.length === length &&
+          otherWords[index]?.length === length
+        : word === otherWords[index],
+    );
+  return isList ? length : undefined;
+}
+
+/** Matches a list such as `ann:…,bob:…` whose names changed. */
+function matchNamedItems(versions: Versions): Match | undefined {
+  const length = findItemLength(versions, 2);
+  const [words, liveWords] = [wordsOf(versions.rendered), wordsOf(versions.live)];
+  const [names = [], liveNames = []] = [words, liveWords].map((each) =>
+    each.filter((_, index) => index % 2 === 0),
+  );
+  const liveItems = liveWords.filter((_, index) => index % 2 === 1);
+  const isChangedList =
+    length !== undefined &&
+    liveItems.length === liveNames.length &&
+    liveItems.every((item) => item.length === length) &&
+    areRelated(names, liveNames) &&
+    names.join() !== liveNames.join();
+  if (!isChangedList) return undefined;
+  const isRenamed =
+    names.some((name) => !liveNames.includes(name)) &&
+    liveNames.some((name) => !names.includes(name));
+  if (isRenamed) return { doubt: "list-order" };
+  return { items: names.flatMap((name) => [name, liveItems[liveNames.indexOf(name)]]) };
+}
+
+/** Whether both lists have distinct names, and share one. */
+function areRelated(names: readonly string[], liveNames: readonly string[]): boolean {
+  return (
+    [names, liveNames].every((each) => new Set(each).size === each.length) &&
+    names.some((name) => liveNames.includes(name))
+  );
+}
+
+/** Matches a list without names. Another field may have them, as `users` beside `passwords`. */
+function matchBareItems(
+  versions: Versions,
+  kept: KeptText,
+  fixedTexts: FixedTextsOf,
+): Match | undefined {
+  const length = findItemLength(versions, 1);
+  if (length === undefined) return undefined;
+  const count = wordsOf(versions.rendered).length;
+  const liveItems = wordsOf(versions.live);
+  // Items of another length were set by hand, and may contain what looks like a separator.
+  const isRegular = liveItems.length > 0 && liveItems.every((item) => item.length === length);
+  if (count === 1 && (!isRegular || liveItems.length === 1)) return undefined;
+  if (!isRegular && liveItems.length !== count) return matchEditedItems(versions);
+  const nameLists = findNameLists(fixedTexts, count, liveItems.length);
+  const own = nameLists.filter(({ object }) => object === kept.object);
+  if (count !== liveItems.length && own.length > 0) return matchByNames(own, liveItems);
+  const evidence = nameLists.filter(({ positions }) =>
+    positions.some((position, index) => position >= 0 && position !== index),
+  );
+  if (evidence.length > 0) return { doubt: "list-order", evidence };
+  if (count === liveItems.length) return undefined;
+  const isEndRemoved = nameLists.some(({ positions }) => !positions.includes(-1));
+  return count > liveItems.length || isEndRemoved ? { items: liveItems } : { doubt: "list-order" };
+}
+
+/** Accepts a list with items that were set by hand only if it has as many separators as the render. */
+function matchEditedItems({ rendered, live }: Versions): Match | undefined {
+  const [separator = ","] = /[,;|\n]/.exec(rendered) ?? /[ :]/.exec(rendered) ?? [];
+  const [count, liveCount] = [rendered, live].map((text) => text.trim().split(separator).length);
+  return count === liveCount ? undefined : { doubt: "list-order" };
+}
+
+/** Moves the items with their names. That is safe only within one object, which is written at once. */
+function matchByNames(nameLists: readonly NameList[], liveItems: readonly string[]): Match {
+  const positions = nameLists[0]?.positions ?? [];
+  const isClear =
+    positions.some((position) => position >= 0) &&
+    nameLists.every((each) => each.positions.join() === positions.join());
+  return isClear
+    ? { items: positions.map((position) => liveItems[position]) }
+    : { doubt: "list-order" };
+}
+
+interface NameList extends ObjectText {
+  /** For each rendered name its index in the live list, or -1. */
+  readonly positions: readonly number[];
+}
+
+/** The fixed fields that change from `liveCount` names to `count`. */
+function findNameLists(
+  fixedTexts: FixedTextsOf,
+  count: number,
+  liveCount: number,
+): readonly NameList[] {
+  return fixedTexts().flatMap(({ object, short }) =>
+    short.flatMap(({ path, rendered }) => {
+      const names = wordsOf(rendered);
+      if (names.length !== count || new Set(names).size < count) return [];
+      const { body } = object.manifest;
+      const live = findLiveValue(body, object.live[0], path);
+      const liveNames = typeof live === "string" ? wordsOf(decodeField(body, path, live)) : [];
+      if (liveNames.length !== liveCount) return [];
+      return { object, path, rendered, positions: names.map((name) => liveNames.indexOf(name)) };
+    }),
+  );
+}

@@ -1,0 +1,37 @@
+/** What Lockstep compares of an X.509 certificate. */
+export interface Certificate {
+  /** The subject, each alternative name, and whether it is a CA, each as one distinct string. */
+  readonly names: readonly string[];
+  /** The issuer's name and key identifier. */
+  readonly issuer: string;
+  readonly publicKey: string;
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+}
+
+/** Certificates and private keys are PEM. */
+export interface CertificateRequest extends Pick<Certificate, "notBeforeMs" | "notAfterMs"> {
+  /** The certificate whose names and extensions are copied. */
+  readonly template: string;
+  /** The private key to certify. Defaults to the template's key. */
+  readonly key: string | undefined;
+  /** The issuer's certificate; `undefined` for a self-signed one. */
+  readonly issuer: string | undefined;
+  readonly issuerKey: string;
+}
+
+/**
+ * Checks and derives certificates and bcrypt hashes. Equal arguments give equal results. It is
+ * injected, because `core` cannot import Node's crypto.
+ */
+export interface Cryptography {
+  readCertificate(pem: string): Certificate | undefined;
+  /** The public key of a private one, in the form of `Certificate.publicKey`. */
+  publicKeyOf(privateKey: string): string | undefined;
+  isIssuedBy(certificate: string, issuer: string): boolean;
+  /** Returns `undefined` if the issuer's key cannot sign. */
+  issue(request: CertificateRequest): string | undefined;
+  matchesHash(password: string, hash: string): Promise<boolean>;
+  /** Hashes a password with the cost and salt of another hash. */
+  hashLike(password: string, hash: string): Promise<string>;
+}

@@ -1,0 +1,149 @@
+import { createCryptography } from "../../../src/adapters/cryptography/cryptography.ts";
+import { GeneratedValues } from "../../../src/agent/reconcile/planning/generated-values.ts";
+import {
+  findGeneratedFields,
+  type HashInput,
+  setField,
+} from "../../../src/core/manifests/inputs/generated/generated-fields.ts";
+import { withDigest } from "../../../src/core/manifests/inputs/render-digest.ts";
+import type { Manifest } from "../../../src/core/manifests/manifest.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../src/core/model/object/json.ts";
+import { idOf } from "../../../src/core/model/object/live-object.ts";
+import { objectKey } from "../../../src/core/model/object/object-id.ts";
+import type { Snapshot } from "../../../src/core/plan/model/snapshot.ts";
+import { appliedAt, digest, NEW, snapshotOf } from "../plan/snapshot-builder.ts";
+
+/** The decoded data of each Secret, by name. */
+type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>;
+
+/** Stands for a chart of Secrets. Each call generates new values. */
+export type Chart = () => Secrets | Promise<Secrets>;
+
+interface SyncOptions {
+  readonly hashInputs?: readonly HashInput[];
+  /** The agent stops after it has written this many objects. */
+  readonly writesMax?: number;
+  readonly nowMs?: number;
+  readonly createOnly?: string;
+  readonly unreadable?: string;
+}
+
+interface Outcome {
+  readonly written: readonly string[];
+  /** The messages of the held objects, by name. */
+  readonly held: Readonly<Record<string, string>>;
+}
+
+export const UNCHANGED: Outcome = { written: [], held: {} };
+
+/** A cluster in memory, to which a newly started agent applies the kept values of a chart. */
+export class GeneratedRelease {
+  readonly #live = new Map<string, JsonObject>();
+  readonly #cryptography = createCryptography();
+
+  read(name: string, key: string): string {
+    return Buffer.from(textAt(this.#live.get(name), "data", key) ?? "", "base64").toString();
+  }
+
+  /** Changes a field as a user, who then owns it. */
+  edit(name: string, key: string, text: string): void {
+    const live = this.#live.get(name) ?? {};
+    const entries = listAt(live, "metadata", "managedFields").filter(isJsonObject);
+    const owners = [
+      ...entries.map((entry) => {
+        const { [`f:${key}`]: _, ...others } = objectAt(entry, "fieldsV1", "f:data") ?? {};
+        return setField(entry, ["fieldsV1", "f:data"], others);
+      }),
+      {
+        manager: "kubectl-edit",
+        operation: "Update",
+        apiVersion: "v1",
+        fieldsType: "FieldsV1",
+        fieldsV1: { "f:data": { [`f:${key}`]: {} } },
+      },
+    ];
+    const edited = setField(live, ["data", key], encode(text));
+    this.#live.set(name, setField(edited, ["metadata", "managedFields"], owners));
+  }
+
+  delete(name: string): void {
+    this.#live.delete(name);
+  }
+
+  /** Writes one object per pass, so that each later pass sees a partly written release. */
+  async sync(chart: Chart, options: SyncOptions = {}): Promise<Outcome> {
+    const [first, second] = [await chart(), await chart()];
+    const git = Object.keys(first).map((name) => toManifest(name, [first, second], options));
+    const values = new GeneratedValues(this.#cryptography);
+    const written: string[] = [];
+    for (;;) {
+      const { desired } = await values.withLiveValues(this.#observe(git, options), new Set());
+      const next = desired.manifests.find(
+        (each) => !desired.graph.refused.has(objectKey(each.id)) && this.#needsWrite(each, options),
+      );
+      if (next === undefined || written.length === (options.writesMax ?? 10)) {
+        const held = [...desired.graph.refused].map(([key, [problem]]) => [
+          key.split("/").at(-1),
+          problem?.what,
+        ]);
+        return { written, held: Object.fromEntries(held) };
+      }
+      this.#live.set(next.id.name, appliedAt(next, NEW));
+      written.push(next.id.name);
+    }
+  }
+
+  #needsWrite(manifest: Manifest, { createOnly, unreadable }: SyncOptions): boolean {
+    const live = this.#live.get(manifest.id.name);
+    if (live === undefined) return true;
+    if ([createOnly, unreadable].includes(manifest.id.name)) return false;
+    return contentOf(live) !== contentOf(appliedAt(manifest, NEW));
+  }
+
+  #observe(git: readonly Manifest[], { nowMs = Date.now(), unreadable }: SyncOptions): Snapshot {
+    const snapshot = snapshotOf({ git, live: [...this.#live.values()], nowMs });
+    const observations = new Map(snapshot.observations);
+    for (const { id } of git.filter((each) => each.id.name === unreadable)) {
+      observations.set(objectKey(id), { kind: "unreadable", reason: "timed out" });
+    }
+    return { ...snapshot, observations };
+  }
+}
+
+function contentOf(object: JsonObject): string {
+  return JSON.stringify([object["data"], objectAt(object, "metadata", "annotations")]);
+}
+
+function encode(text: string): string {
+  return Buffer.from(text).toString("base64");
+}
+
+function toManifest(name: string, renders: readonly Secrets[], options: SyncOptions): Manifest {
+  const annotations = name === options.createOnly ? { "lockstep.dev/mode": "create-only" } : {};
+  const [body = {}, other = {}] = renders.map((secrets) => ({
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name, namespace: "shop", annotations },
+    data: Object.fromEntries(
+      Object.entries(secrets[name] ?? {}).map(([key, text]) => [key, encode(text)]),
+    ),
+  }));
+  const { hashInputs } = options;
+  const generated = findGeneratedFields(body, other).map((field) => ({ ...field, hashInputs }));
+  return withDigest(
+    {
+      id: idOf(body),
+      apiVersion: "v1",
+      body,
+      location: { file: "templates/secrets.yaml", line: 1, column: 1 },
+      rendering: { generated, isSensitive: false, isBuilt: true },
+    },
+    { plain: digest, keyed: digest },
+  );
+}

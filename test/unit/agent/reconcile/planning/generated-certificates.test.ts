@@ -1,0 +1,251 @@
+import { createPrivateKey, KeyObject, webcrypto, X509Certificate } from "node:crypto";
+import { describe, expect, test } from "vitest";
+import {
+  type Chart,
+  GeneratedRelease,
+  UNCHANGED,
+} from "../../../../support/manifests/generated-release.ts";
+
+await import("reflect-metadata");
+const x509 = await import("@peculiar/x509");
+
+const DAY_MS = 86_400_000;
+const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+
+interface Pair {
+  readonly name: string;
+  readonly cert: string;
+  readonly key: string;
+  readonly keys: webcrypto.CryptoKeyPair;
+}
+
+/** A certificate that is valid for ten days. A name that starts with `ca` makes it a CA. */
+async function generate(name: string, ca?: Pair, hosts = [name]): Promise<Pair> {
+  const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
+  const certificate = await x509.X509CertificateGenerator.create({
+    subject: `CN=${name}`,
+    issuer: `CN=${ca?.name ?? name}`,
+    notBefore: new Date(),
+    notAfter: new Date(Date.now() + 10 * DAY_MS),
+    signingAlgorithm: ALGORITHM,
+    publicKey: keys.publicKey,
+    signingKey: (ca?.keys ?? keys).privateKey,
+    extensions: [
+      new x509.BasicConstraintsExtension(name.startsWith("ca")),
+      await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
+      await x509.AuthorityKeyIdentifierExtension.create((ca?.keys ?? keys).publicKey),
+      new x509.SubjectAlternativeNameExtension(hosts.map((value) => ({ type: "dns", value }))),
+    ],
+  });
+  const key = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }).toString();
+  return { name, keys, key, cert: `${certificate.toString("pem")}\n` };
+}
+
+/** A CA in the Secret `ca`, and a Secret for each leaf, with its hosts. */
+function signed(
+  leaves: Readonly<Record<string, string>>,
+  options: { readonly storesKey?: boolean; readonly ca?: Pair } = {},
+): Chart {
+  return async () => {
+    const ca = options.ca ?? (await generate("ca"));
+    const secrets = Object.entries(leaves).map(async ([name, hosts]) => {
+      const { cert, key } = await generate(name, ca, hosts.split(","));
+      return [name, { ca: ca.cert, cert, key }];
+    });
+    return {
+      ca: { cert: ca.cert, ...(options.storesKey === true ? { key: ca.key } : {}) },
+      ...Object.fromEntries(await Promise.all(secrets)),
+    };
+  };
+}
+
+function selfSigned(name: () => string, hosts?: string[]): Chart {
+  return async () => {
+    const { cert, key } = await generate(name(), undefined, hosts);
+    return { web: { cert, key } };
+  };
+}
+
+/** The hosts of a leaf, or what is wrong with it. */
+function inspect(release: GeneratedRelease, name: string, caName = "ca"): string | undefined {
+  const [leaf, ca] = [name, caName].map((each) => new X509Certificate(release.read(each, "cert")));
+  if (leaf === undefined || ca === undefined) return undefined;
+  if (!leaf.checkPrivateKey(createPrivateKey(release.read(name, "key")))) return "wrong key";
+  if (!leaf.verify(ca.publicKey) || !leaf.checkIssued(ca)) return "wrong CA";
+  if (name !== caName && release.read(name, "ca") !== release.read("ca", "cert")) return "old copy";
+  return leaf.subjectAltName?.replaceAll("DNS:", "");
+}
+
+async function install(chart: Chart): Promise<GeneratedRelease> {
+  const release = new GeneratedRelease();
+  await release.sync(chart);
+  expect(await release.sync(chart)).toEqual(UNCHANGED);
+  return release;
+}
+
+describe("a self-signed certificate", () => {
+  test.each([
+    ["another subject", "new", ["a", "b"]],
+    ["another host", "web", ["a", "c"]],
+    ["one host more", "web", ["a", "b", "c"]],
+    ["one host less", "web", ["a"]],
+  ])("is replaced with its key for %s", async (_, name, hosts) => {
+    const release = await install(selfSigned(() => "web", ["a", "b"]));
+    const chart = selfSigned(() => name, hosts);
+    expect(await release.sync(chart)).toEqual({ written: ["web"], held: {} });
+    expect(inspect(release, "web", "web")).toBe(hosts.join(", "));
+    expect(await release.sync(chart)).toEqual(UNCHANGED);
+  });
+
+  test("stays if its hosts are reordered, or its subject is random", async () => {
+    let count = 0;
+    const release = await install(selfSigned(() => `web-${count++}`, ["a", "b"]));
+    expect(await release.sync(selfSigned(() => `web-${count++}`, ["b", "a"]))).toEqual(UNCHANGED);
+  });
+
+  test("is renewed for the same key once it has expired, also from an expired render", async () => {
+    const chart = selfSigned(() => "web");
+    const release = await install(chart);
+    const key = release.read("web", "key");
+    expect(await release.sync(chart, { nowMs: Date.now() + 9 * DAY_MS })).toEqual(UNCHANGED);
+    const nowMs = Date.now() + 25 * DAY_MS;
+    expect(await release.sync(chart, { nowMs })).toEqual({ written: ["web"], held: {} });
+    const { validFrom, validTo } = new X509Certificate(release.read("web", "cert"));
+    expect([Date.parse(validFrom) < nowMs, nowMs < Date.parse(validTo)]).toEqual([true, true]);
+    expect([release.read("web", "key"), inspect(release, "web", "web")]).toEqual([key, "web"]);
+    expect(await release.sync(chart, { nowMs })).toEqual(UNCHANGED);
+  });
+
+  test("that is damaged is issued again for the live key", async () => {
+    const chart = selfSigned(() => "web");
+    const release = await install(chart);
+    const key = release.read("web", "key");
+    release.edit("web", "cert", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
+    await release.sync(chart);
+    expect([release.read("web", "key"), inspect(release, "web", "web")]).toEqual([key, "web"]);
+  });
+});
+
+describe("with the CA's key in the chart", () => {
+  test("a new or renamed leaf is issued by the kept CA, and nothing else is written", async () => {
+    const release = await install(signed({ api: "a", web: "w" }, { storesKey: true }));
+    const chart = signed({ api: "a", web: "x", client: "c" }, { storesKey: true });
+    expect(await release.sync(chart)).toEqual({ written: ["web", "client"], held: {} });
+    expect(["api", "web", "client"].map((name) => inspect(release, name))).toEqual(["a", "x", "c"]);
+    expect(await release.sync(chart)).toEqual(UNCHANGED);
+  });
+
+  test("an expired set is renewed with all its keys", async () => {
+    const chart = signed({ web: "w" }, { storesKey: true });
+    const release = await install(chart);
+    const keys = ["ca", "web"].map((name) => release.read(name, "key"));
+    const nowMs = Date.now() + 11 * DAY_MS;
+    expect(await release.sync(chart, { nowMs })).toEqual({ written: ["ca", "web"], held: {} });
+    expect(["ca", "web"].map((name) => release.read(name, "key"))).toEqual(keys);
+    expect(inspect(release, "web")).toBe("w");
+  });
+
+  test("a CA that was lost takes its leaves with it", async () => {
+    const chart = signed({ web: "w" }, { storesKey: true });
+    const release = await install(chart);
+    release.delete("ca");
+    expect(await release.sync(chart)).toEqual({ written: ["ca", "web"], held: {} });
+    expect(inspect(release, "web")).toBe("w");
+  });
+
+  test("a new leaf is held while the CA cannot be read", async () => {
+    const release = await install(signed({}, { storesKey: true }));
+    const chart = signed({ web: "w" }, { storesKey: true });
+    expect(await release.sync(chart, { unreadable: "ca" })).toEqual({
+      written: [],
+      held: { web: expect.stringContaining("held or unreadable") },
+    });
+  });
+});
+
+describe("without the CA's key", () => {
+  test.each([0, 1, 2, 3])(
+    "the set is replaced, even with a crash after %i writes",
+    async (count) => {
+      const release = await install(signed({ api: "a", web: "w" }));
+      const chart = signed({ api: "a", web: "x" });
+      await release.sync(chart, { writesMax: count });
+      expect((await release.sync(chart)).held).toEqual({});
+      expect([inspect(release, "api"), inspect(release, "web")]).toEqual(["a", "x"]);
+      expect(await release.sync(chart)).toEqual(UNCHANGED);
+    },
+  );
+
+  test("a wrong copy of the CA is corrected from the one that signed the leaf", async () => {
+    const release = await install(signed({ web: "w" }));
+    release.edit("ca", "cert", (await generate("ca")).cert);
+    expect(await release.sync(signed({ web: "w" }))).toEqual({ written: ["ca"], held: {} });
+    expect(inspect(release, "web")).toBe("w");
+  });
+
+  test("the set is held if one of its objects is never updated", async () => {
+    const release = await install(signed({ web: "w" }));
+    expect(await release.sync(signed({ web: "x" }), { createOnly: "ca" })).toEqual({
+      written: [],
+      held: { web: expect.stringContaining("data.ca needs a new certificate") },
+    });
+  });
+});
+
+test.each([
+  ["in the render", (secrets: object) => ({ ...secrets })],
+  ["only in the values", ({ web }: Awaited<ReturnType<Chart>>) => ({ web: { ...web, ca: "" } })],
+])("a leaf follows a fixed CA that is %s", async (_, select) => {
+  function chartOf(ca: Pair): Chart {
+    return async () => select(await signed({ web: "w" }, { ca })());
+  }
+  const release = await install(chartOf(await generate("ca")));
+  const ca = await generate("ca");
+  await release.sync(chartOf(ca));
+  const leaf = new X509Certificate(release.read("web", "cert"));
+  expect(leaf.verify(new X509Certificate(ca.cert).publicKey)).toBe(true);
+  expect(await release.sync(chartOf(ca))).toEqual(UNCHANGED);
+});
+
+function bundle(...names: string[]): Chart {
+  return async () => {
+    const pairs = await Promise.all(names.map(async (name) => generate(name)));
+    return { trust: { bundle: pairs.map(({ cert }) => cert).join("") } };
+  };
+}
+
+test("a bundle grows and shrinks, and keeps the CAs that stay", async () => {
+  const release = await install(bundle("ca-b"));
+  const original = release.read("trust", "bundle");
+  await release.sync(bundle("ca-a", "ca-b"));
+  expect(release.read("trust", "bundle").split(original)).toEqual([
+    expect.stringContaining("BEGIN"),
+    "",
+  ]);
+  await release.sync(bundle("ca-b"));
+  expect(release.read("trust", "bundle")).toBe(original);
+});
+
+function copiesOf(cert: string) {
+  return {
+    kubeconfig: `server: x\nca-data: ${btoa(cert)}\n`,
+    json: JSON.stringify({ cert }),
+    yaml: `tls:\n  ca: |\n    ${cert.trim().replaceAll("\n", "\n    ")}\n`,
+  };
+}
+
+test("copies in base64, in JSON and in indented YAML follow the certificate", async () => {
+  function chartOf(name: string): Chart {
+    return async () => {
+      const { cert, key } = await generate(name);
+      return { web: { cert, key }, copies: copiesOf(cert) };
+    };
+  }
+  const release = await install(chartOf("old"));
+  await release.sync(chartOf("new"), { writesMax: 1 });
+  expect(await release.sync(chartOf("new"))).toEqual({ written: ["copies"], held: {} });
+  const copies = copiesOf(release.read("web", "cert"));
+  expect(Object.keys(copies).map((key) => release.read("copies", key))).toEqual(
+    Object.values(copies),
+  );
+});

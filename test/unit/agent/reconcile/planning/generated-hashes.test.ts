@@ -1,0 +1,94 @@
+import { randomUUID } from "node:crypto";
+import { compareSync, hashSync } from "bcryptjs";
+import { expect, test } from "vitest";
+import { GeneratedRelease, UNCHANGED } from "../../../../support/manifests/generated-release.ts";
+
+const WRITTEN = { written: ["login"], held: {} };
+
+function htpasswd(user: string, password: string): string {
+  return `${user}:${hashSync(password, 4)}`;
+}
+
+function accepts(release: GeneratedRelease, user: string, password: string): boolean {
+  const lines = release.read("login", "auth").split("\n");
+  const line = lines.find((each) => each.startsWith(`${user}:`)) ?? "";
+  return compareSync(password, line.slice(user.length + 1));
+}
+
+test("a hash follows the password beside it", async () => {
+  const release = new GeneratedRelease();
+  async function sync(password: string) {
+    return release.sync(() => ({ login: { password, auth: htpasswd("robot", password) } }));
+  }
+  await sync("old");
+  expect([await sync("old"), await sync("nëw"), await sync("nëw")]).toEqual([
+    UNCHANGED,
+    WRITTEN,
+    UNCHANGED,
+  ]);
+  expect(accepts(release, "robot", "nëw")).toBe(true);
+});
+
+test("hashes follow passwords that are only in the values, and their users", async () => {
+  const release = new GeneratedRelease();
+  async function sync(users: Readonly<Record<string, string>>) {
+    const entries = Object.entries(users);
+    const hashInputs = entries.map(([, password]) => ["password", password] as const);
+    return release.sync(
+      () => ({ login: { auth: entries.map((each) => htpasswd(...each)).join("\n") } }),
+      { hashInputs },
+    );
+  }
+  await sync({ ann: "one", bob: "two" });
+  const [annLine] = release.read("login", "auth").split("\n");
+  const users = { cy: "three", ann: "one", bob: "four" };
+  expect([await sync(users), await sync(users)]).toEqual([WRITTEN, UNCHANGED]);
+  expect(Object.entries(users).filter((each) => !accepts(release, ...each))).toEqual([]);
+  expect(release.read("login", "auth")).toContain(annLine);
+  await sync({ ann: "one" });
+  expect(release.read("login", "auth")).toBe(annLine);
+});
+
+function withRandomPassword() {
+  const password = randomUUID();
+  return { db: { password }, login: { auth: htpasswd("robot", password) } };
+}
+
+test("a hash is made from the live value of a generated password", async () => {
+  const release = new GeneratedRelease();
+  await release.sync(withRandomPassword, { writesMax: 1 });
+  expect(await release.sync(withRandomPassword)).toEqual(WRITTEN);
+  expect(accepts(release, "robot", release.read("db", "password"))).toBe(true);
+  expect(await release.sync(withRandomPassword)).toEqual(UNCHANGED);
+  release.edit("db", "password", "rotated");
+  expect(await release.sync(withRandomPassword)).toEqual(WRITTEN);
+  expect(accepts(release, "robot", "rotated")).toBe(true);
+});
+
+test("a hash is not replaced while its generated password cannot be read", async () => {
+  const release = new GeneratedRelease();
+  await release.sync(withRandomPassword);
+  expect((await release.sync(withRandomPassword, { unreadable: "db" })).written).toEqual([]);
+});
+
+test.each([
+  ["is replaced", () => ({}), WRITTEN],
+  [
+    "is held beside a kept password",
+    () => ({ token: randomUUID() }),
+    { written: [], held: { login: expect.stringContaining("data.auth is a salted hash") } },
+  ],
+])("when the inputs change, the hash of a computed password %s", async (_, others, outcome) => {
+  const release = new GeneratedRelease();
+  async function sync(prefix: string) {
+    return release.sync(
+      () => ({ login: { auth: htpasswd("robot", `${prefix}-1`), ...others() } }),
+      {
+        hashInputs: [["prefix", prefix]],
+      },
+    );
+  }
+  await sync("old");
+  expect([await sync("old"), await sync("new")]).toEqual([UNCHANGED, outcome]);
+  expect(accepts(release, "robot", outcome === WRITTEN ? "new-1" : "old-1")).toBe(true);
+});

@@ -1,0 +1,164 @@
+import { createHash, randomBytes } from "node:crypto";
+import { describe, expect, test } from "vitest";
+import {
+  type Chart,
+  GeneratedRelease,
+  UNCHANGED,
+} from "../../../../support/manifests/generated-release.ts";
+
+const PASSWORD = /[0-9a-f]{12}/g;
+
+function random(): string {
+  return randomBytes(6).toString("hex");
+}
+
+/**
+ * Installs a chart for some users, one letter each, and changes them. Returns whose earlier
+ * password is at each position, with `+` for a new one, or else the held objects.
+ */
+async function change(chartOf: (users: string[]) => Chart, before: string, after: string) {
+  const [first, second] = [before, after].map((users) =>
+    chartOf(users.split("").map((letter) => `user-${letter}`)),
+  );
+  if (first === undefined || second === undefined) return undefined;
+  const release = new GeneratedRelease();
+  await release.sync(first);
+  const original: string[] = release.read("login", "passwords").match(PASSWORD) ?? [];
+  const { held } = await release.sync(second);
+  expect(await release.sync(second)).toEqual({ ...UNCHANGED, held });
+  if (Object.keys(held).length > 0) return `held: ${Object.keys(held).join(" ")}`;
+  const passwords = release.read("login", "passwords").match(PASSWORD) ?? [];
+  return passwords.map((each) => before[original.indexOf(each)] ?? "+").join("");
+}
+
+describe.each<[string, (items: string[]) => string]>([
+  ["commas", (items) => items.join(",")],
+  ["lines", (items) => `${items.join("\n")}\n`],
+  ["JSON", (items) => JSON.stringify(items)],
+  ["a line of a file", (items) => `level=info\npasswords=${items.join(";")}\n`],
+])("a list with %s, and its names beside it", (_, format) => {
+  function chartOf(users: string[]): Chart {
+    return () => ({ login: { users: users.join(","), passwords: format(users.map(random)) } });
+  }
+  test.each([
+    ["a", "ab", "a+"],
+    ["ab", "cab", "+ab"],
+    ["ab", "a", "a"],
+    ["abc", "ac", "ac"],
+    ["ab", "ac", "ab"],
+    ["ab", "ba", "held: login"],
+    ["a", "bc", "held: login"],
+  ])("from %s to %s gives %s", async (before, after, result) => {
+    expect(await change(chartOf, before, after)).toBe(result);
+  });
+});
+
+function namesApart(users: string[]): Chart {
+  return () => ({ login: { passwords: users.map(random).join() }, names: { all: users.join() } });
+}
+
+test.each([
+  ["a", "ab", "a+"],
+  ["abc", "ab", "ab"],
+  ["abc", "ac", "held: login names"],
+  ["ab", "ba", "held: login names"],
+  ["a", "ba", "held: login names"],
+])("with the names in another object, from %s to %s gives %s", async (before, after, result) => {
+  expect(await change(namesApart, before, after)).toBe(result);
+});
+
+function withoutNames(users: string[]): Chart {
+  return () => ({ login: { passwords: users.map(random).join() } });
+}
+
+test.each([
+  ["ab", "abc", "ab+"],
+  ["abc", "ab", "held: login"],
+])("without names, from %s to %s gives %s", async (before, after, result) => {
+  expect(await change(withoutNames, before, after)).toBe(result);
+});
+
+describe.each<[string, (users: string[]) => string]>([
+  ["one line", (users) => users.map((user) => `${user}:${random()}`).join(",")],
+  ["lines", (users) => users.map((user) => `${user}=${random()}`).join("\n")],
+  ["a file", (users) => `# Users\n${users.map((user) => `${user}.pw=${random()}\n`).join("")}`],
+])("named items in %s", (_, format) => {
+  test.each([
+    ["a", "ba", "+a"],
+    ["ab", "b", "b"],
+    ["abc", "ca", "ca"],
+    ["ab", "ac", "held: login"],
+  ])("from %s to %s gives %s", async (before, after, result) => {
+    expect(
+      await change((users) => () => ({ login: { passwords: format(users) } }), before, after),
+    ).toBe(result);
+  });
+});
+
+test.each(["two,words", "a b c", "0123456789ab,!"])("the password %j stays", async (password) => {
+  const release = new GeneratedRelease();
+  await release.sync(() => ({ login: { password: random() } }));
+  release.edit("login", "password", password);
+  expect(await release.sync(() => ({ login: { password: random() } }))).toEqual(UNCHANGED);
+});
+
+function copiesOf(password: string) {
+  const checksum = createHash("sha256").update(password).digest("hex");
+  return { plain: password, encoded: btoa(password), checksum };
+}
+
+test("new fields get a kept item, as it is, in base64 and as a checksum", async () => {
+  const release = new GeneratedRelease();
+  await release.sync(() => ({ login: { passwords: random() } }));
+  const copies = copiesOf(release.read("login", "passwords"));
+  await release.sync(() => {
+    const first = random();
+    return { first: copiesOf(first), login: { passwords: `${first},${random()}` } };
+  });
+  expect(Object.keys(copies).map((key) => release.read("first", key))).toEqual(
+    Object.values(copies),
+  );
+});
+
+function withUrl() {
+  const password = `p${random()}`;
+  return { db: { password }, app: { url: `pg://app:${password}@database/shop` } };
+}
+
+test("a password that a user rotates reaches its copies, unless it may need escaping", async () => {
+  const release = new GeneratedRelease();
+  await release.sync(withUrl);
+  release.edit("db", "password", "rotated");
+  expect(await release.sync(withUrl)).toEqual({ written: ["app"], held: {} });
+  expect(release.read("app", "url")).toBe("pg://app:rotated@database/shop");
+  release.edit("db", "password", "p@ss");
+  expect(Object.keys((await release.sync(withUrl)).held)).toEqual(["app"]);
+  release.edit("app", "url", "pg://app:p%40ss@database/shop");
+  expect(await release.sync(withUrl)).toEqual(UNCHANGED);
+});
+
+function withFirst(users: string[]): Chart {
+  return () => {
+    const passwords = users.map(() => `a${random().slice(1)}`);
+    return {
+      login: { users: users.join(), passwords: passwords.join(), first: passwords[0] ?? "" },
+    };
+  };
+}
+
+test("a copy of the first item is held when another item becomes the first", async () => {
+  expect([await change(withFirst, "ab", "abc"), await change(withFirst, "ab", "b")]).toEqual([
+    "ab+",
+    "held: login",
+  ]);
+});
+
+test("an edited copy does not replace the password, which is held", async () => {
+  const release = new GeneratedRelease();
+  await release.sync(withUrl);
+  release.edit("app", "url", "pg://app:another@database/shop");
+  expect(await release.sync(withUrl)).toEqual({
+    written: [],
+    held: { db: expect.stringContaining("data.password shares a generated value") },
+  });
+});
