@@ -111,15 +111,12 @@ export class LookupReader {
     });
   }
 
-  /** False for the Secrets of this agent, and for the stored inputs and keys of any agent. */
+  /** False for the Secrets and state of this agent, and for the stored inputs and keys of any agent. */
   #mayReturn(object: JsonObject): boolean {
-    if (!isSecret(object)) return true;
     const id = idOf(object);
-    return (
-      !isInputsSecret(object) &&
-      id.name !== "lockstep-digest-keys" &&
-      this.#cluster.policy.denyLookup(id, true) === undefined
-    );
+    const isOfAnyAgent =
+      isSecret(object) && (isInputsSecret(object) || id.name === "lockstep-digest-keys");
+    return !isOfAnyAgent && this.#cluster.policy.denyLookup(id, id.namespace !== "") === undefined;
   }
 }
 
