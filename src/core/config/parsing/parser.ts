@@ -14,7 +14,7 @@ import { inferForge, isApiOfSource } from "../values/forge-address.ts";
 import { adoptBranchOf, expandBranchPattern } from "../values/git.ts";
 import { findConflicts } from "./conflicts.ts";
 import { describeIssue } from "./issues.ts";
-import { compareLocations, locateYaml } from "./locations.ts";
+import { compareLocations, type LocatedYaml, locateYaml } from "./locations.ts";
 
 /** A valid configuration and its warnings. */
 interface ParsedConfig {
@@ -45,8 +45,20 @@ export function parseConfig(
   if (!input.success || problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
-    value: { config: normalise(input.data), warnings: [] },
+    value: { config: normalise(input.data), warnings: warnOfProtectedKey(input.data, yaml.value) },
   };
+}
+
+/** Warns of `prune.protected`, whose name suggests the opposite of what it does. */
+function warnOfProtectedKey({ stacks }: ConfigFile, yaml: LocatedYaml): readonly Warning[] {
+  return stacks.flatMap(({ prune }, index) =>
+    prune.protected.length === 0
+      ? []
+      : {
+          where: yaml.keyLocation(["stacks", index, "prune", "protected"]),
+          what: `prune.protected removes protection, so Lockstep may delete ${prune.protected.join(", ")}; rename it to prune.allowKinds, or remove it to protect them`,
+        },
+  );
 }
 
 function normalise(input: ConfigFile): AgentConfig {

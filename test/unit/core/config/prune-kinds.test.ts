@@ -41,3 +41,11 @@ test.each([
     "7:18 stacks[0].prune.protected cannot be combined with prune.allowKinds, of which it is an alias -> only allowKinds, with every protected kind that Lockstep may delete",
   ]);
 });
+
+test.each([
+  ["protected: [Namespace]", [expect.stringMatching(/^5:14 .*removes protection.* Namespace;/)]],
+  ["protected: []", []],
+  ["allowKinds: [Namespace]", []],
+])("only a kind in the misleading alias gets a warning: %s", (entry, warnings) => {
+  expect(summarizeConfig(configWithStackLines(`prune: { ${entry} }`))).toEqual(["ok", ...warnings]);
+});
