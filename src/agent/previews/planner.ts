@@ -275,7 +275,9 @@ export class PreviewPlanner {
         stackError !== undefined ||
         planned.plan.active.some(
           ({ error, blockers }) =>
-            error?.retry === "after-wait" || blockers.some(({ reason }) => reason === "Unreadable"),
+            error?.retry === "after-wait" ||
+            error?.code === "forbidden" ||
+            blockers.some(({ reason }) => reason === "Unreadable"),
         );
       return { review, isTransient: isTransient && review.failures.length > 0 };
     } finally {

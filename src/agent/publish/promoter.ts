@@ -233,6 +233,17 @@ function isDone(status: PromotionStatus | undefined): boolean {
   return status?.state === "promoted" || status?.state === "proposed";
 }
 
+/** Whether the promotion is held for a rollout or prune that the stack has finished since the last check. */
+export function isOutdatedHold(promotion: PromotionStatus, status: StackStatus): boolean {
+  return (
+    promotion.state === "held" &&
+    status.rollout === "complete" &&
+    (["incomplete", "pruning"] as const).some(
+      (rollout) => findObstacle({ ...status, rollout }, promotion.commit) === promotion.reason,
+    )
+  );
+}
+
 /**
  * Returns why a stack blocks the promotion. A skipped object counts as in sync, but has not tested
  * the commit.

@@ -6,13 +6,14 @@ import { assessRollout } from "../../core/plan/stacks/rollout.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeFights } from "../../core/report/entries/drift.ts";
 import { explainListForbidden } from "../../core/report/messages/errors.ts";
+import { markTenant } from "../../core/report/messages/permissions.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { type PassSummary, StatusSummarizer } from "../../core/report/status/summary.ts";
 import { withSuspension } from "../../core/report/status/suspension.ts";
 import { findUnenforcedFights } from "../../core/report/status/waits.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
-import type { Promoter } from "../publish/promoter.ts";
+import { isOutdatedHold, type Promoter } from "../publish/promoter.ts";
 import type { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
@@ -144,7 +145,8 @@ export class StatusTracker {
       writes: this.#current.writes + execution.writes,
       now: this.#lastSeenAt,
     });
-    const { objects, refusals, lints } = status;
+    const { objects, lints } = status;
+    const refusals = status.refusals.map((each) => markTenant(each, setup.config.serviceAccount));
     const promotion = isPreview ? undefined : this.#parts.promoter.status;
     const rollout = assessRollout(status);
     const isFullyObserved =
@@ -156,7 +158,7 @@ export class StatusTracker {
       ...source.inputs.secrets.maskMessages({ refusals, lints }),
       objects: source.inputs.secrets.maskEach(objects),
       ...this.#progress(rollout, isFullyObserved),
-      ...(promotion && { promotion }),
+      ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
       inSync:
         status.inSync &&
         !source.chart.isProvisional &&

@@ -3,6 +3,7 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
+import { describeMissingPermissions, markTenant } from "../../core/report/messages/permissions.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { StackSetup } from "./setup.ts";
 
@@ -34,8 +35,11 @@ export class StackErrors {
     // For an RBAC denial, name the rule that is missing.
     const message = withMissingRule(rawMessage);
     const isNew = this.#errors.get(service)?.message !== message;
-    if (isNew) this.#setup.ports.log.warn(message, { stack: this.#setup.config.name, code });
-    this.#errors.set(service, { id: "", code, message, service: SERVICES[service] });
+    const { name: stack, serviceAccount } = this.#setup.config;
+    const error = markTenant({ id: "", code, message, service: SERVICES[service] }, serviceAccount);
+    const [text = message] = describeMissingPermissions([error]);
+    if (isNew) this.#setup.ports.log.warn(text, { stack, code });
+    this.#errors.set(service, error);
     return isNew;
   }
 

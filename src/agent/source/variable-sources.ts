@@ -7,7 +7,7 @@ import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts"
 import type { ClusterPort, ResourceWatch } from "../../ports/cluster-port.ts";
 import { namedSelection } from "../runtime/selections.ts";
 
-type Settings = Pick<StackConfig, "namespace" | "substitute">;
+type Settings = Pick<StackConfig, "namespace" | "substitute" | "serviceAccount">;
 
 /** The variables that are known without a cluster. */
 export function configuredVariables({ substitute }: Settings): Variables | undefined {
@@ -77,7 +77,8 @@ export class VariableSources {
         }
       } else if (observation.kind === "unreadable") {
         const what = `this source of variables cannot be read: ${observation.reason}`;
-        problems.push({ where, what, expected: "permission to get, list and watch it" });
+        const expected = `permission to get, list and watch it; run ${this.#config.serviceAccount === undefined ? "lockstep install and apply its output" : "lockstep check and grant what it lists"}`;
+        problems.push({ where, what, expected });
       } else if (!source.isOptional) {
         const expected = "the object in the cluster, or optional: true in substitute.from";
         problems.push({ where, what: "this source of variables does not exist", expected });

@@ -13,6 +13,7 @@ import { showDocument } from "../output/document.ts";
 import { showValidationErrors } from "../output/errors.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
 import { renderPlan } from "../status/plan.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
 
 export async function showPlan(
   command: CommandOf<"plan">,
@@ -25,19 +26,24 @@ export async function showPlan(
   const stacks = await withStacks({ ...loaded, preview }, context, async ({ stack }) =>
     previewStack(stack, { isRefRequested: command.ref !== undefined, hasDiffs: true }),
   );
+  const ref = command.ref && shellQuote(command.ref);
   showDocument(command, { stacks }, context, (document, view) =>
     command.isMarkdown === true
-      ? renderMarkdown(document)
-      : renderPlan(document, view, command.showsContent),
+      ? renderMarkdown(document, ref)
+      : renderPlan(document, { ...view, ref }, command.showsContent),
   );
   return chooseExitCode({ stacks });
 }
 
-function renderMarkdown({ stacks }: StatusDocument): string {
+function renderMarkdown({ stacks }: StatusDocument, ref: string | undefined): string {
   const lengthMax = MARKDOWN_LENGTH_MAX / stacks.length;
   return stacks
     .map((each) =>
-      renderReview(`Lockstep plan for ${markdownCode(each.name)}`, reviewPlan(each), lengthMax),
+      renderReview(
+        `Lockstep plan for ${markdownCode(each.name)}`,
+        { ...reviewPlan(each), ref },
+        lengthMax,
+      ),
     )
     .join("\n");
 }

@@ -5,6 +5,7 @@ import { groupByTier, nameObjects, type ObjectNamer } from "../../core/report/me
 import { explainStandby } from "../../core/report/messages/stack-state.ts";
 import { describeBlocker, describeNotes } from "../status/descriptions.ts";
 import {
+  findDeniedObjects,
   findingLine,
   listErrorsAndCycles,
   summarizeStack,
@@ -67,10 +68,13 @@ function frameOf(stack: StackStatus, view: FrameView): readonly Line[] {
     holder === undefined ? [] : [findingLine("watching", explainStandby(holder), "wait")];
   const head = [summarizeStack(stack), ...standbyLines, ...listErrorsAndCycles(stack)];
   if (isStackOff(stack) || stack.notEnforcing !== undefined) return head;
+  const deniedIds = findDeniedObjects(stack);
   const tiers = groupByTier(stack.objects).map(([tier, members]) => ({
     row: tierRow(tier, members),
     isSettled: members.every(isSettled),
-    details: members.flatMap((object) => detailsOf(object, name, view.nowMs)),
+    details: members
+      .filter(({ id }) => !deniedIds.has(id))
+      .flatMap((object) => detailsOf(object, name, view.nowMs)),
   }));
   const tierLines = linesOf(tiers);
   if (head.length + tierLines.length <= view.rows) return [...head, ...tierLines];

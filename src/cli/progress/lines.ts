@@ -25,7 +25,12 @@ import {
   groupOrphans,
   type TextOptions,
 } from "../status/descriptions.ts";
-import { listErrorsAndCycles, summarizeStack, withoutRepeatedErrors } from "../status/summary.ts";
+import {
+  findDeniedObjects,
+  listErrorsAndCycles,
+  summarizeStack,
+  withoutRepeatedErrors,
+} from "../status/summary.ts";
 import { paintLine } from "../terminal/line.ts";
 import { PLAIN } from "../terminal/palette.ts";
 
@@ -54,7 +59,7 @@ export function progressLines(
     ...errorLines(transition),
     // Drift is printed before the changes that it causes.
     ...describeNewDrift(previous, next, times).map((text) => `drift: ${text}`),
-    ...tierLines(transition),
+    ...tierLines(transition, findDeniedObjects(next)),
     ...orphanLines(transition),
   ]
     .map((text) => paintLine([`${next.name}: ${text}`], PLAIN))
@@ -134,7 +139,10 @@ function plainText(line: Parameters<typeof paintLine>[0]): string {
   return paintLine(line, PLAIN).trimStart();
 }
 
-function tierLines(transition: StatusTransition): readonly string[] {
+function tierLines(
+  transition: StatusTransition,
+  deniedIds: ReadonlySet<string>,
+): readonly string[] {
   const { previous, next } = transition;
   // The new statuses (`changed`) and the old ones (`replaced`) of the objects that changed.
   const { changed, replaced } = findChangedObjects(previous, next);
@@ -153,7 +161,9 @@ function tierLines(transition: StatusTransition): readonly string[] {
     return [
       ...(isNoLongerHeld ? [`tier ${tier} is no longer held`] : []),
       ...mergeSimilar(
-        members.flatMap((object) => objectChanges(object, before.get(object.id), transition)),
+        members
+          .filter(({ id }) => !deniedIds.has(id))
+          .flatMap((object) => objectChanges(object, before.get(object.id), transition)),
         next,
       ),
       ...(isReady ? [`tier ${tier} is ready`] : []),

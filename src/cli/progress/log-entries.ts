@@ -5,9 +5,14 @@ import { explainCause, explainHeld } from "../../core/report/messages/blockers.t
 import { explainEdit } from "../../core/report/messages/drift.ts";
 import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
 import { explainDataLoss } from "../../core/report/messages/outcomes.ts";
+import {
+  describeMissingPermissions,
+  isMissingPermission,
+} from "../../core/report/messages/permissions.ts";
 import { findNewActions } from "../../core/report/status/required-actions.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import { findNew } from "../status/descriptions.ts";
+import { findDeniedObjects } from "../status/summary.ts";
 import { findNewDrift, type ProgressTimes } from "./lines.ts";
 
 interface StatusChange {
@@ -40,8 +45,10 @@ export function logPass(
       manager,
     });
   }
+  const deniedIds = findDeniedObjects(next);
   // `why` is the action, such as `prune`. `answer` removes the annotation that requested a revert.
   for (const { id, why, kind } of steps) {
+    if (kind === "refused" && deniedIds.has(id)) continue;
     log[kind === "refused" ? "warn" : "info"](`${why} ${OUTCOMES[kind]}`, {
       ...logFields,
       object: id,
@@ -52,7 +59,7 @@ export function logPass(
   if (next === previous) return;
   logRejection(log, pass);
   logFindings(log, pass);
-  logObjects(log, pass);
+  logObjects(log, pass, deniedIds);
   const wasInSync = previous?.inSync === true && previous.revision === next.revision;
   if (next.inSync && !wasInSync) log.info("the stack is in sync", logFields);
 }
@@ -73,10 +80,17 @@ export function logRejection(log: LogPort, { previous, next }: StatusChange): vo
 
 function logFindings(log: LogPort, { previous, next }: StatusChange): void {
   const stack = next.name;
-  for (const error of findNew(next.refusals, previous?.refusals, describeApiError)) {
-    // `refusals` lists API and Git errors. The reconciler has already logged those without an
-    // object id.
-    if (error.id !== "") {
+  // `refusals` lists API and Git errors. The reconciler has already logged those without an object
+  // id.
+  const [errors = [], loggedErrors = []] = [next, previous].map((status) =>
+    status?.refusals.filter(({ id }) => id !== ""),
+  );
+  const denials = describeMissingPermissions(errors);
+  for (const text of findNew(denials, describeMissingPermissions(loggedErrors), String)) {
+    log.error(text, { stack, code: "forbidden" });
+  }
+  for (const error of findNew(errors, loggedErrors, describeApiError)) {
+    if (!isMissingPermission(error.message)) {
       log.error(describeApiError(error), { stack, object: error.id, code: error.code });
     }
   }
@@ -94,11 +108,15 @@ function logFindings(log: LogPort, { previous, next }: StatusChange): void {
   }
 }
 
-function logObjects(log: LogPort, { previous, next }: StatusChange): void {
+function logObjects(
+  log: LogPort,
+  { previous, next }: StatusChange,
+  deniedIds: ReadonlySet<string>,
+): void {
   // The new statuses (`changed`) and the old ones (`replaced`) of the objects that changed.
   const { changed, replaced } = findChangedObjects(previous, next);
   for (const { id, phase, action, cause, blockers } of findNew(changed, replaced, objectStateKey)) {
-    if (previous === undefined && phase === "Ready") continue;
+    if ((previous === undefined && phase === "Ready") || deniedIds.has(id)) continue;
     const reasons = [
       ...(cause === undefined ? [] : [explainCause(cause)]),
       ...blockers.map((each) => explainHeld(each, String)),

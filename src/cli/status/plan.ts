@@ -43,11 +43,11 @@ type Verb = (typeof VERBS)[number];
  */
 export function renderPlan(
   { stacks }: StatusDocument,
-  { nowMs, palette }: View,
+  { nowMs, palette, ref }: View & { readonly ref?: string | undefined },
   showsContent = false,
 ): string {
   const sections = stacks.map((stack) =>
-    listPlan(markMissingAsNew(withoutRepeatedErrors(stack)), nowMs, showsContent),
+    listPlan(markMissingAsNew(withoutRepeatedErrors(stack)), { nowMs, showsContent, ref }),
   );
   return paintSections(sections, palette);
 }
@@ -79,7 +79,14 @@ function markMissingAsNew(stack: StackStatus): StackStatus {
   return { ...stack, objects };
 }
 
-function listPlan(stack: StackStatus, nowMs: number, showsContent: boolean): readonly Line[] {
+function listPlan(
+  stack: StackStatus,
+  {
+    nowMs,
+    showsContent,
+    ref,
+  }: Pick<PlanView, "nowMs" | "showsContent"> & { readonly ref: string | undefined },
+): readonly Line[] {
   const changed = stack.objects.filter((object) => verbOf(object) !== undefined);
   const takenOverObjects = changed.filter(isTakenOver);
   const otherObjects = changed.filter((object) => !isTakenOver(object));
@@ -89,7 +96,7 @@ function listPlan(stack: StackStatus, nowMs: number, showsContent: boolean): rea
   const { leftOut } = stack;
   const counts = [`  ${hasPlan(stack) ? countsText(stack) : "no plan"}; nothing was written`];
   const details: readonly Line[] = [
-    ...listErrorsAndCycles(stack),
+    ...listErrorsAndCycles(stack, ref),
     ...(takenOverObjects.length === 0 ? [] : [["  currently owned by other field managers"]]),
     ...takenOverObjects.flatMap((object) => listObject(object, view)),
     ...groupByTier(otherObjects).flatMap(([tier, members]) => [

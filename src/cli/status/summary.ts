@@ -1,6 +1,7 @@
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
-import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
+import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
 import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
+import { isMissingPermission } from "../../core/report/messages/permissions.ts";
 import { describeState } from "../../core/report/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
 import type { Tone } from "../terminal/palette.ts";
@@ -12,7 +13,7 @@ export function summarizeStack(stack: StackStatus): Line {
 
 /**
  * Shortens each object's cause to its error code if the stack's list of API errors (`refusals`)
- * already has the full message.
+ * already has the full message. The same goes for a blocker that quotes a missing permission.
  */
 export function withoutRepeatedErrors(stack: StackStatus): StackStatus {
   const listedErrors = new Set(stack.refusals.map(({ id, code }) => JSON.stringify([id, code])));
@@ -22,21 +23,47 @@ export function withoutRepeatedErrors(stack: StackStatus): StackStatus {
     if (cause === undefined || !listedErrors.has(JSON.stringify([id, cause.reason]))) return object;
     return { ...object, cause: { ...cause, reason: `failed (${cause.reason})`, message: "" } };
   }
-  return { ...stack, objects: stack.objects.map(shorten) };
+  return { ...stack, objects: stack.objects.map((each) => shorten(shortenDenials(each))) };
+}
+
+function shortenDenials(object: ObjectStatus): ObjectStatus {
+  if (!object.blockers.some(({ have }) => isMissingPermission(have))) return object;
+  const blockers = object.blockers.map((each) =>
+    isMissingPermission(each.have) ? { ...each, have: "permission denied" } : each,
+  );
+  return { ...object, blockers };
+}
+
+/**
+ * The objects that only a missing permission holds or stalls. The stack's error covers them, so
+ * logs and progress lines leave them out.
+ */
+export function findDeniedObjects({ objects, refusals }: StackStatus): ReadonlySet<string> {
+  const refused = refusals.filter(({ message }) => isMissingPermission(message));
+  if (refused.length === 0) return new Set();
+  const denied = objects.filter(({ blockers, cause }) =>
+    blockers.length > 0
+      ? blockers.every(({ have }) => isMissingPermission(have))
+      : isMissingPermission(cause?.message ?? ""),
+  );
+  return new Set(denied.map(({ id }) => id));
 }
 
 /** The stack's API errors, validation errors and dependency cycles, one line each. */
-export function listErrorsAndCycles(stack: StackStatus): readonly Line[] {
+export function listErrorsAndCycles(stack: StackStatus, ref?: string): readonly Line[] {
   const name = nameObjects(stack);
   return [
-    ...listErrors(stack),
+    ...listErrors(stack, ref),
     ...stack.cycles.map((each) => findingLine("cycle", cycleText(each, name), "bad")),
   ];
 }
 
-export function listErrors(stack: Pick<StackStatus, "refusals" | "problems">): readonly Line[] {
+export function listErrors(
+  stack: Pick<StackStatus, "refusals" | "problems">,
+  ref?: string,
+): readonly Line[] {
   return [
-    ...stack.refusals.map((each) => findingLine("error", describeApiError(each), "bad")),
+    ...describeApiErrors(stack.refusals, ref).map((text) => findingLine("error", text, "bad")),
     ...stack.problems.map((each) => findingLine("invalid", describeValidationError(each), "bad")),
   ];
 }

@@ -1,7 +1,7 @@
 import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
-import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
+import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
 import { describeState, type StateSummary } from "../../core/report/messages/stack-state.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { commitElement, elementId, timeElement } from "../html/elements.ts";
@@ -146,7 +146,7 @@ const ERRORS_MAX = 50;
 function renderErrors(context: StackContext): PageNode | undefined {
   const { name, refusals, problems, cycles } = context.stack.status;
   const errors: readonly (readonly [string, Content])[] = [
-    ...refusals.map((each) => ["Error", describeApiError(each)] as const),
+    ...describeApiErrors(refusals).map((text) => ["Error", text] as const),
     ...problems.map((each) => ["Invalid", describeValidationError(each)] as const),
     ...cycles.map((ids) => ["Cycle", cycleText(ids, context)] as const),
   ];

@@ -2,11 +2,24 @@
 const RBAC_DENIAL =
   /cannot (\w+) resource "([^"]+)" in API group "([^"]*)" (?:in the namespace "([^"]+)"|at the cluster scope)/;
 
+/** The API server's error for a role or binding that grants more than its writer has. */
+const ESCALATION =
+  /(\w+)\.rbac\.authorization\.k8s\.io "[^"]*" is forbidden: user "([^"]+)" \(groups=.*?\) is attempting to grant RBAC permissions/;
+
 /** Verbs that Lockstep needs together. Suggesting the whole set lets the user fix the role once. */
 const VERB_SETS = [
   ["get", "list", "watch"],
   ["create", "patch"],
 ];
+
+/** A request that RBAC denied. */
+export interface Denial {
+  readonly user: string;
+  /** What the user may not do: `list secrets in namespace shop`. */
+  readonly action: string;
+  /** The rule that allows it, and the role to add it to. Absent if no single rule does. */
+  readonly rule?: string | undefined;
+}
 
 /** Whether a read failed because RBAC or the stack's access policy forbids it. A retry cannot fix that. */
 export function isDenial(failure: {
@@ -16,13 +29,34 @@ export function isDenial(failure: {
   return failure.isPolicyDenial === true || RBAC_DENIAL.test(failure.reason);
 }
 
+/** The RBAC denial that a message quotes, if any. */
+export function parseDenial(message: string): Denial | undefined {
+  const [, roles, writer] = ESCALATION.exec(message) ?? [];
+  if (writer !== undefined) {
+    return { user: writer, action: `write ${roles} that grant more than it has` };
+  }
+  const [, verb, resource, group, namespace] = RBAC_DENIAL.exec(message) ?? [];
+  const user = /User "([^"]+)" cannot /.exec(message)?.[1];
+  if (verb === undefined || user === undefined) return undefined;
+  const scope = namespace === undefined ? "" : ` in namespace ${namespace}`;
+  const action = `${verb} ${resource}${group === "" ? "" : `.${group}`}${scope}`;
+  return { user, action, rule: findMissingRule(message) };
+}
+
 /** Appends the RBAC rule that would allow a denied request. Other messages are returned as they are. */
 export function withMissingRule(message: string): string {
+  const rule = findMissingRule(message);
+  return rule === undefined
+    ? message
+    : `${message}; add the rule ${rule} that is bound to this user`;
+}
+
+function findMissingRule(message: string): string | undefined {
   const [, verb, resource, group, namespace] = RBAC_DENIAL.exec(message) ?? [];
-  if (verb === undefined) return message;
+  if (verb === undefined) return undefined;
   const verbs = VERB_SETS.find((set) => set.includes(verb)) ?? [verb];
   const account = verb === "impersonate" ? /"([^"]+)" is forbidden/.exec(message)?.[1] : undefined;
   const names = account === undefined ? "" : `, resourceNames: [${account}]`;
   const role = namespace === undefined ? "a ClusterRole" : `a Role in namespace ${namespace}`;
-  return `${message}; add the rule {apiGroups: ["${group}"], resources: [${resource}]${names}, verbs: [${verbs.join(", ")}]} to ${role} that is bound to this user`;
+  return `{apiGroups: ["${group}"], resources: [${resource}]${names}, verbs: [${verbs.join(", ")}]} to ${role}`;
 }

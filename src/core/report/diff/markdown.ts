@@ -109,6 +109,7 @@ const FAILURE_TITLES: ReadonlyMap<string, string> = new Map([
   ["validation", "Invalid file"],
   ["immutable", "Immutable field"],
   ["prune-limit", "Prune limit"],
+  ["missing-permission", "Missing permission"],
   ["Deadlock", "Deadlock"],
 ]);
 

@@ -8,6 +8,7 @@ import {
 } from "../documents/status-document.ts";
 import { explainHeld } from "../messages/blockers.ts";
 import { nameObjects, type ObjectNamer } from "../messages/objects.ts";
+import { describeMissingPermissions, isMissingPermission } from "../messages/permissions.ts";
 
 /** Something that would stop a sync, or a part of it. */
 export interface Failure {
@@ -15,6 +16,8 @@ export interface Failure {
   readonly where: string;
   readonly code: string;
   readonly message: string;
+  /** Set if RBAC denied the stack's `serviceAccount`. */
+  readonly tenant?: true;
 }
 
 /** A plan, arranged for a reviewer. */
@@ -28,6 +31,8 @@ export interface Review {
   readonly notes: readonly string[];
   /** Text to show instead of the counts, if those are unknown. */
   readonly summary?: string;
+  /** The unmerged ref that was planned, quoted for a shell. */
+  readonly ref?: string | undefined;
 }
 
 export function reviewPlan(status: StackStatus): Review {
@@ -52,6 +57,7 @@ function findFailures(status: StackStatus): readonly Failure[] {
   const duplicateCycleIds = new Set(
     status.cycles.flatMap((ids) => ids.filter((id) => id !== ids[0])),
   );
+  const tenant = status.refusals.find((each) => each.tenant)?.tenant;
   const unconfirmedOrphan = status.orphans.find(({ confirm }) => confirm !== undefined);
   return [
     ...status.problems.map(({ where, what, expected }) => ({
@@ -62,11 +68,16 @@ function findFailures(status: StackStatus): readonly Failure[] {
     // `refusals` are API errors.
     ...status.refusals
       .filter(({ id }) => !duplicateCycleIds.has(id))
-      .map(({ id, code, message }) => ({ where: id, code, message })),
+      .map(({ id, ...error }) => ({ ...error, where: id })),
     ...status.objects.flatMap(({ id, blockers, conditions }) => [
       ...blockers
         .filter((each) => isFailing(each, id))
-        .map((each) => ({ where: id, code: each.reason, message: explainHeld(each, name) })),
+        .map((each) => ({
+          where: id,
+          code: each.reason,
+          message: explainHeld(each, name),
+          ...(tenant && { tenant }),
+        })),
       ...conditions
         .filter(({ type }) => type === "Deadlock")
         .map(({ type, message }) => ({ where: id, code: type, message })),
@@ -87,11 +98,19 @@ function isFailing({ reason, to }: BlockerStatus, id: string): boolean {
   return failsPreview === "always" || (failsPreview === "own-object" && to === id);
 }
 
-/** The failures without duplicates. All members of a deadlock have the same error. */
-export function distinctFailures({ failures }: Review): readonly Failure[] {
-  return uniqueBy(failures, ({ where, code, message }) =>
-    code === "Deadlock" ? message : where + message,
-  );
+/**
+ * The failures without duplicates. All members of a deadlock have the same error, and missing
+ * permissions share one.
+ */
+export function distinctFailures({ failures, ref }: Review): readonly Failure[] {
+  const denials = describeMissingPermissions(failures, ref);
+  return [
+    ...denials.map((message) => ({ where: "", code: "missing-permission", message })),
+    ...uniqueBy(
+      failures.filter(({ message }) => !isMissingPermission(message)),
+      ({ where, code, message }) => (code === "Deadlock" ? message : where + message),
+    ),
+  ];
 }
 
 export function changeVerb({ action, diff, takesOver }: ObjectStatus): string {

@@ -310,6 +310,8 @@ const apiError = z.object({
    * repository of a published chart.
    */
   service: z.enum(["cluster", "repository", "reports", "forge", "chart"]).exactOptional(),
+  /** Set if RBAC denied the stack's `serviceAccount`, to which `lockstep install` grants nothing. */
+  tenant: z.literal(true).exactOptional(),
 });
 export type ErrorStatus = Published<typeof apiError>;
 

@@ -3,6 +3,11 @@ import type { ClusterErrorCode, SourceErrorCode } from "../../model/base/errors.
 import type { Problem } from "../../model/base/problem.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
 import type { ErrorStatus, LeftOutStatus } from "../documents/status-document.ts";
+import {
+  describeMissingPermissions,
+  isDeniedToServiceAccount,
+  isMissingPermission,
+} from "./permissions.ts";
 
 /**
  * Formats a validation error in a line that editors can link: `shop/web.yaml:12:5: what; expected
@@ -52,8 +57,19 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   "no-work-folder": "set agent.workDir to a writable directory",
 };
 
+/**
+ * Formats a stack's API and Git errors, one line each. Missing permissions share a line.
+ * @param ref The unmerged ref that was planned, quoted for a shell.
+ */
+export function describeApiErrors(errors: readonly ErrorStatus[], ref?: string): readonly string[] {
+  const otherErrors = errors.filter(({ message }) => !isMissingPermission(message));
+  return [...describeMissingPermissions(errors, ref), ...otherErrors.map(describeApiError)];
+}
+
 /** Formats an API or Git error with its code and the next step. */
-export function describeApiError({ id, code, message }: ErrorStatus): string {
+export function describeApiError(error: ErrorStatus): string {
+  const { id, code, message } = error;
+  if (isDeniedToServiceAccount(message)) return describeMissingPermissions([error]).join("");
   const what = message.replace(/[.\s]+$/, "");
   const textWithId = id === "" || mentions(what, id) ? what : `${id}: ${what}`;
   const advice = hasAdvice(code) ? ADVICE[code] : "";

@@ -16,6 +16,7 @@ import {
   type StackStatus,
 } from "../documents/status-document.ts";
 import { markdownCode } from "../messages/markdown.ts";
+import { isMissingPermission } from "../messages/permissions.ts";
 import { indexStatuses } from "../status/object-statuses.ts";
 import type { Comparison } from "./comparison.ts";
 import { stableBody } from "./comparison.ts";
@@ -67,7 +68,7 @@ export function reviewPullRequest(input: PreviewInput): Review {
     ...each,
     // Hide what a blocker quotes from a private target: its version or status.
     blockers: each.blockers.map((blocker) =>
-      isPrivate(blocker.to) && blocker.reason !== "NotServed"
+      isPrivate(blocker.to) && blocker.reason !== "NotServed" && !isMissingPermission(blocker.have)
         ? withoutObservation(blocker)
         : blocker,
     ),
@@ -106,6 +107,7 @@ export function reviewPullRequest(input: PreviewInput): Review {
           (comparison.hasPlaceholders(id) ? { id, action: "prune", reason: "" } : []),
       ),
     failures,
+    ref: planned.revision,
     notes: [...review.notes, ...notes],
   };
 }
@@ -132,18 +134,22 @@ function filterFailures(
   );
   const failures: Failure[] = [];
   const unverified: string[] = [];
-  for (const { where, code, message } of review.failures) {
+  for (const failure of review.failures) {
+    const { where, code, message } = failure;
     const isChanged = comparison.changed.has(where);
     if (!isChanged && existingFailures.has(`${where} ${code}`)) continue;
     if (["invalid", "immutable"].includes(code) && comparison.hasPlaceholders(where)) {
       if (isChanged) unverified.push(`${markdownCode(review.name(where))} (${code})`);
       continue;
     }
+    // Of a missing permission, only the user, verb, resource and namespace are shown.
     const isPublic =
-      PUBLIC_CODES.has(code) || reasonInfo(code).isPublic === true || !isPrivate(where);
+      isMissingPermission(message) ||
+      PUBLIC_CODES.has(code) ||
+      reasonInfo(code).isPublic === true ||
+      !isPrivate(where);
     failures.push({
-      where,
-      code,
+      ...failure,
       message: isPublic ? placeholders.mask(message) : `${code}: ${WITHHELD_NOTICE}`,
     });
   }

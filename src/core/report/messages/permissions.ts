@@ -1,0 +1,80 @@
+import { type Denial, parseDenial } from "../../model/base/denial.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import type { ErrorStatus } from "../documents/status-document.ts";
+
+type Failed = Pick<ErrorStatus, "message" | "tenant">;
+
+const SERVICE_ACCOUNT_PREFIX = "system:serviceaccount:";
+
+/** The most denied actions that a line names. */
+const ACTIONS_MAX = 3;
+
+/** Whether a message quotes an RBAC denial, which `describeMissingPermissions` covers. */
+export function isMissingPermission(message: string): boolean {
+  return parseDenial(message) !== undefined;
+}
+
+/** Whether RBAC denied a service account, as opposed to a person who runs a command. */
+export function isDeniedToServiceAccount(message: string): boolean {
+  return parseDenial(message)?.user.startsWith(SERVICE_ACCOUNT_PREFIX) === true;
+}
+
+/** Sets `tenant` on an error that RBAC returned to the stack's own service account. */
+export function markTenant(
+  error: ErrorStatus,
+  account: { readonly namespace: string; readonly name: string } | undefined,
+): ErrorStatus {
+  if (account === undefined) return error;
+  const user = `${SERVICE_ACCOUNT_PREFIX}${account.namespace}:${account.name}`;
+  return parseDenial(error.message)?.user === user ? { ...error, tenant: true } : error;
+}
+
+/**
+ * One line for each user that lacks permissions, however many objects that holds. It names the
+ * command to run. Errors that are not RBAC denials are left out.
+ *
+ * @param ref The unmerged ref that needs the permissions, quoted for a shell.
+ */
+export function describeMissingPermissions(
+  errors: readonly Failed[],
+  ref?: string,
+): readonly string[] {
+  const denials = errors.flatMap(({ message, tenant }) => {
+    const denial = parseDenial(message);
+    return denial === undefined ? [] : [{ ...denial, isTenant: tenant === true }];
+  });
+  return [...groupBy(denials, ({ user }) => user)].map(([user, ofUser]) => {
+    const actions = [...new Set(ofUser.map(({ action }) => action))].toSorted();
+    const omittedCount = actions.length - ACTIONS_MAX;
+    const listed = `${actions.slice(0, ACTIONS_MAX).join(", ")}${omittedCount > 0 ? `, and ${omittedCount} more` : ""}`;
+    return `${user} may not ${listed} (forbidden); ${adviceFor(user, ofUser, ref === undefined ? [] : [ref])}`;
+  });
+}
+
+/** @param refs Quoted for a shell. */
+export function installCommand(refs: readonly string[]): string {
+  return withRefs("lockstep install", refs);
+}
+
+/** `install` grants rights only to the agent's account. For any other user, `check` lists the rules. */
+function adviceFor(
+  user: string,
+  denials: readonly (Denial & { readonly isTenant: boolean })[],
+  refs: readonly string[],
+): string {
+  const [rule, ...otherRules] = new Set(denials.map((each) => each.rule));
+  const alternative =
+    rule === undefined || otherRules.length > 0
+      ? ""
+      : `, or add the rule ${rule} that is bound to this user`;
+  const isServiceAccount = user.startsWith(SERVICE_ACCOUNT_PREFIX);
+  if (isServiceAccount && !denials.some(({ isTenant }) => isTenant)) {
+    return `run ${installCommand(refs)} and apply its output${alternative}`;
+  }
+  const check = isServiceAccount ? "lockstep check" : "lockstep check --self";
+  return `run ${withRefs(check, refs)} and grant what it lists${alternative}`;
+}
+
+function withRefs(command: string, refs: readonly string[]): string {
+  return [command, ...refs].join(" --ref ");
+}

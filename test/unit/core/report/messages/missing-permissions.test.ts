@@ -1,0 +1,77 @@
+import { expect, test } from "vitest";
+import { progressLines } from "../../../../../src/cli/progress/lines.ts";
+import { logPass } from "../../../../../src/cli/progress/log-entries.ts";
+import { describeApiErrors } from "../../../../../src/core/report/messages/errors.ts";
+import { markTenant } from "../../../../../src/core/report/messages/permissions.ts";
+import { NOW_MS, objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
+
+const AGENT = "system:serviceaccount:lockstep-system:lockstep";
+const RULE =
+  'or add the rule {apiGroups: [""], resources: [services], verbs: [create, patch]} to a Role in namespace shop that is bound to this user';
+
+function denied(name: string, { user = AGENT, resource = "services" } = {}) {
+  const message = `${resource} "${name}" is forbidden: User "${user}" cannot patch resource "${resource}" in API group "" in the namespace "shop"`;
+  return { id: `Service/shop/${name}`, code: "forbidden", message };
+}
+
+test("objects that lack the same right share a line, and other errors keep theirs", () => {
+  const other = { id: "Pod/shop/p", code: "forbidden", message: "no such account" };
+  expect(describeApiErrors([denied("a"), other, denied("b")])).toEqual([
+    `${AGENT} may not patch services in namespace shop (forbidden); run lockstep install and apply its output, ${RULE}`,
+    expect.stringContaining("Pod/shop/p: no such account"),
+  ]);
+});
+
+test("many missing rights are counted, and the command has the planned ref", () => {
+  const errors = ["a", "b", "c", "d", "e"].map((resource) => denied("x", { resource }));
+  expect(describeApiErrors(errors, "topic")).toEqual([
+    expect.stringMatching(
+      /patch c in namespace shop, and 2 more \(forbidden\); run lockstep install --ref topic and apply its output$/,
+    ),
+  ]);
+});
+
+test("a role that grants more than the agent has is a missing right", () => {
+  const message = `roles.rbac.authorization.k8s.io "web" is forbidden: user "${AGENT}" (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently held:\n{APIGroups:[""]}`;
+  expect(describeApiErrors([{ ...denied("a"), message }])).toEqual([
+    `${AGENT} may not write roles that grant more than it has (forbidden); run lockstep install and apply its output`,
+  ]);
+});
+
+test("install is suggested only for the agent, not for a tenant or a person", () => {
+  const errors = [AGENT, "system:serviceaccount:shop:deployer", "oidc:dev"].map((user) =>
+    markTenant(denied("a", { user }), { namespace: "shop", name: "deployer" }),
+  );
+  expect(describeApiErrors(errors).map((line) => /run (.*?) and/.exec(line)?.[1])).toEqual([
+    "lockstep install",
+    "lockstep check",
+    "lockstep check --self",
+  ]);
+});
+
+test("the log and the progress have one line for all held and stalled objects", () => {
+  const refusals = [denied("a"), denied("b")];
+  const [{ message }] = refusals;
+  const blocker = { to: "Service/shop/b", reason: "Unreadable", have: message, since: "" };
+  const next = stackStatus({
+    inSync: false,
+    refusals,
+    objects: [
+      objectStatus("Service/shop/a", {
+        phase: "Stalled",
+        cause: { pod: "", reason: "forbidden", message },
+      }),
+      objectStatus("Service/shop/b", { phase: "Pending", blockers: [blocker] }),
+    ],
+  });
+  const entries: string[] = [];
+  const log = Object.fromEntries(
+    ["info", "warn", "error"].map((level) => [level, (text) => entries.push(text)]),
+  );
+  const times = { nowMs: NOW_MS, startedAtMs: NOW_MS };
+  const steps = [{ id: "Service/shop/a", why: "apply", kind: "refused" }];
+  logPass(log, { previous: stackStatus(), next, steps, times });
+  for (const lines of [entries, progressLines(stackStatus(), next, times)]) {
+    expect(lines).toEqual([expect.stringContaining("run lockstep install")]);
+  }
+});
