@@ -35,7 +35,16 @@ interface SyncOptions {
  *
  * @throws {ClusterError} for an API error that affects the whole stack.
  */
-export async function syncStack(stack: Reconciler, options: SyncOptions): Promise<StackStatus> {
+export async function syncStack(stack: Reconciler, given: SyncOptions): Promise<StackStatus> {
+  const options: SyncOptions = {
+    ...given,
+    // A status from before the confirmation would ask for it again.
+    onStatus: (status, outcome) => {
+      if (outcome !== undefined || !isConfirmationPending(stack, status, given)) {
+        given.onStatus(status, outcome);
+      }
+    },
+  };
   const holderStatus = await waitForHolder(stack, options);
   if (holderStatus !== undefined) return holderStatus;
   const finalStatus = options.isOnePass ? undefined : await syncUntilSettled(stack, options);
@@ -44,6 +53,15 @@ export async function syncStack(stack: Reconciler, options: SyncOptions): Promis
     await stack.flush();
     return withLocalErrors(stack, status);
   });
+}
+
+/** Whether the status still asks for the confirmation that the user has given. */
+function isConfirmationPending(
+  { source }: Reconciler,
+  { orphans }: StackStatus,
+  { hasConfirmedPrune }: SyncOptions,
+): boolean {
+  return hasConfirmedPrune && orphans.some(({ confirm }) => confirm === source.tip);
 }
 
 /** Runs exactly one pass on the current tip. */
@@ -157,15 +175,13 @@ export async function withTimeout<Result>(
  */
 async function readHolderStatus(
   stack: Reconciler,
-  { onStatus, hasConfirmedPrune }: SyncOptions,
+  options: SyncOptions,
   isAlive: boolean,
 ): Promise<StackStatus | undefined> {
   stack.state.invalidate();
   const status = (await stack.state.readStatus()) ?? stack.status;
-  onStatus(status);
+  options.onStatus(status);
   if (stack.errors.has("source")) return withLocalErrors(stack, status);
-  const isConfirmationPending =
-    hasConfirmedPrune && status.orphans.some(({ confirm }) => confirm === stack.source.tip);
   // After `--confirm-reset`, the status is outdated until the holder has seen the confirmation.
   // `refusals` are the status's errors, and `behind-cluster` means that the tip may be older than
   // the applied commit.
@@ -177,7 +193,7 @@ async function readHolderStatus(
     !isOutdated &&
     status.tip === stack.source.tip &&
     isAtRest(status) &&
-    !isConfirmationPending;
+    !isConfirmationPending(stack, status, options);
   return isDone ? status : undefined;
 }
 
