@@ -14,6 +14,8 @@ credentials:
   env: []
 
 rbac:
+  # Grants everything in the whole cluster, as `lockstep install --rbac cluster` does, instead of the rules below.
+  clusterWide: false
   # Rules of the ClusterRole.
   cluster: []
   # Rules of the Role in each namespace. The namespaces must exist.

@@ -6,6 +6,9 @@ export interface SourceArgument {
   readonly ref: string | undefined;
   readonly path: string | undefined;
   readonly tokenEnv: string | undefined;
+  /** These two paths are relative to the working directory. */
+  readonly sshKeyFile?: string | undefined;
+  readonly knownHostsFile?: string | undefined;
 }
 
 export interface LocatedSource {

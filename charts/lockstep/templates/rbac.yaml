@@ -6,7 +6,11 @@ metadata:
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 {{- $name := printf "%s-agent:%s" .Values.name .Release.Namespace }}
-{{- range $namespace, $rules := merge (dict "" .Values.rbac.cluster) .Values.rbac.namespaces }}
+{{- $roles := merge (dict "" .Values.rbac.cluster) .Values.rbac.namespaces }}
+{{- if eq (toString .Values.rbac.clusterWide) "true" }}
+{{- $roles = dict "" (list (dict "apiGroups" (list "*") "resources" (list "*") "verbs" (list "*"))) }}
+{{- end }}
+{{- range $namespace, $rules := $roles }}
 {{- if $rules }}
 {{- $kind := ternary "ClusterRole" "Role" (empty $namespace) }}
 ---

@@ -38,6 +38,8 @@ export async function locateSource(
     path,
     branch: "",
     tokenEnv: argument.tokenEnv,
+    sshKeyFile: argument.sshKeyFile,
+    knownHostsFile: argument.knownHostsFile,
     username: undefined,
     tokenFile: undefined,
     caFile: undefined,

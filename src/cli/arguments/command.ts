@@ -99,11 +99,16 @@ type SpecificOptions =
       readonly user: string | undefined;
       /** `--self`: test the caller's own permissions. */
       readonly isSelf: boolean;
+      /** Branches, tags or commits to test besides the stacks' own. */
+      readonly refs: readonly string[];
     }
   | {
       readonly name: "install";
       readonly image: string | undefined;
       readonly format: string;
+      readonly rbac: "derived" | "cluster";
+      /** Branches, tags or commits that derived roles cover besides the stacks' own. */
+      readonly refs: readonly string[];
     }
   | (SourceOptions & {
       readonly name: "sync";

@@ -10,6 +10,7 @@ import {
   commandOf,
   hasConfigOption,
   type OptionValues,
+  refsOf,
   sourceOf,
   stackArgumentOf,
   stringOption,
@@ -158,6 +159,7 @@ function readCommand(command: Program): Parsed<Command> {
     ...findEmptyOptions(values),
     ...validateOutput(name, values),
     ...validateLogFormat(values),
+    ...validateRbac(values),
     ...validateTimeout(values),
     ...validateConfirmations(values),
     ...(name === "wait" ? validateCommit(values) : []),
@@ -169,11 +171,25 @@ function readCommand(command: Program): Parsed<Command> {
 }
 
 function findEmptyOptions(values: OptionValues): readonly Problem[] {
-  return ["config", "stack", "namespace", "context", "kubeconfig", "image", "as"].flatMap((key) =>
-    stringOption(values, key) === ""
-      ? [{ where: `--${key}`, what: "is empty", expected: "a value after it" }]
-      : [],
-  );
+  const keys = "config stack namespace context kubeconfig image as sshKey knownHosts".split(" ");
+  return [
+    ...keys.filter((key) => stringOption(values, key) === ""),
+    ...(refsOf(values).includes("") ? ["ref"] : []),
+  ].map((key) => ({ where: flagOf(key), what: "is empty", expected: "a value after it" }));
+}
+
+function flagOf(key: string): string {
+  return `--${key.replaceAll(/[A-Z]/g, "-$&").toLowerCase()}`;
+}
+
+function validateRbac(values: OptionValues): readonly Problem[] {
+  const argument = stringOption(values, "rbac") ?? "derived";
+  if (argument === "derived") return [];
+  if (argument === "cluster") {
+    return findExcludedOptions(values, ["ref"], "--rbac cluster, which covers every commit");
+  }
+  const what = `invalid value ${JSON.stringify(argument)}`;
+  return [{ where: "--rbac", what, expected: "derived or cluster" }];
 }
 
 const FORMATS: ReadonlyMap<string, readonly string[]> = new Map([
@@ -304,7 +320,8 @@ function findInitConflicts(command: Program, values: OptionValues): readonly Pro
   if (command.args.length > 0) return findExcludedOptions(values, ["from", "filename"], "a URL");
   const from = stringOption(values, "from");
   if (from === "flux" || from === "argocd") {
-    return findExcludedOptions(values, ["ref", "path", "tokenEnv", "stack"], "--from");
+    const keys = ["ref", "path", "tokenEnv", "sshKey", "knownHosts", "stack"];
+    return findExcludedOptions(values, keys, "--from");
   }
   const what = from === undefined ? "init has no source" : `unknown tool ${JSON.stringify(from)}`;
   return [
@@ -320,7 +337,7 @@ function findExcludedOptions(
   return keys
     .filter((key) => values[key] !== undefined)
     .map((key) => ({
-      where: `--${key.replaceAll(/[A-Z]/g, "-$&").toLowerCase()}`,
+      where: flagOf(key),
       what: `cannot be combined with ${conflictsWith}`,
       expected: "the command without this option",
     }));

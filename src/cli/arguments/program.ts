@@ -38,6 +38,11 @@ const REF = [
   "the branch, tag or commit of the URL (default: its default branch)",
 ] as const;
 const PATH = ["--path <folder>", "the folder in the repository at the URL"] as const;
+const EXTRA_REFS = [
+  "--ref <ref>",
+  "also cover this branch, tag or commit, such as a pull request's; may be repeated",
+  (ref: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), ref],
+] as const;
 
 /**
  * Declares the commands and options. Commander neither exits nor prints; its results go to
@@ -94,6 +99,8 @@ function addSetupCommands(program: Program): void {
     .option(...REF)
     .option(...PATH)
     .option(...TOKEN_ENV)
+    .option("--ssh-key <file>", "the private key for an SSH URL")
+    .option("--known-hosts <file>", "the trusted host keys for an SSH URL")
     .option("--from <tool>", "import the objects of flux or argocd as stacks in observe mode")
     .option("-f, --filename <file>", "read those objects from a file instead of the cluster")
     .option("--dry-run", "print the configuration instead of writing it");
@@ -101,11 +108,18 @@ function addSetupCommands(program: Program): void {
     .command("check")
     .description("test the cluster, Git, the forge token, rendering and permissions")
     .option("--as <user>", "test this user (default: the installed agent, or else you)")
-    .option("--self", "test your own permissions, even if the agent is installed");
+    .option("--self", "test your own permissions, even if the agent is installed")
+    .option(...EXTRA_REFS);
   program
     .command("install")
     .description("print the manifests and roles that run the agent in the cluster")
-    .option("--image <image>", "the agent's container image");
+    .option("--image <image>", "the agent's container image")
+    .option(
+      "--rbac <roles>",
+      "derived: what the manifests need; cluster: everything, once",
+      "derived",
+    )
+    .option(...EXTRA_REFS);
   program.command("version").description("print the version");
   program
     .command("completion")

@@ -61,6 +61,8 @@ export function commandOf(command: Program, values: OptionValues): Command {
         name,
         image: stringOption(values, "image"),
         format: String(values["output"]),
+        rbac: values["rbac"] === "cluster" ? "cluster" : "derived",
+        refs: refsOf(values),
       };
     default:
       return otherCommandOf(command, {
@@ -90,7 +92,14 @@ export function sourceOf(command: Program, values: OptionValues): SourceOptions 
   const mayBeStack = command.name() !== "init" && STACK_NAME.test(location);
   if (mayBeStack && (hasConfigOption(command) || values["stack"] !== undefined)) return {};
   const [ref, path, tokenEnv] = ["ref", "path", "tokenEnv"].map((key) => stringOption(values, key));
-  return { source: { location, ref, path, tokenEnv }, mayBeStack };
+  const sshKeyFile = stringOption(values, "sshKey");
+  const knownHostsFile = stringOption(values, "knownHosts");
+  return { source: { location, ref, path, tokenEnv, sshKeyFile, knownHostsFile }, mayBeStack };
+}
+
+/** The values of `--ref`, for the commands that take it several times. */
+export function refsOf({ ref }: OptionValues): readonly string[] {
+  return Array.isArray(ref) ? [...new Set(ref.map(String))] : [];
 }
 
 /** Builds the commands that the switch in `commandOf` does not cover. */
@@ -140,6 +149,7 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         name,
         user: stringOption(values, "as"),
         isSelf: values["self"] === true,
+        refs: refsOf(values),
       };
     case "drift":
     case "status":

@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
 import { stackNameOf, withoutUnset } from "../../core/config/init/draft.ts";
 import { parseConfig } from "../../core/config/parsing/parser.ts";
@@ -26,7 +27,14 @@ export async function buildAdHocConfig(
   };
   const parsed = parseConfig(JSON.stringify(rawConfig), "", "the stack's ");
   if (parsed.ok) return { ok: true, value: withConnection(parsed.value.config, options) };
-  const problems = parsed.problems.map((problem) => ({ ...problem, where: "arguments" }));
+  const problems = parsed.problems.map((problem) => ({
+    ...problem,
+    where: "arguments",
+    what: problem.what.replace(
+      /^the stack's (source\.(?:sshKey|knownHosts)File)/,
+      (_, key: string) => withFlagNames(key),
+    ),
+  }));
   return { ok: false, problems };
 }
 
@@ -58,6 +66,8 @@ export async function resolveAdHocStack(
 function withFlagNames(message: string): string {
   return message
     .replace(/(?:source\.tokenFile or )?source\.tokenEnv/, "--token-env")
+    .replace("source.sshKeyFile", "--ssh-key")
+    .replace("source.knownHostsFile", "--known-hosts")
     .replace("source.path of the stack", "--path")
     .replace("source.url", "the URL");
 }
@@ -89,11 +99,16 @@ async function readAdHocStack(
   folderMode: "working-tree" | "committed",
   commandContext: CommandContext,
 ): Promise<Parsed<AdHocStack>> {
-  const { location, tokenEnv } = options.source;
+  const { location, tokenEnv, sshKeyFile, knownHostsFile } = options.source;
+  const credentials = {
+    tokenEnv,
+    sshKeyFile: sshKeyFile && resolve(sshKeyFile),
+    knownHostsFile: knownHostsFile && resolve(knownHostsFile),
+  };
   const adHocStack = {
     name: options.stack ?? "stack",
     namespace: options.namespace,
-    source: withoutUnset({ url: location, tokenEnv, branch: options.source.ref }),
+    source: withoutUnset({ url: location, ...credentials, branch: options.source.ref }),
   };
   const initialConfig = await buildAdHocConfig(withoutUnset(adHocStack), options, commandContext);
   if (!initialConfig.ok) return initialConfig;
@@ -102,7 +117,7 @@ async function readAdHocStack(
   const { url, path, ref } = located;
   const settings = {
     name: options.stack ?? stackNameOf(url, path),
-    source: withoutUnset({ url, ...ref, path, tokenEnv }),
+    source: withoutUnset({ url, ...ref, path, ...credentials }),
     namespace: options.namespace ?? (target.namespace || "default"),
   };
   // Pruning is off, because two sources can get the same stack name and must not delete each

@@ -57,11 +57,16 @@ export async function checkOutAll(
   );
 }
 
-/** Renders a stack with the variables, APIs and objects of the cluster. @throws {AgentError} */
+/**
+ * Renders a stack with the variables, APIs and objects of the cluster.
+ * @param ref A branch, tag or commit to render instead of the stack's own.
+ * @throws {AgentError}
+ */
 export async function checkOutForCluster(
   stack: StackConfig,
   config: AgentConfig,
   context: CommandContext,
+  ref?: string,
 ): ReturnType<typeof checkOutAllRevisions> {
   const inspector = await context.inspect(config);
   const resources = await inspector.listResources();
@@ -70,7 +75,7 @@ export async function checkOutForCluster(
   );
   const options = optionsOf(stack, config, context, {
     variables: await new VariableSources(stack, inspector.clusterAs(stack.serviceAccount)).read(),
-    source: context.openSource(config, stack),
+    source: context.openSource(config, stack, ref === undefined ? {} : { ref }),
     capabilities: async () => inspector.cluster.readCapabilities(false),
     findScopes: async () => (kind) => scopes.get(kindKey(kind)),
   });

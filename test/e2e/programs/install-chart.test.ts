@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { helmValuesOf, installManifests } from "../../../src/core/config/install/manifests.ts";
+import { EVERY_PERMISSION, rulesByNamespace } from "../../../src/core/config/install/rbac.ts";
 import { programPath } from "../../support/real/programs.ts";
 
 const CHART = join(import.meta.dirname, "../../../charts/lockstep");
@@ -31,6 +32,8 @@ const FULL_INSTALL = {
   rules: new Map(["", "gitops", "123"].map((namespace) => [namespace, RULES])),
 };
 
+const CLUSTER_WIDE_INSTALL = { ...MINIMAL_INSTALL, rules: rulesByNamespace([EVERY_PERMISSION]) };
+
 describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
   function template(values, namespace = "gitops") {
     const args = ["template", "lockstep", CHART, "--namespace", namespace, "--values", "-"];
@@ -41,7 +44,7 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
     return { objects: parseAllDocuments(stdout).map((each) => each.toJS()), stderr };
   }
 
-  test.each([MINIMAL_INSTALL, FULL_INSTALL])(
+  test.each([MINIMAL_INSTALL, FULL_INSTALL, CLUSTER_WIDE_INSTALL])(
     "renders the same objects as lockstep install",
     (install) => {
       expect(new Set(template(helmValuesOf(install)).objects)).toEqual(

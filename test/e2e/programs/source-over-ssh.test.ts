@@ -1,17 +1,20 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { mkdtemp, readdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir, userInfo } from "node:os";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { parse } from "yaml";
+import { lockstep } from "../../support/cli/run-lockstep.ts";
 import { type GitFixture, makeFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
 import { errorOf, readFileAt } from "../../support/git/source-helpers.ts";
 import { generateSshKey, type SshServer, startSshServer } from "../../support/git/ssh-server.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 import { programPath } from "../../support/real/programs.ts";
+import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 
 /** A login script that reads the request, never responds, and exits when the client disconnects. */
 const HANG_SCRIPT = "cat >/dev/null; exit";
@@ -70,6 +73,31 @@ describe.each([
     expect(await readFileAt(fixture.openSource(url, { config: { commit } }), commit, "a")).toBe(
       "tagged",
     );
+  });
+});
+
+test("init connects with an SSH key and known hosts, and writes their paths relative to the configuration", async () => {
+  const folder = join(fixture.root, "init");
+  await mkdir(join(folder, "prod"), { recursive: true });
+  const KUBECONFIG = await writeKubeconfig(join(folder, "kubeconfig"), {
+    url: "https://127.0.0.1:1",
+    ca: "",
+    token: "unused",
+  });
+  async function init(url: string, knownHosts: string) {
+    const keys = ["--ssh-key", relative(folder, server.sshKeyFile), "--known-hosts", knownHosts];
+    return lockstep(["init", url, ...keys, "--config", "prod/a.yaml"], {
+      folder,
+      env: { KUBECONFIG },
+    });
+  }
+  expect((await init(shop.url, "../empty")).stderr).toContain("add it to --known-hosts");
+  expect((await init(shop.folder, "../empty")).stderr).toContain("--ssh-key needs an SSH URL");
+  expect(await init(shop.url, server.knownHostsFile)).toMatchObject({ code: 0 });
+  const { source } = parse(await readFile(join(folder, "prod/a.yaml"), "utf8")).stacks[0];
+  expect(source).toMatchObject({
+    sshKeyFile: relative(join(folder, "prod"), server.sshKeyFile),
+    knownHostsFile: server.knownHostsFile,
   });
 });
 

@@ -5,14 +5,18 @@ import type { AgentConfig, StackConfig } from "../../../core/config/agent-config
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { installName } from "../../../core/config/install/manifests.ts";
 import {
+  EVERY_PERMISSION,
   minimalPermissions,
   type Permission,
   rulesByNamespace,
 } from "../../../core/config/install/rbac.ts";
 import { AgentError } from "../../../core/model/base/errors.ts";
+import { groupBy } from "../../../core/model/base/group-by.ts";
+import type { Problem } from "../../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../../core/model/base/text.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { describeApiError, describeValidationError } from "../../../core/report/messages/errors.ts";
+import { installCommand } from "../../../core/report/messages/permissions.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import type { CommandContext } from "../../context/command-context.ts";
@@ -20,7 +24,14 @@ import type { LoadedConfig } from "../../context/config.ts";
 import { showDocument } from "../../output/document.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
-import { findResources, localConfig, readStackContent } from "./stack-content.ts";
+import { shellQuote } from "../../terminal/shell-quote.ts";
+import {
+  type CommitContent,
+  findResources,
+  localConfig,
+  readStackContents,
+  requireRefs,
+} from "./stack-content.ts";
 
 type CheckCommand = CommandOf<"check">;
 
@@ -58,25 +69,25 @@ export async function checkSetup(
     );
   });
   const checks = [cluster];
-  const contents: StackContent[] = [];
+  const contents: CommitContent[] = [];
   for (const stack of loaded.stacks) {
     const repositoryFindings = await checkRepository(stack, config, commandContext);
     checks.push(...repositoryFindings);
     if (cluster.result !== "ok" || repositoryFindings[0]?.result !== "ok") continue;
     const manifests = await runCheck({ check: "manifests", stack: stack.name }, async () => {
-      const content = await readStackContent(stack, config, commandContext);
-      if (content.ok) contents.push(content.value);
-      // `refused` holds the errors of objects with an invalid reference or annotation, or in a
-      // cycle.
-      const problems = content.ok
-        ? [...content.value.desired.graph.refused.values()].flat()
-        : content.problems;
-      if (content.ok && problems.length === 0) {
-        return ok(`rendered ${countText(content.value.desired.manifests.length, "object")}`);
-      }
-      return { result: "failed", message: problems.map(describeValidationError).join("\n") };
+      const result = await readStackContents(stack, command.refs, config, commandContext);
+      if (!result.ok) return failedManifests(result.problems);
+      contents.push(...result.value);
+      return reviewManifests(result.value);
     });
     checks.push(manifests);
+  }
+  if (command.refs.length > 0 && checks.every(({ result }) => result !== "failed")) {
+    const refs = await runCheck({ check: "git" }, async () => {
+      requireRefs(command.refs, contents);
+      return ok(`found ${command.refs.join(", ")}`);
+    });
+    checks.push(refs);
   }
   // The embedded cluster has no RBAC, so there are no permissions to check.
   if (contents.length > 0 && config.cluster.connect !== "embedded") {
@@ -86,6 +97,24 @@ export async function checkSetup(
     paintLines(checks.flatMap(linesOf), palette),
   );
   return Math.max(...checks.map(exitCodeOf));
+}
+
+/** Judges the refs if the stack has any, and otherwise its tip. */
+function reviewManifests(contents: readonly CommitContent[]): CheckResult {
+  const proposed = contents.filter(({ ref }) => ref !== undefined);
+  const judged = proposed.length > 0 ? proposed : contents.slice(0, 1);
+  // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
+  const problems = judged.flatMap(({ desired }) => [...desired.graph.refused.values()].flat());
+  if (problems.length > 0) return failedManifests(problems);
+  const counts = judged.map(
+    ({ desired, ref }) =>
+      `${countText(desired.manifests.length, "object")}${ref === undefined ? "" : ` at ${ref}`}`,
+  );
+  return ok(`rendered ${counts.join(", ")}`);
+}
+
+function failedManifests(problems: readonly Problem[]): CheckResult {
+  return { result: "failed", message: problems.map(describeValidationError).join("\n") };
 }
 
 async function checkRepository(
@@ -142,20 +171,26 @@ async function checkPermissions(
       const user = command.isSelf
         ? undefined
         : (command.user ?? (await findInstalledAccount(config, inspector)));
-      return reviewPermissions(
+      const result = await reviewPermissions(
         requiredPermissions.flatMap(({ agent }) => agent),
         user,
         contents,
         inspector,
       );
+      if (result.result === "ok" || command.isSelf || command.user !== undefined) return result;
+      const advice = `run ${installCommand(command.refs.map(shellQuote))} and apply its output`;
+      return { ...result, message: `${result.message}; ${advice}` };
     }),
   ];
-  for (const { stack, tenant } of requiredPermissions) {
-    const { name, serviceAccount } = stack;
+  for (const [{ name, serviceAccount }, commits] of groupBy(
+    requiredPermissions,
+    (each) => each.stack,
+  )) {
     if (serviceAccount === undefined) continue;
+    const permissions = commits.flatMap(({ tenant }) => tenant);
     findings.push(
       await runCheck({ check: "permissions", stack: name }, async () =>
-        reviewPermissions(tenant, userOf(serviceAccount), contents, inspector),
+        reviewPermissions(permissions, userOf(serviceAccount), contents, inspector),
       ),
     );
   }
@@ -198,7 +233,11 @@ async function reviewPermissions(
   );
   const denied = needed.filter((_, index) => allowed[index] !== true);
   const userLabel = user ?? "the current user";
-  if (denied.length === 0) return ok(`${userLabel} has all ${needed.length} permissions`);
+  if (denied.length === 0) {
+    const isClusterWide = await inspector.isAllowed(EVERY_PERMISSION, user);
+    const suffix = isClusterWide ? ", and cluster-wide rights for any later commit" : "";
+    return ok(`${userLabel} has all ${needed.length} permissions${suffix}`);
+  }
   const isOptional = denied.every((each) => each.isOptional === true);
   return {
     result: isOptional ? "warning" : "failed",

@@ -1,7 +1,7 @@
-import { dirname, relative, resolve } from "node:path";
+import { dirname, isAbsolute, relative, resolve } from "node:path";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { ARGO_CD_IMPORTER } from "../../../core/config/init/argocd.ts";
-import { renderDraft } from "../../../core/config/init/draft.ts";
+import { renderDraft, withoutUnset } from "../../../core/config/init/draft.ts";
 import { FLUX_IMPORTER } from "../../../core/config/init/flux.ts";
 import {
   type Importer,
@@ -73,7 +73,15 @@ async function draftSource(
   const url = isRemoteUrl(located.url)
     ? located.url
     : relative(dirname(command.config), located.url) || ".";
-  const stack = { ...settings, source: { ...objectAt(settings, "source"), url }, mode: "enforce" };
+  // Paths in a configuration file are relative to its folder.
+  const [sshKeyFile, knownHostsFile] = [
+    command.source.sshKeyFile,
+    command.source.knownHostsFile,
+  ].map((path) =>
+    path === undefined || isAbsolute(path) ? path : relative(dirname(command.config), path),
+  );
+  const source = withoutUnset({ ...objectAt(settings, "source"), url, sshKeyFile, knownHostsFile });
+  const stack = { ...settings, source, mode: "enforce" };
   return { ok: true, value: { context, stacks: [{ settings: stack, notes: [] }], unmapped: [] } };
 }
 

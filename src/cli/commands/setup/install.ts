@@ -1,6 +1,5 @@
 import { dirname, resolve } from "node:path";
 import { stringify } from "yaml";
-import { permissionsOf } from "../../../agent/operations/install/permissions.ts";
 import {
   credentialsName,
   helmValuesOf,
@@ -9,7 +8,6 @@ import {
   installName,
 } from "../../../core/config/install/manifests.ts";
 import { findPodProblems, podConfigOf } from "../../../core/config/install/pod-config.ts";
-import { rulesByNamespace } from "../../../core/config/install/rbac.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
@@ -20,7 +18,8 @@ import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
 import { shellQuote } from "../../terminal/shell-quote.ts";
-import { findResources, localConfig, readStackContent } from "./stack-content.ts";
+import { clusterWideRoles, deriveRoles } from "./roles.ts";
+import { localConfig } from "./stack-content.ts";
 
 type InstallCommand = CommandOf<"install">;
 
@@ -41,24 +40,19 @@ export async function printInstall(
   }
   const config = await localConfig(loaded.config, commandContext);
   const inspector = await commandContext.inspect(config);
-  const contentResults = await Promise.all(
-    config.stacks.map(async (stack) => readStackContent(stack, config, commandContext)),
-  );
-  const problems = contentResults.flatMap((each) => (each.ok ? [] : each.problems));
-  if (problems.length > 0) return showValidationErrors(command, problems, commandContext);
-  const contents = contentResults.flatMap((each) => (each.ok ? [each.value] : []));
-  const resources = await findResources(contents, inspector, commandContext);
-  const permissions = contents.flatMap(
-    (each) => permissionsOf(each, config.agent, resources, contents).agent,
-  );
+  const roles =
+    command.rbac === "cluster"
+      ? ({ ok: true, value: clusterWideRoles(config) } as const)
+      : await deriveRoles(command.refs, config, commandContext);
+  if (!roles.ok) return showValidationErrors(command, roles.problems, commandContext);
   const install: Installation = {
     ...podConfigOf(configFileResult.value ?? "", config),
     name: installName(config),
     namespace: config.agent.namespace,
     image: command.image ?? `lockstep:${commandContext.version}`,
-    rules: rulesByNamespace(permissions),
+    rules: roles.value.rules,
   };
-  const namespaces = await findMissingNamespaces(install, inspector.cluster);
+  const namespaces = await findMissingNamespaces(roles.value.namespaces, inspector.cluster);
   commandContext.stdout(render(command, install, namespaces));
   const { context } = await inspector.findTarget();
   const notes = [
@@ -68,11 +62,7 @@ export async function printInstall(
     ...(command.image === undefined
       ? [`The image ${install.image} is not published: build it, and name it with --image.`]
       : []),
-    ...(permissions.some(({ verb }) => verb === "escalate" || verb === "bind")
-      ? [
-          "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",
-        ]
-      : []),
+    ...roles.value.notes,
     ...(command.format === "helm-values"
       ? namespaces.map(
           (name) => `Before installing, run: kubectl create namespace ${shellQuote(name)}`,
@@ -90,15 +80,15 @@ export async function printInstall(
 }
 
 /**
- * The namespaces that the roles need and the cluster lacks. Applying a bare Namespace over an
- * existing one could remove its labels.
+ * The namespaces that the cluster lacks. Applying a bare Namespace over an existing one could remove
+ * its labels.
  */
 async function findMissingNamespaces(
-  { rules }: Installation,
+  names: readonly string[],
   cluster: ClusterPort,
 ): Promise<readonly string[]> {
   const missing: string[] = [];
-  for (const name of [...rules.keys()].filter(Boolean)) {
+  for (const name of names) {
     const observed = await cluster.read({
       apiVersion: "v1",
       id: { group: "", kind: "Namespace", namespace: "", name },

@@ -1,11 +1,17 @@
 import { findOrphans } from "../../../agent/operations/install/orphans.ts";
 import type { Resources, StackContent } from "../../../agent/operations/install/permissions.ts";
+import { liveOrThrow } from "../../../agent/runtime/errors.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import { textAt, valueAt } from "../../../core/model/object/json.ts";
 import { kindKey, type ObjectId } from "../../../core/model/object/object-id.ts";
 import type { ResourceNames } from "../../../core/model/object/resource-names.ts";
+import {
+  readStoredState,
+  stateConfigMapId,
+} from "../../../core/plan/inventory/state-config-map.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
 import type { CommandContext } from "../../context/command-context.ts";
@@ -27,14 +33,87 @@ export async function localConfig(
   };
 }
 
+/** A stack at one commit. */
+export interface CommitContent extends StackContent {
+  /** The `--ref` that named the commit. */
+  readonly ref?: string;
+}
+
+/** The errors of a repository that lacks a ref, or lacks the stack's folder there. */
+const ABSENT_CODES: ReadonlySet<string> = new Set(["no-such-branch", "lost-commit", "not-found"]);
+
+/**
+ * Renders the commits that a stack's roles must cover. That is the tip, and with `refs` also the
+ * running commit and each ref that the stack's repository has.
+ *
+ * A pull request may repair the tip or add the stack's folder, so with a ref the tip need not
+ * render, as long as the running commit is covered.
+ *
+ * @throws {AgentError}
+ */
+export async function readStackContents(
+  stack: StackConfig,
+  refs: readonly string[],
+  config: AgentConfig,
+  context: CommandContext,
+): Promise<Parsed<readonly CommitContent[]>> {
+  async function readIfPresent(ref?: string): Promise<Parsed<StackContent> | undefined> {
+    return readStackContent(stack, config, context, ref).catch((error: unknown) => {
+      if (error instanceof SourceError && ABSENT_CODES.has(error.code)) return undefined;
+      throw error;
+    });
+  }
+  const proposed: CommitContent[] = [];
+  for (const ref of refs) {
+    const content = await readIfPresent(ref);
+    if (content?.ok === false) return content;
+    if (content !== undefined) proposed.push({ ...content.value, ref });
+  }
+  if (refs.length > 0) {
+    const running = await readRunningCommit(stack, config, context);
+    const current = [
+      await readIfPresent(),
+      running === "" ? undefined : await readIfPresent(running),
+    ].flatMap((each) => (each?.ok === true ? [each.value] : []));
+    if (current.length > 0 || (running === "" && proposed.length > 0)) {
+      return { ok: true, value: [...current, ...proposed] };
+    }
+  }
+  const tip = await readStackContent(stack, config, context);
+  return tip.ok ? { ok: true, value: [tip.value, ...proposed] } : tip;
+}
+
+/** Rejects a ref that no stack has, which is probably misspelled. @throws {SourceError} */
+export function requireRefs(refs: readonly string[], contents: readonly CommitContent[]): void {
+  const unknown = refs.find((ref) => !contents.some((each) => each.ref === ref));
+  if (unknown === undefined) return;
+  throw new SourceError(
+    "no-such-branch",
+    `no stack has manifests at the branch, tag or full commit SHA "${unknown}"`,
+  );
+}
+
+/** The stack's last good commit; empty before its first sync. */
+async function readRunningCommit(
+  { name }: StackConfig,
+  config: AgentConfig,
+  context: CommandContext,
+): Promise<string> {
+  const { cluster } = await context.inspect(config);
+  const id = stateConfigMapId(name, config.agent.namespace);
+  const state = liveOrThrow(await cluster.read({ id, apiVersion: "v1" }));
+  return state === undefined ? "" : readStoredState(state).revision;
+}
+
 /** Renders a stack as the agent would, and finds its orphans. @throws {AgentError} */
-export async function readStackContent(
+async function readStackContent(
   stack: StackConfig,
   config: AgentConfig,
   context: CommandContext,
+  ref?: string,
 ): Promise<Parsed<StackContent>> {
   const { cluster } = await context.inspect(config);
-  const checkout = await checkOutForCluster(stack, config, context);
+  const checkout = await checkOutForCluster(stack, config, context, ref);
   if (!checkout.ok) return checkout;
   const { desired, ...chartReads } = checkout.value;
   const options = { agent: config.agent, cluster, sha256: context.sha256 };

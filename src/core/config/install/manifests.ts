@@ -3,7 +3,7 @@ import { dnsLabelOf } from "../../model/object/resource-names.ts";
 import type { AgentConfig } from "../agent-config.ts";
 import { stringifyConfig } from "../parsing/helm-values.ts";
 import { CREDENTIALS_FOLDER, POD_PORTS, type PodConfig } from "./pod-config.ts";
-import { RBAC_GROUP } from "./rbac.ts";
+import { grantsEverything, RBAC_GROUP } from "./rbac.ts";
 
 /** One agent in a cluster. The Helm chart renders the same objects from `helmValuesOf`. */
 export interface Installation extends PodConfig {
@@ -17,6 +17,11 @@ export interface Installation extends PodConfig {
 /** The name of the agent's ServiceAccount, ConfigMap, Deployment and Service. */
 export function installName({ agent }: AgentConfig): string {
   return dnsLabelOf(agent.name, 50) || "lockstep";
+}
+
+/** The name of the agent's roles and bindings. */
+export function roleName({ name, namespace }: Pick<Installation, "name" | "namespace">): string {
+  return `${name}-agent:${namespace}`;
 }
 
 export function credentialsName({ name }: Installation): string {
@@ -55,6 +60,7 @@ export function installManifests(install: Installation): readonly JsonObject[] {
 
 export function helmValuesOf(install: Installation): JsonObject {
   const { name, image, config, rules, credentials } = install;
+  const clusterRules = rules.get("") ?? [];
   return {
     name,
     image,
@@ -63,7 +69,7 @@ export function helmValuesOf(install: Installation): JsonObject {
       env: envNamesOf(install),
     },
     rbac: {
-      cluster: rules.get("") ?? [],
+      ...(grantsEverything(clusterRules) ? { clusterWide: true } : { cluster: clusterRules }),
       namespaces: Object.fromEntries([...rules].filter(([scope]) => scope !== "")),
     },
     // The configuration is passed as a string, because Helm drops null values and rounds large
@@ -94,7 +100,7 @@ function roleAndBindingOf(
 ): readonly JsonObject[] {
   const apiVersion = `${RBAC_GROUP}/v1`;
   const kind = scope === "" ? "ClusterRole" : "Role";
-  const name = `${install.name}-agent:${install.namespace}`;
+  const name = roleName(install);
   const metadata = {
     name,
     ...(scope === "" ? {} : { namespace: scope }),

@@ -1,6 +1,6 @@
 import { groupBy } from "../../model/base/group-by.ts";
 import { compareText } from "../../model/base/text.ts";
-import type { JsonObject } from "../../model/object/json.ts";
+import { type Json, type JsonObject, textsAt } from "../../model/object/json.ts";
 
 /** One verb on one resource, as in a SelfSubjectAccessReview. */
 export interface Permission {
@@ -16,6 +16,24 @@ export interface Permission {
 }
 
 export const RBAC_GROUP = "rbac.authorization.k8s.io";
+
+/** The one permission of `install --rbac cluster`. It includes `bind`, `escalate` and `impersonate`. */
+export const EVERY_PERMISSION: Permission = {
+  namespace: "",
+  group: "*",
+  resource: "*",
+  name: "",
+  verb: "*",
+};
+
+/** Whether the rules of a ClusterRole include `EVERY_PERMISSION`. */
+export function grantsEverything(rules: readonly Json[]): boolean {
+  return rules.some(
+    (rule) =>
+      textsAt(rule, "resourceNames").length === 0 &&
+      ["apiGroups", "resources", "verbs"].every((key) => textsAt(rule, key).includes("*")),
+  );
+}
 
 const VERB_ORDER = "get list watch create patch delete bind escalate impersonate".split(" ");
 

@@ -1,0 +1,84 @@
+import { permissionsOf } from "../../../agent/operations/install/permissions.ts";
+import type { AgentConfig } from "../../../core/config/agent-config.ts";
+import {
+  type Installation,
+  installName,
+  roleName,
+} from "../../../core/config/install/manifests.ts";
+import {
+  EVERY_PERMISSION,
+  grantsEverything,
+  RBAC_GROUP,
+  rulesByNamespace,
+} from "../../../core/config/install/rbac.ts";
+import type { Parsed } from "../../../core/model/base/problem.ts";
+import { listAt } from "../../../core/model/object/json.ts";
+import type { ClusterPort } from "../../../ports/cluster-port.ts";
+import type { CommandContext } from "../../context/command-context.ts";
+import { findResources, readStackContents, requireRefs } from "./stack-content.ts";
+
+/** The roles that `install` prints. */
+interface Roles {
+  readonly rules: Installation["rules"];
+  /** The namespaces that must exist. */
+  readonly namespaces: readonly string[];
+  /** What the administrator should know before applying them. */
+  readonly notes: readonly string[];
+}
+
+/** The roles of `--rbac cluster`. They do not depend on Git, so nothing is fetched or rendered. */
+export function clusterWideRoles({ agent, stacks }: AgentConfig): Roles {
+  const unconfined = stacks.filter(({ serviceAccount }) => serviceAccount === undefined);
+  const names = unconfined.map(({ name }) => name).join(", ");
+  return {
+    rules: rulesByNamespace([EVERY_PERMISSION]),
+    namespaces: [...new Set([agent.namespace, ...stacks.map(({ namespace }) => namespace)])],
+    notes: [
+      names === ""
+        ? "The agent gets every right in the cluster. Each stack is still limited to its serviceAccount."
+        : `The agent gets every right in the cluster, and so may anyone who can commit to a stack without a serviceAccount: ${names}.`,
+    ],
+  };
+}
+
+/** The roles that the stacks need now, and at each of `refs`. @throws {AgentError} */
+export async function deriveRoles(
+  refs: readonly string[],
+  config: AgentConfig,
+  context: CommandContext,
+): Promise<Parsed<Roles>> {
+  const inspector = await context.inspect(config);
+  const results = await Promise.all(
+    config.stacks.map(async (stack) => readStackContents(stack, refs, config, context)),
+  );
+  const problems = results.flatMap((each) => (each.ok ? [] : each.problems));
+  if (problems.length > 0) return { ok: false, problems };
+  const contents = results.flatMap((each) => (each.ok ? each.value : []));
+  requireRefs(refs, contents);
+  const resources = await findResources(contents, inspector, context);
+  const permissions = contents.flatMap(
+    (each) => permissionsOf(each, config.agent, resources, contents).agent,
+  );
+  const rules = rulesByNamespace(permissions);
+  const namespaces = [...rules.keys()].filter(Boolean);
+  const notes = permissions.some(({ verb }) => verb === "escalate" || verb === "bind")
+    ? [
+        "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",
+      ]
+    : [];
+  if (!(await isInstalledClusterWide(config, inspector.cluster))) {
+    return { ok: true, value: { rules, namespaces, notes } };
+  }
+  notes.push("This revokes the agent's cluster-wide rights. To keep them, add --rbac cluster.");
+  // `kubectl apply` deletes nothing, so the ClusterRole is printed even if it has no rules.
+  return { ok: true, value: { rules: new Map([["", []], ...rules]), namespaces, notes } };
+}
+
+async function isInstalledClusterWide(config: AgentConfig, cluster: ClusterPort): Promise<boolean> {
+  const name = roleName({ name: installName(config), namespace: config.agent.namespace });
+  const role = await cluster.read({
+    id: { group: RBAC_GROUP, kind: "ClusterRole", namespace: "", name },
+    apiVersion: `${RBAC_GROUP}/v1`,
+  });
+  return role.kind === "present" && grantsEverything(listAt(role.object, "rules"));
+}

@@ -1,0 +1,357 @@
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { parse, parseAllDocuments, stringify } from "yaml";
+import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
+import { openWorkspace } from "../../support/cli/workspace.ts";
+import {
+  admin,
+  describeReal,
+  freshNamespace,
+  realCluster,
+} from "../../support/cluster/real-cluster.ts";
+import { openPreviewedStack } from "../../support/forge/preview-stack.ts";
+import { useGitea } from "../../support/forge/use-gitea.ts";
+import { git } from "../../support/git/git-repository.ts";
+import { startGitServer } from "../../support/git/git-server.ts";
+import { kubectl } from "../../support/kubectl/kubectl.ts";
+import {
+  configMapManifest,
+  manifestFiles,
+  service,
+} from "../../support/manifests/kube-manifests.ts";
+import { pathWith } from "../../support/real/programs.ts";
+import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+import { IS_SOAK } from "../../support/runner/soak.ts";
+
+const TOKEN = "git-t0ken-of-the-test";
+const SETTINGS = configMapManifest("settings", { a: "1" });
+const ROLE = {
+  apiVersion: "rbac.authorization.k8s.io/v1",
+  kind: "Role",
+  metadata: { name: "web" },
+  rules: [{ apiGroups: [""], resources: ["endpoints"], verbs: ["get"] }],
+};
+
+/** A repository on a server, and commands that run as the administrator or as the installed agent. */
+async function openInstallation() {
+  const workspace = await openWorkspace();
+  const { folder, agentNamespace } = workspace;
+  const server = await startGitServer({ root: folder, token: TOKEN });
+  onTestFinished(async () => {
+    await server.close();
+    await workspace.close();
+  });
+  const source = { url: `${server.url}/repository.git`, tokenEnv: "GIT_TOKEN" };
+  await workspace.configure({ source });
+  const env = { GIT_TOKEN: TOKEN, NODE_EXTRA_CA_CERTS: server.caFile, PATH: pathWith("kustomize") };
+  const account = `system:serviceaccount:${agentNamespace}:lockstep`;
+  const agentKubeconfig = join(folder, "agent.kubeconfig");
+  async function run(commandLine: string) {
+    return lockstep(commandLine.split(" "), { folder, env });
+  }
+  return {
+    workspace,
+    source,
+    env,
+    account,
+    agentKubeconfig,
+    run,
+    runAsAgent: async (commandLine: string) =>
+      run(`${commandLine} --kubeconfig ${agentKubeconfig}`),
+    install: async (flags = "") => {
+      const result = await run(`install --image registry.example/lockstep:1 ${flags}`.trim());
+      expect(result).toMatchObject({ code: 0 });
+      expect(await kubectl(["apply", "-f", "-"], { input: result.stdout })).toMatchObject({
+        code: 0,
+      });
+      const { stdout } = await kubectl(["-n", agentNamespace, "create", "token", "lockstep"]);
+      await writeKubeconfig(agentKubeconfig, { ...realCluster(), token: stdout.trim() });
+      return result;
+    },
+    may: async (request: string) => {
+      const { stdout } = await kubectl(["auth", "can-i", ...request.split(" "), "--as", account]);
+      return stdout === "yes\n";
+    },
+    /** Commits to a new branch on top of `base`, and leaves main there. */
+    propose: async (branch: string, files, base: string) => {
+      const commit = await workspace.commit(files, base);
+      await git(workspace.repository, ["update-ref", `refs/heads/${branch}`, commit]);
+      await workspace.reset(base);
+      return commit;
+    },
+  };
+}
+
+function linesWith(text: string, output: string): readonly string[] {
+  return output.split("\n").filter((line) => line.includes(text));
+}
+
+describeReal("roles", () => {
+  test("a pull request's missing rights take one line, and install --ref grants them besides those of main", async () => {
+    const { workspace, account, run, runAsAgent, install, may, propose } = await openInstallation();
+    const base = await workspace.commit(manifestFiles(SETTINGS));
+    await install();
+    const [settingsFile = ""] = Object.keys(manifestFiles(SETTINGS));
+    const files = { ...manifestFiles(service("a"), service("b"), ROLE), [settingsFile]: null };
+    const topic = await propose("topic", files, base);
+
+    for (const format of ["text", "markdown"]) {
+      const plan = await runAsAgent(`plan --ref topic -o ${format}`);
+      expect(plan.code).toBe(1);
+      expect(linesWith(account, plan.stdout + plan.stderr)).toEqual([
+        expect.stringMatching(/list roles.*list services.*run lockstep install --ref topic and/),
+      ]);
+    }
+    expect(await run("check --ref topic")).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining("run lockstep install --ref topic and"),
+    });
+
+    await install("--ref topic");
+    expect(await run(`check --ref ${topic}`)).toMatchObject({ code: 0 });
+    expect(await may(`patch configmaps -n ${workspace.namespace}`)).toBe(true);
+    await workspace.reset(topic);
+    expect(await runAsAgent("sync")).toMatchObject({ code: 0 });
+  });
+
+  test("--rbac cluster covers any later commit, and derived roles revoke it", async () => {
+    const { workspace, run, runAsAgent, install, may } = await openInstallation();
+    // The repository is still empty.
+    expect((await install("--rbac cluster")).stderr).toContain("without a serviceAccount: shop");
+    const namespace = await freshNamespace();
+    await workspace.commit(manifestFiles(ROLE, configMapManifest("far", {}, { namespace })));
+    expect(await runAsAgent("sync")).toMatchObject({ code: 0 });
+    expect(await run("check")).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("cluster-wide rights"),
+    });
+
+    expect((await install()).stderr).toContain("revokes the agent's cluster-wide rights");
+    await eventually("the rights are revoked", async () => !(await may("get secrets -n default")));
+    expect(await may(`patch configmaps -n ${namespace}`)).toBe(true);
+  });
+
+  test.runIf(IS_SOAK)("a denied write takes one line in sync, status and the log", async () => {
+    const { workspace, source, account, runAsAgent, install } = await openInstallation();
+    await workspace.configure({ source, stack: { mode: "off" } });
+    await workspace.commit(manifestFiles(service("a"), service("b"), service("c")));
+    await install();
+    await workspace.configure({ source });
+    const sync = await runAsAgent("sync");
+    const logged = await runAsAgent("sync --log-format json");
+    const status = await runAsAgent("status");
+    for (const output of [sync.stdout, sync.stderr, logged.stderr, status.stdout]) {
+      expect(linesWith(account, output)).toEqual([
+        expect.stringContaining("run lockstep install and apply its output, or add the rule"),
+      ]);
+    }
+    expect(linesWith("Service/", sync.stderr + logged.stderr)).toEqual([]);
+  });
+
+  test.runIf(IS_SOAK)("a tenant gains nothing from --rbac cluster", async () => {
+    const { workspace, source, run, runAsAgent, install } = await openInstallation();
+    await workspace.configure({ source, stack: { serviceAccount: "default" } });
+    await workspace.commit(manifestFiles(SETTINGS, service("a")));
+    await install("--rbac cluster");
+    const sync = await runAsAgent("sync");
+    expect(sync.code).toBe(1);
+    expect(linesWith("system:serviceaccount", sync.stdout)).toEqual([
+      expect.stringMatching(/:default may not .*run lockstep check and grant what it lists/),
+    ]);
+    expect((await run("check")).stdout).toContain(":default lacks");
+  });
+
+  test.runIf(IS_SOAK)(
+    "--ref covers the running commit behind an invalid tip, and a new stack's folder",
+    async () => {
+      const { workspace, source, run, runAsAgent, install, may, propose } =
+        await openInstallation();
+      const { namespace } = workspace;
+      const shop = { ...source, path: "shop" };
+      await workspace.configure({ source: shop });
+      await workspace.commit({ "shop/a.yaml": stringify(SETTINGS) });
+      await install();
+      expect(await runAsAgent("sync")).toMatchObject({ code: 0 });
+      const broken = await workspace.commit({ "shop/a.yaml": "kind: [" });
+      await propose(
+        "fix",
+        { "shop/a.yaml": stringify(service("a")), "new/a.yaml": stringify(ROLE) },
+        broken,
+      );
+      await workspace.configure({
+        source: shop,
+        extraStacks: [{ name: "new", namespace, source: { ...source, path: "new" } }],
+      });
+      await install("--ref fix");
+      for (const resource of ["configmaps", "services", "roles"]) {
+        expect(await may(`patch ${resource} -n ${namespace}`)).toBe(true);
+      }
+      for (const command of ["install", "check"]) {
+        const { code, stdout, stderr } = await run(`${command} --ref fix --ref fxi`);
+        expect([code, stdout + stderr]).toEqual([3, expect.stringContaining('"fxi"')]);
+      }
+    },
+  );
+
+  // These are the steps of docs/guides/self-management.md.
+  test.runIf(IS_SOAK)(
+    "the agent manages its own installation, and neither prunes nor locks out itself",
+    { timeout: 180_000 },
+    async () => {
+      const { workspace, source, env, agentKubeconfig, install, may } = await openInstallation();
+      const { agentNamespace: namespace, folder, pageUrl, probesUrl } = workspace;
+      await workspace.configure({
+        source: { ...source, path: "lockstep" },
+        stack: { name: "lockstep", namespace, schedule: "* * * * * *" },
+      });
+      const { stdout: installed } = await install("--rbac cluster");
+      const guide = await readFile(
+        join(import.meta.dirname, "../../../docs/guides/self-management.md"),
+        "utf8",
+      );
+      const kustomization =
+        /```yaml\n\s*(# lockstep\/kustomization\.yaml[^`]*)```/.exec(guide)?.[1] ?? "";
+      await workspace.commit({
+        "lockstep/kustomization.yaml": kustomization,
+        "lockstep/install.yaml": installed,
+      });
+
+      const checkout = join(folder, "checkout");
+      await git(folder, ["clone", "repository.git", checkout]);
+      async function applyKustomization() {
+        expect(await kubectl(["apply", "-k", join(checkout, "lockstep")])).toMatchObject({
+          code: 0,
+        });
+      }
+      await applyKustomization();
+
+      const pod = join(folder, "pod");
+      await mkdir(pod);
+      /** Does the kubelet's job of mounting the ConfigMap. Only the connection, paths and ports differ. */
+      async function mountConfig() {
+        const { data } = await admin().get({
+          apiVersion: "v1",
+          kind: "ConfigMap",
+          namespace,
+          name: "lockstep-agent.config",
+        });
+        const config = parse(data["agent.config.yaml"]);
+        Object.assign(config.cluster, { connect: "kubeconfig", kubeconfig: agentKubeconfig });
+        Object.assign(config.agent, {
+          workDir: "work",
+          page: new URL(pageUrl).host,
+          probes: new URL(probesUrl).host,
+        });
+        await writeFile(join(pod, "agent.config.yaml"), stringify(config));
+      }
+      async function waitForStatus(expected) {
+        await eventually(
+          "the status matches",
+          async () => {
+            const { stacks } = await (await fetch(`${pageUrl}/status.json`)).json();
+            expect(stacks[0]).toMatchObject(expected);
+            return true;
+          },
+          { timeoutMs: 30_000 },
+        );
+      }
+      async function commit(text: string, expected = {}) {
+        await waitForStatus({
+          revision: await workspace.commit({ "lockstep/install.yaml": text }),
+          ...expected,
+        });
+      }
+      const deployment = { apiVersion: "apps/v1", kind: "Deployment", namespace, name: "lockstep" };
+      await mountConfig();
+      const agent = startLockstep(["run"], { folder: pod, env });
+      await waitForStatus({ inSync: true });
+
+      // An image that cannot be pulled leaves the old pod running, and the next commit repairs it.
+      await commit(installed.replace("lockstep:1", "lockstep:broken-2"), {
+        objects: expect.arrayContaining([expect.objectContaining({ phase: "Stalled" })]),
+      });
+      expect((await admin().get(deployment)).status.availableReplicas).toBe(1);
+      const upgraded = installed.replace("lockstep:1", "lockstep:2");
+      await commit(upgraded, { inSync: true });
+      const { spec } = await admin().get(deployment);
+      expect(spec.template.spec.containers[0].image).toBe("registry.example/lockstep:2");
+
+      // An invalid configuration is ignored by the running pod, which is not restarted.
+      await commit(upgraded.replace("schedule:", "shedule:"), { inSync: true });
+      await mountConfig();
+      await eventually("the configuration is rejected", async () =>
+        agent.output().includes("shedule"),
+      );
+      await commit(upgraded.replace("name: test", "name: renamed"), { inSync: true });
+      await mountConfig();
+      await eventually(
+        "the configuration is reloaded",
+        async () => (await (await fetch(`${pageUrl}/status.json`)).text()).includes("renamed"),
+        { timeoutMs: 30_000 },
+      );
+      expect((await admin().get(deployment)).spec).toEqual(spec);
+
+      // Narrower roles are not applied, and removed manifests are not pruned.
+      const objects = parseAllDocuments(upgraded).map((each) => each.toJS());
+      const role = { ...objects.find(({ kind }) => kind === "ClusterRole"), rules: ROLE.rules };
+      await commit(stringify(role), {
+        orphans: expect.arrayContaining([expect.objectContaining({ action: "keep" })]),
+      });
+      const { stacks } = await (await fetch(`${pageUrl}/status.json`)).json();
+      expect(stacks[0].orphans.filter(({ action }) => action !== "keep")).toEqual([]);
+      expect((await admin().get(deployment)).metadata.deletionTimestamp).toBeUndefined();
+      expect(await may("create secrets -n default")).toBe(true);
+
+      // Without the agent, kubectl restores the configuration of a good commit.
+      agent.signal("SIGTERM");
+      await agent.exited;
+      await applyKustomization();
+      await mountConfig();
+      expect(await readFile(join(pod, "agent.config.yaml"), "utf8")).not.toContain("renamed");
+    },
+  );
+});
+
+describe.runIf(IS_SOAK)("on Gitea", () => {
+  describeReal("the preview of a pull request that needs more rights", () => {
+    const fixture = useGitea();
+
+    test("has one line with the command, and passes once that has been run", {
+      timeout: 240_000,
+    }, async () => {
+      const shop = await openPreviewedStack(fixture(), { schedule: "*/2 * * * * *" });
+      onTestFinished(async () => shop.close());
+      const { folder, agentNamespace, user } = shop.workspace;
+      async function install(...flags: string[]) {
+        const { stdout } = await shop.run("install", "--kubeconfig", user.kubeconfig, ...flags);
+        expect(await kubectl(["apply", "-f", "-"], { input: stdout })).toMatchObject({ code: 0 });
+      }
+      const base = await shop.commit("main", { "shop/a.yaml": stringify(SETTINGS) });
+      await install();
+      const { stdout } = await kubectl(["-n", agentNamespace, "create", "token", "lockstep"]);
+      const file = join(folder, "agent.config.yaml");
+      const config = parse(await readFile(file, "utf8"));
+      config.cluster.kubeconfig = await writeKubeconfig(join(folder, "agent.kubeconfig"), {
+        ...realCluster(),
+        token: stdout.trim(),
+      });
+      await writeFile(file, stringify(config));
+      shop.start();
+      await shop.waitUntilInSync(base);
+      const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "db" } };
+      const objects = [service("a"), service("b"), secret];
+      const pull = await shop.openPullRequest("web", {
+        "shop/b.yaml": objects.map((each) => stringify(each)).join("---\n"),
+      });
+      expect(linesWith("- **", await shop.previewOf(pull))).toEqual([
+        expect.stringMatching(
+          `Missing permission.*list secrets.*list services.*lockstep install --ref ${pull.head}`,
+        ),
+      ]);
+      await install("--ref", pull.head);
+      await shop.previewOf(pull, "**3 to create**");
+    });
+  });
+});
