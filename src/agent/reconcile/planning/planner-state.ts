@@ -4,6 +4,7 @@ import { setOrDelete } from "../../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
 import { annotationOf, labelOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
+import { withKeptLookups } from "../../../core/plan/desired/live-release.ts";
 import { findHistoryUpdates } from "../../../core/plan/history.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
@@ -295,7 +296,10 @@ export class PlannerState {
 
   async #planOnce(snapshot: Snapshot): Promise<Plan> {
     const changed = this.#builder.takeChangedKeys();
-    const input = await this.#generatedValues.withLiveValues(snapshot, changed);
+    const input = withKeptLookups(
+      await this.#generatedValues.withLiveValues(snapshot, changed),
+      this.#parts.source.inputs.release?.lookups?.responses ?? [],
+    );
     for (const key of changed) this.#changedKeys.add(key);
     const isFull = this.#needsFullPlan;
     this.#needsFullPlan = false;

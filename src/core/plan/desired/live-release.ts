@@ -7,6 +7,7 @@ import {
   isJsonList,
   isJsonObject,
   type Json,
+  type JsonObject,
   objectAt,
   textAt,
   valueAt,
@@ -14,7 +15,7 @@ import {
 import { idOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { parseQuantity } from "../../model/object/quantity.ts";
-import { findLive, type Snapshot } from "../model/snapshot.ts";
+import { type EarlierManifest, findLive, type Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { provesInstall } from "./hook-runs.ts";
 
@@ -82,7 +83,7 @@ export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
   const key = objectKey(idOf(found));
   const manifest = snapshot.desired.manifests[indexOfKey(snapshot.desired.manifests, key)];
   const live = findLive(key, snapshot);
-  if (live === undefined || manifest?.digest !== appliedDigestOf(live)) return lookup;
+  if (live === undefined) return lookup;
   const edits = dataEntriesOf(live).filter(([name, value]) => {
     const foundValue = textAt(found, "data", name);
     return (
@@ -94,4 +95,38 @@ export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
   if (edits.length === 0) return lookup;
   const data = { ...objectAt(found, "data"), ...Object.fromEntries(edits) };
   return { ...lookup, objects: [{ ...found, data }] };
+}
+
+/**
+ * Gives the last applied manifests the values that the chart keeps by looking them up. Otherwise a
+ * rotated password would be reverted as drift while its Secret's change is held.
+ */
+export function withKeptLookups(snapshot: Snapshot, lookups: readonly Lookup[]): Snapshot {
+  const found = new Map(
+    lookups
+      .filter((each) => each.name !== "" && lookupId(each).group === "")
+      .flatMap(({ objects }) => objects.map((each) => [objectKey(idOf(each)), each] as const)),
+  );
+  if (found.size === 0) return snapshot;
+  const { desired, earlierManifests, memos } = snapshot;
+  function get(atKey: string): EarlierManifest | undefined {
+    const earlier = earlierManifests.get(atKey);
+    if (typeof earlier !== "object") return earlier;
+    const key = objectKey(earlier.id);
+    const object = found.get(key);
+    const current = desired.manifests[indexOfKey(desired.manifests, key)];
+    return object && current ? memos.call(withKeptData, earlier, current, object) : earlier;
+  }
+  return { ...snapshot, earlierManifests: { get, keys: () => earlierManifests.keys() } };
+}
+
+function withKeptData(earlier: Manifest, current: Manifest, found: JsonObject): Manifest {
+  const kept = dataEntriesOf(found).filter(
+    ([name, value]) =>
+      value === textAt(current.body, "data", name) &&
+      (textAt(earlier.body, "data", name) ?? value) !== value,
+  );
+  if (kept.length === 0) return earlier;
+  const data = { ...objectAt(earlier.body, "data"), ...Object.fromEntries(kept) };
+  return { ...earlier, body: { ...earlier.body, data } };
 }

@@ -35,6 +35,15 @@ data:
   found: {{ empty $old | ternary "no" "yes" | b64enc }}
 `;
 
+const ENDLESS_HOOK = `apiVersion: batch/v1
+kind: Job
+metadata: { name: migrate, annotations: { helm.sh/hook: pre-upgrade } }
+spec:
+  template:
+    metadata: { annotations: { test.lockstep.dev/completes-after: 1h } }
+    spec: { restartPolicy: Never, containers: [{ name: main, image: "tools:1.0.0" }] }
+`;
+
 async function valueOf({ namespace }: TestStack, name: string) {
   const object = await admin().find({ apiVersion: "v1", kind: "ConfigMap", namespace, name });
   return textAt(object, "data", "value");
@@ -103,6 +112,21 @@ describeReal("the revision of a release", () => {
     });
     expect(await loginOf(stack)).toMatchObject({ password: "rotated-by-hand" });
     expect(await valueOf(stack, "release")).toBe("2 false true debug");
+  });
+
+  test("keeps a password that is rotated twice while a hook holds the upgrade", async () => {
+    const stack = await install({ "templates/login.yaml": LOGIN_TEMPLATE });
+    await stack.commit({ "values.yaml": "level: debug\n" });
+    await stack.sync();
+    await stack.commit({ "templates/hook.yaml": ENDLESS_HOOK });
+    await stack.pass();
+    for (const password of ["first-rotation", "second-rotation"]) {
+      await setPassword(stack, "login", password);
+      for (let count = 0; count < 3; count += 1) {
+        await stack.pass();
+        expect(await loginOf(stack)).toMatchObject({ password });
+      }
+    }
   });
 
   test("survives the loss of the inputs Secret, and starts again when nothing is left", async () => {

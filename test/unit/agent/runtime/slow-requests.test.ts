@@ -224,10 +224,11 @@ test("a slow Event write delays no revert", async () => {
 
 test("a pass that hangs is not in sync, and counts as stuck after 15 minutes", async () => {
   const fake = await openSynced();
-  fake.source.onRequest = async (line) => {
-    if (line !== "blob") return;
-    fake.source.onRequest = () => undefined;
+  const readCommit = fake.source.readCommit.bind(fake.source);
+  fake.source.readCommit = async (commit) => {
+    fake.source.readCommit = readCommit;
     await pause(fake.clock, 1_000_000);
+    return readCommit(commit);
   };
   fake.source.commit(files("2"));
   await fake.clock.advance(899_000);
@@ -236,6 +237,22 @@ test("a pass that hangs is not in sync, and counts as stuck after 15 minutes", a
   expect(fake.stack.watchdog.stuckLoops).toEqual(["reconcile"]);
   await fake.clock.advance(3_600_000);
   expect([await inSync(fake), fake.stack.watchdog.stuckLoops]).toEqual([[true, true], []]);
+});
+
+test("a slow render is not in sync, and drift is reverted meanwhile", async () => {
+  const fake = await openSynced();
+  fake.source.onRequest = async (line) => {
+    if (line !== "blob") return;
+    fake.source.onRequest = () => undefined;
+    await pause(fake.clock, 30_000);
+  };
+  fake.source.commit(files("2"));
+  edit(fake, "y");
+  await fake.clock.advance(10_000);
+  const during = [values(fake), await inSync(fake)];
+  await fake.clock.advance(30_000);
+  expect(during).toEqual(["111", [false, false]]);
+  expect([values(fake), await inSync(fake)]).toEqual(["222", [true, true]]);
 });
 
 test("a stack whose watch has failed is not in sync", async () => {

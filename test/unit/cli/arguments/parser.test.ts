@@ -65,22 +65,25 @@ describe("a valid command line", () => {
       commandLine: "graph --output=json",
       command: "graph config=agent.config.yaml output=json format=json",
     },
-    { commandLine: "validate", command: `validate ${DEFAULTS} isConfigOptional=false` },
+    {
+      commandLine: "validate",
+      command: `validate ${DEFAULTS} isConfigOptional=false apiVersions=`,
+    },
     {
       commandLine: "validate ./manifests",
-      command: `validate ${DEFAULTS} path=./manifests isConfigOptional=true`,
+      command: `validate ${DEFAULTS} path=./manifests isConfigOptional=true apiVersions=`,
     },
     {
       commandLine: "validate ./manifests --config agent.config.yaml",
-      command: `validate ${DEFAULTS} path=./manifests isConfigOptional=false`,
+      command: `validate ${DEFAULTS} path=./manifests isConfigOptional=false apiVersions=`,
     },
     {
       commandLine: "--config agent.config.yaml validate ./manifests",
-      command: `validate ${DEFAULTS} path=./manifests isConfigOptional=false`,
+      command: `validate ${DEFAULTS} path=./manifests isConfigOptional=false apiVersions=`,
     },
     {
       commandLine: "validate ./manifests --stack shop",
-      command: `validate ${DEFAULTS} stack=shop path=./manifests isConfigOptional=false`,
+      command: `validate ${DEFAULTS} stack=shop path=./manifests isConfigOptional=false apiVersions=`,
     },
     {
       commandLine: "status --config a.yaml --output json --stack shop",
@@ -260,7 +263,7 @@ Commands:
   consumers <id>             show which workloads use a Secret or ConfigMap, and whether they
                              restart when it changes
   adopt [options] [ids...]   copy drift from the cluster into the manifests of a Git working tree
-  validate [path]            check the configuration and the manifests; needs no cluster
+  validate [options] [path]  check the configuration and the manifests; needs no cluster
   suspend [options] <stack>  suspend a stack: keep watching it, but apply no changes
   resume <stack>             resume a suspended stack
   release [options] <id>     stop managing an object or a stack, without deleting it

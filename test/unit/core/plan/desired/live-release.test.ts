@@ -62,7 +62,7 @@ test("an unreadable object is not taken for a pending install", () => {
 test.each([
   { what: "a value that the chart keeps", rendered: "found", digest: "new", expected: "edited" },
   { what: "a value that the chart sets", rendered: "set", digest: "new", expected: "found" },
-  { what: "an object with a pending change", rendered: "found", digest: "old", expected: "found" },
+  { what: "an object with a pending change", rendered: "found", digest: "old", expected: "edited" },
 ])(
   "after an edit of $what, lookup returns the $expected value",
   ({ rendered, digest, expected }) => {
