@@ -279,7 +279,12 @@ describeReal("an upgrade from a release", () => {
 
     await workspace.commit({ "values.yaml": "level: debug" });
     await run(MAIN, workspace, "sync");
-    expect(await readData()).toEqual({ ...installed, release: "2 true", own: "true" });
+    expect(await readData()).toEqual({
+      id: textAt(installed, "id"),
+      release: "2 true",
+      own: "true",
+      shared: "0",
+    });
   });
 });
 

@@ -80,6 +80,7 @@ function resolveQuery(snapshot: Snapshot, query: Query, queryResults: QueryResul
   if ("key" in query) return resolveKeyedQuery(snapshot, query, queryResults);
   const key = objectKey(query.ref.id);
   switch (query.type) {
+    case "listed-object":
     case "object":
       return resolveObject(snapshot, query, queryResults);
     case "dependents":

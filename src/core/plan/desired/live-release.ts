@@ -66,7 +66,10 @@ function isStoredAs(rendered: Json, live: Json | undefined): boolean {
     );
   }
   if (isJsonObject(rendered)) {
-    return Object.entries(rendered).every(([key, value]) => isStoredAs(value, valueAt(live, key)));
+    // Lockstep adds annotations of its own to some rendered objects.
+    return Object.entries(rendered).every(
+      ([key, value]) => key.startsWith("lockstep.dev/") || isStoredAs(value, valueAt(live, key)),
+    );
   }
   if (live === undefined) return rendered === false || rendered === 0;
   return rendered === live || (parseQuantity(rendered) ?? Number.NaN) === parseQuantity(live);

@@ -145,7 +145,7 @@ describeReal("a chart that generates values", () => {
       );
       const installedState = await stateOf(stack);
       await stack.commit(CHART);
-      expect(await stack.sync()).toMatchObject({ inSync: true, refusals: [] });
+      expect(await stack.sync()).toMatchObject({ inSync: true, refusals: [], helmRevision: 1 });
       expect(await stateOf(stack)).toEqual(installedState);
     },
   );

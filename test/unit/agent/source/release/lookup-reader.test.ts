@@ -17,6 +17,13 @@ const SECRETS = [
   secret("other", "inputs", { "lockstep.dev/inputs-of": "other" }),
 ];
 
+function find({ namespace, name }) {
+  return SECRETS.filter(
+    ({ metadata }) =>
+      ["", metadata.namespace].includes(namespace) && ["", metadata.name].includes(name),
+  );
+}
+
 /** Looks up `Kind/namespace/name`, and returns the names found or the denial. */
 async function lookUp(target: string, settings = {}, mayListAll = true) {
   const stacks = [{ name: "shop", namespace: "shop", source: { url: "git" }, ...settings }];
@@ -26,12 +33,6 @@ async function lookUp(target: string, settings = {}, mayListAll = true) {
     stacks,
   };
   const { config } = parseConfig(JSON.stringify(text), "test.yaml").value;
-  function find({ namespace, name }) {
-    return SECRETS.filter(
-      ({ metadata }) =>
-        ["", metadata.namespace].includes(namespace) && ["", metadata.name].includes(name),
-    );
-  }
   const port = {
     findKind: async ({ kind }) => ({
       group: "",

@@ -39,6 +39,7 @@ test.each([
   [{ ports: [{ port: 80 }] }, { ports: [{ port: 80 }, { port: 81 }] }, false],
   [{ image: "web:2" }, { image: "web:1" }, false],
   [{ image: "web:2" }, {}, false],
+  [{ annotations: { "lockstep.dev/restart": "on" } }, {}, true],
   [{ paused: false }, { paused: true }, false],
 ])("whether %j is live as %j: %s", (spec, liveSpec, expected) => {
   const live = { kind: "present", object: object({ spec: liveSpec }) };
