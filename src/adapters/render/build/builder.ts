@@ -231,7 +231,7 @@ function buildError(build: Build, message: string, isShown: boolean): RenderErro
   const name = basename(build.program);
   const shownMessage = isShown
     ? message.slice(-MESSAGE_LENGTH_MAX)
-    : "the message is hidden because it may contain decrypted values or looked-up data";
+    : "the message is hidden because it may contain secret values";
   return new RenderError({
     where: build.locate?.(message) ?? build.where,
     what: `${name} failed: ${shownMessage}`,
