@@ -109,6 +109,8 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
       metadata: { name },
       spec: {
         storageClassName: name,
+        // Keeps the controller from binding the claim before its volume is set.
+        selector: { matchLabels: { matches: "nothing" } },
         accessModes: ["ReadWriteOnce"],
         resources: { requests: { storage: "1Gi" } },
       },
