@@ -105,7 +105,7 @@ export class ReleaseRenderer {
       this.#baseline = { kind: "applied", ...stored, lookups: stored.lookups?.responses };
     }
     if (isUntracked(this.#baseline) && snapshot.members.size === 0) {
-      // The stack has only been observed, so it is not Lockstep that installed the release.
+      // The stack has no members, so it only observed a release that another tool installed.
       this.#untracked = { baseline: undefined };
       this.#revisions.reset();
       return "wrong";

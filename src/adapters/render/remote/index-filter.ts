@@ -19,7 +19,7 @@ interface FilteredIndex {
 
 /**
  * Reduces a repository's `index.yaml` to one chart, and replaces its links with links to the proxy.
- * The index is written anew, so that no address reaches Helm in a spelling that was overlooked.
+ * The index is rebuilt from parsed entries, so that no original address can reach Helm.
  */
 export function filterIndex(index: Buffer, name: string, download: Download): FilteredIndex {
   const published = listAt(parseIndex(narrowIndex(String(index), name), download), "entries", name);

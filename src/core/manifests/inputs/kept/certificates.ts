@@ -194,7 +194,7 @@ function* listRightPairs(
   yield* live.filter(
     ({ key, isRight, isValid }) => isRight && isValid && (key !== undefined || !generated.needsKey),
   );
-  // Nobody asked for a new key if its certificate has only expired, or is missing.
+  // An expired or missing certificate is reissued for the live key, so the key does not change.
   for (const key of generated.liveKeys.filter((each) => each !== generated.key)) {
     const current = live.find((each) => each.key === key);
     if (current?.isRight === false && !generated.sharesKey) continue;
