@@ -10,7 +10,18 @@ async function start(): Promise<number> {
   const parsed = parseArguments(process.argv.slice(2), version);
   if (!parsed.ok) return (await import("./main.ts")).rejectArguments(parsed.problems);
   const command = parsed.value;
-  if (!("text" in command)) return (await import("./main.ts")).main(command, version);
-  process.stdout.write(command.text);
-  return 0;
+  if ("text" in command) {
+    process.stdout.write(command.text);
+    return 0;
+  }
+  // The first process of a container ignores a signal for which it has no listener.
+  if (command.name === "run") process.on("SIGTERM", exit);
+  const exitCode = (await import("./main.ts")).main(command, version);
+  // `main` listens by now. Removing the last listener would drop a signal that is still queued.
+  process.off("SIGTERM", exit);
+  return exitCode;
+}
+
+function exit(): void {
+  process.exit(0);
 }

@@ -5,7 +5,7 @@ import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 import { warnOnApiError } from "../runtime/errors.ts";
-import { pause, Timer } from "../runtime/timers.ts";
+import { pause, Timer, untilAborted } from "../runtime/timers.ts";
 import type { StackBalancer } from "./balancer.ts";
 
 /** How often a running pass checks whether the stack is still in sync. */
@@ -38,6 +38,7 @@ export interface RunOptions {
  * commit stops a running pass between two steps.
  */
 export async function runStack(stack: Reconciler, options: RunOptions): Promise<void> {
+  if (options.signal.aborted) return;
   const { elector, queue, requests, setup, source } = stack;
   const { lease, balancer } = options;
   const abortController = new AbortController();
@@ -49,6 +50,12 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
   function stopRun(): void {
     abortController.abort();
     wake();
+  }
+  async function fetch(): Promise<void> {
+    if (signal.aborted) return;
+    // A fetch writes nothing, so an agent's stop need not wait for a repository that hangs.
+    // `lockstep sync` does, to report the error.
+    await (options.isDone === undefined ? untilAborted(fetchTip(stack), signal) : fetchTip(stack));
   }
   options.signal.addEventListener("abort", stopRun, { once: true });
   const stopFunctions = [
@@ -63,9 +70,9 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     if (lease !== undefined) await renewLease(stack, lease, balancer);
     // Fetch before the first pass, so that an older revision is not applied.
     source.fetchTrigger.fire();
-    const firstFetch = source.fetchTrigger.wait().then(async () => fetchTip(stack));
+    const firstFetch = source.fetchTrigger.wait().then(fetch);
     await Promise.all([
-      firstFetch.then(async () => fetchLoop(stack, signal)),
+      firstFetch.then(async () => fetchLoop(stack, fetch, signal)),
       awaitFirstFetch(stack, firstFetch, options)
         .then(async () => passLoop(stack, options, signal))
         .finally(stopRun),
@@ -163,10 +170,14 @@ async function awaitFirstFetch(
   }
 }
 
-async function fetchLoop(stack: Reconciler, signal: AbortSignal): Promise<void> {
+async function fetchLoop(
+  stack: Reconciler,
+  fetch: () => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
   while (!signal.aborted) {
     await stack.source.fetchTrigger.wait();
-    if (!signal.aborted) await fetchTip(stack);
+    await fetch();
   }
 }
 

@@ -67,6 +67,7 @@ function isConfirmationPending(
 /** Runs exactly one pass on the current tip. */
 async function syncOnce(stack: Reconciler, options: SyncOptions): Promise<StackStatus> {
   await stack.source.fetch();
+  if (options.signal.aborted) return stack.status;
   const outcome = await stack.pass({ isSinglePass: true });
   const { status } = outcome;
   options.onStatus(status, outcome);
@@ -85,6 +86,7 @@ async function syncUntilSettled(stack: Reconciler, options: SyncOptions): Promis
   }
   const stopTimer = clock.after(options.timeoutMs, () => abortController.abort(TIMED_OUT));
   options.signal.addEventListener("abort", abort, { once: true });
+  if (options.signal.aborted) abort();
   await runStack(stack, {
     signal: abortController.signal,
     schedule: options.schedule,

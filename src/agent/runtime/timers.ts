@@ -18,6 +18,19 @@ export async function pause(
   });
 }
 
+/** Waits for the work or the signal, whichever comes first. Abandoned work goes on unobserved. */
+export async function untilAborted(work: Promise<unknown>, signal: AbortSignal): Promise<void> {
+  await new Promise<void>((resolve, reject) => {
+    function finish(): void {
+      signal.removeEventListener("abort", finish);
+      resolve();
+    }
+    signal.addEventListener("abort", finish);
+    work.catch(reject).then(finish, finish);
+    if (signal.aborted) finish();
+  });
+}
+
 /** One pending callback. Setting it again replaces the earlier one. */
 export class Timer {
   readonly #clock: ClockPort;

@@ -5,7 +5,7 @@ import type { TestStack } from "../stack/test-stack.ts";
 
 /** Describes a test stack for `lockstep release`. `cluster` replaces its connection. */
 export function stackToRelease(
-  { stack: { setup }, lease }: TestStack,
+  { stack: { setup }, lease }: Pick<TestStack, "stack" | "lease">,
   cluster: ClusterPort = setup.ports.agentCluster,
 ): StackToRelease {
   const { config, stateId, rules } = setup;

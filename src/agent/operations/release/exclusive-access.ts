@@ -42,12 +42,16 @@ export async function withExclusiveAccess<Result>(
       );
     }
   }
+  async function start(assert: () => void): Promise<Result> {
+    if (!options.signal.aborted) return work(assert);
+    throw new ClusterError("conflict", `stack ${stack.name}: interrupted, so nothing was released`);
+  }
   const deadlineMs = clock.now() + options.timeoutMs;
   for (;;) {
     const state = await elector.acquire(lease);
-    if (state.kind === "held") return elector.whileLeading(lease, async () => work(assertLeader));
+    if (state.kind === "held") return elector.whileLeading(lease, async () => start(assertLeader));
     const status = readStatus(await readStatusJson(stack));
-    if (status !== undefined && options.isIgnoredByAgent(status)) return work(() => undefined);
+    if (status !== undefined && options.isIgnoredByAgent(status)) return start(() => undefined);
     if (clock.now() >= deadlineMs || options.signal.aborted) {
       throw new ClusterError(
         "conflict",

@@ -7,7 +7,7 @@ import { configMapText, type FakeStack, openFakeStack } from "../../../support/a
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
-async function sync({ stack, clock }: FakeStack, leaseState: () => LeaseState) {
+async function sync({ stack, clock }: FakeStack, leaseState: () => LeaseState, options = {}) {
   const result = syncStack(stack, {
     signal: new AbortController().signal,
     schedule: { repeat: () => () => undefined },
@@ -20,10 +20,26 @@ async function sync({ stack, clock }: FakeStack, leaseState: () => LeaseState) {
     timeoutMs: 50_000,
     hasConfirmedPrune: false,
     onStatus: () => undefined,
+    ...options,
   });
   await clock.advance(60_000);
   return result;
 }
+
+test.each([false, true])(
+  "a sync that is interrupted while it acquires the Lease writes nothing (one pass: %s)",
+  async (isOnePass) => {
+    const fake = openFakeStack();
+    fake.source.commit({ "a.yaml": configMapText("a", "1") });
+    const abortController = new AbortController();
+    function acquire(): LeaseState {
+      abortController.abort();
+      return { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
+    }
+    const status = await sync(fake, acquire, { signal: abortController.signal, isOnePass });
+    expect([status.inSync, fake.cluster.writes()]).toEqual([false, []]);
+  },
+);
 
 test("a watch event during a slow status write does not make a one-shot sync end out of sync", async () => {
   const fake = openFakeStack();
