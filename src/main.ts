@@ -187,8 +187,12 @@ function createCommandContext(
       await connection?.cluster.close();
       connection = undefined;
     },
-    openStack: async (config, stack, preview) =>
-      openStack({ config, stack, configFolder, version, preview }),
+    async openManagerPorts(config) {
+      const { lease } = await connectOnce({ config, configFolder, version });
+      return { clock, digest: digests.digest, lease, log, registry, schedule: cronSchedule };
+    },
+    openStack: async (config, stack, preview, stacks) =>
+      openStack({ config, stack, configFolder, version, preview, stacks }),
     openSource: (config, stack, preview = {}) =>
       sourceOf(stack, sourceOptionsOf(config, stack, configFolder), preview),
     inspect: async (config) => (await connectOnce({ config, configFolder, version })).inspector,
@@ -292,7 +296,6 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   const setup = createSetup(config, stack, {
     ports: {
       cluster,
-      source: sourceOf(stack, options, preview),
       reportBranch:
         preview.adHoc === undefined
           ? openReportBranch(stack.source, { branch: stack.reports.branch, ...authorship }, options)
@@ -309,7 +312,10 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       receivers: openReceivers(request),
       ...digests,
       cryptography: createCryptography(),
+      // Last, because a shared clone would stay open if another port failed after it.
+      source: sourceOf(stack, options, preview),
     },
+    stacks: request.stacks,
     version,
     sha256: sha256Base64Url,
     memos: registry.memos,

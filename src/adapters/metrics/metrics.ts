@@ -7,7 +7,7 @@ import type {
 } from "../../ports/metrics-port.ts";
 
 interface ScrapedMetrics extends MetricsPort, WebhookMetrics, NotificationMetrics {
-  /** Sets where the gauges of the running stacks come from. */
+  /** Sets where the running stacks come from. The series of any other stack are removed. */
   observeStacks(read: () => readonly StackHealth[]): void;
   /** The Prometheus text format. */
   text(): Promise<string>;
@@ -20,39 +20,40 @@ export function createMetrics(): ScrapedMetrics {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
   const instruments = createInstruments(registry);
-  const webhooks = new Counter({
-    name: "lockstep_hooks_total",
-    help: "Webhook requests, by outcome",
-    labelNames: ["outcome"],
-    registers: [registry],
-  });
-  const notifications = new Counter({
-    name: "lockstep_notifications_total",
-    help: "Notifications, by outcome: sent or dropped",
-    labelNames: ["stack", "outcome"],
-    registers: [registry],
-  });
   let readStacks: (() => readonly StackHealth[]) | undefined;
   registerStackGauges(registry, () => readStacks?.() ?? []);
   const contestedLabelsByStack = new Map<string, readonly ContestedLabels[]>();
   const phasesByStack = new Map<string, ReadonlySet<string>>();
   const passStartMsByStack = new Map<string, number>();
-  const passAge: Gauge<"stack"> = new Gauge({
-    name: "lockstep_pass_age_seconds",
-    help: "Age of the running pass in seconds, or 0 between passes",
-    labelNames: ["stack"],
-    registers: [registry],
-    collect() {
-      for (const [stack, atMs] of passStartMsByStack) {
-        passAge.set({ stack }, (performance.now() - atMs) / 1000);
+  const passAge = registerPassAge(registry, passStartMsByStack);
+  const measuredStacks = new Set<string>();
+
+  async function removeStoppedStacks(runningStacks: readonly StackHealth[]): Promise<void> {
+    const running = new Set(runningStacks.map(({ name }) => name));
+    const stopped = new Set([...measuredStacks].filter((name) => !running.has(name)));
+    if (stopped.size === 0) return;
+    const { duration, ...others } = instruments;
+    for (const stack of stopped) {
+      for (const each of [
+        measuredStacks,
+        contestedLabelsByStack,
+        phasesByStack,
+        passStartMsByStack,
+      ]) {
+        each.delete(stack);
       }
-    },
-  });
+      duration.remove({ stack });
+    }
+    await removeSeries([...Object.values(others), passAge], stopped);
+  }
+
   return {
     passStarted(stack) {
+      measuredStacks.add(stack);
       passStartMsByStack.set(stack, performance.now());
     },
     passEnded({ stack, outcome, durationMs }) {
+      measuredStacks.add(stack);
       passStartMsByStack.delete(stack);
       passAge.set({ stack }, 0);
       instruments.passes.inc({ stack, outcome });
@@ -81,14 +82,49 @@ export function createMetrics(): ScrapedMetrics {
         series.map(({ labels }) => labels),
       );
     },
-    webhookHandled: (outcome) => webhooks.inc({ outcome }),
-    notified: (labels) => notifications.inc(labels),
+    webhookHandled: (outcome) => instruments.webhooks.inc({ outcome }),
+    notified(labels) {
+      measuredStacks.add(labels.stack);
+      instruments.notifications.inc(labels);
+    },
     observeStacks(read) {
       readStacks = read;
     },
-    text: async () => registry.metrics(),
+    async text() {
+      if (readStacks !== undefined) await removeStoppedStacks(readStacks());
+      return registry.metrics();
+    },
     contentType: registry.contentType,
   };
+}
+
+function registerPassAge(
+  registry: Registry,
+  startMsByStack: ReadonlyMap<string, number>,
+): Gauge<"stack"> {
+  const gauge: Gauge<"stack"> = new Gauge({
+    name: "lockstep_pass_age_seconds",
+    help: "Age of the running pass in seconds, or 0 between passes",
+    labelNames: ["stack"],
+    registers: [registry],
+    collect() {
+      for (const [stack, atMs] of startMsByStack) {
+        gauge.set({ stack }, (performance.now() - atMs) / 1000);
+      }
+    },
+  });
+  return gauge;
+}
+
+async function removeSeries(
+  instruments: readonly (Counter | Gauge)[],
+  stacks: ReadonlySet<string>,
+): Promise<void> {
+  for (const instrument of instruments) {
+    for (const { labels } of (await instrument.get()).values) {
+      if (stacks.has(String(labels["stack"]))) instrument.remove(labels);
+    }
+  }
 }
 
 type ContestedLabels = Record<"stack" | "object" | "path" | "manager", string>;
@@ -101,6 +137,8 @@ function createInstruments(registry: Registry): {
   readonly drift: Counter<"stack" | "class" | "action">;
   readonly objects: Gauge<"stack" | "phase">;
   readonly contested: Gauge<"stack" | "object" | "path" | "manager">;
+  readonly webhooks: Counter<"outcome">;
+  readonly notifications: Counter<"stack" | "outcome">;
 } {
   const registers = [registry];
   return {
@@ -139,6 +177,18 @@ function createInstruments(registry: Registry): {
       name: "lockstep_contested_reverts",
       help: "Number of reverts of each currently contested field",
       labelNames: ["stack", "object", "path", "manager"],
+      registers,
+    }),
+    webhooks: new Counter({
+      name: "lockstep_hooks_total",
+      help: "Webhook requests, by outcome",
+      labelNames: ["outcome"],
+      registers,
+    }),
+    notifications: new Counter({
+      name: "lockstep_notifications_total",
+      help: "Notifications, by outcome: sent or dropped",
+      labelNames: ["stack", "outcome"],
       registers,
     }),
   };

@@ -78,7 +78,7 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
   const { builds } = await selectSource(revision, { ...options, markers });
   const entries = await source.readRepositoryTree(revision);
   const draft = new DraftCommit(entries, options);
-  const sharedFiles = await SharedFiles.read(entries, source, setup.stacksOnBranch);
+  const sharedFiles = await SharedFiles.read(entries, source, setup.stacksOnBranch());
   const deadlineMs = options.now() + SEARCH_MS_MAX;
   const search = new EditSearch<D>(
     { draft, sharedFiles, valuesFiles: options.helm.valuesFiles },

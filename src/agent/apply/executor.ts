@@ -7,6 +7,7 @@ import type {
   Plan,
   WriteStep,
 } from "../../core/plan/model/plan.ts";
+import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
@@ -58,6 +59,13 @@ interface ExecutorDependencies {
   readonly requests: SlowRequests;
 }
 
+interface PlanBasis {
+  /** The kinds and namespaces in Git. */
+  readonly scope: ApplySetScope;
+  /** The configured stacks when planning began. */
+  readonly stacks: StackSet;
+}
+
 interface SlowWrite {
   readonly object: ObjectPlan | undefined;
   readonly orphan: OrphanPlan | undefined;
@@ -90,10 +98,10 @@ export class Executor {
     return [...this.#slowWrites.keys()];
   }
 
-  /** @param scope The kinds and namespaces in Git. @throws {ClusterError} if the state cannot be recorded. */
-  async execute(plan: Plan, scope: ApplySetScope, isLeader: () => boolean): Promise<Execution> {
+  /** @throws {ClusterError} if the state cannot be recorded. */
+  async execute(plan: Plan, basis: PlanBasis, isLeader: () => boolean): Promise<Execution> {
     this.#isWriting = hasSteps(plan);
-    const sendResult = await this.#send(plan, scope, isLeader).finally(() => {
+    const sendResult = await this.#send(plan, basis, isLeader).finally(() => {
       this.#isWriting = false;
     });
     const finishedWrites = new Map(
@@ -131,7 +139,7 @@ export class Executor {
     };
   }
 
-  async #send(plan: Plan, scope: ApplySetScope, isLeader: () => boolean): Promise<StepOutcomes> {
+  async #send(plan: Plan, basis: PlanBasis, isLeader: () => boolean): Promise<StepOutcomes> {
     const { source, state } = this.#dependencies;
     if (isLeader()) await state.read();
     if (!isLeader() || !state.allowsWrites) return NOTHING_SENT;
@@ -152,7 +160,7 @@ export class Executor {
     const isRecorded = await state.writeAhead(
       {
         revision: plan.revision,
-        scope: steps.length > 0 ? unionScopes(scope, orphans) : undefined,
+        scope: steps.length > 0 ? unionScopes(basis.scope, orphans) : undefined,
         hooks: plan.hookState,
         release: source.inputs.storedRelease?.revision.toString(),
       },
@@ -167,10 +175,14 @@ export class Executor {
     };
     const writeOutcomes = await executeSteps(steps, options);
     const acknowledgements = await acknowledgeRevertRequests(plan.active, writeOutcomes, options);
-    const deleteOutcomes = await executeSteps(
-      onlyReverts ? [] : plan.orphans.flatMap(({ step }) => step ?? []),
-      options,
-    );
+    const deletes = onlyReverts ? [] : plan.orphans.flatMap(({ step }) => step ?? []);
+    const { stacks } = this.#setup;
+    if (deletes.length > 0) await stacks.refresh();
+    const deleteOutcomes = await executeSteps(deletes, {
+      ...options,
+      // A stack that was added or changed after the plan may want the orphans.
+      mayWrite: () => options.mayWrite() && stacks.current === basis.stacks,
+    });
     return { results: new Map([...writeOutcomes, ...deleteOutcomes]), acknowledgements };
   }
 

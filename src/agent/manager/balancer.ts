@@ -10,7 +10,6 @@ const BACKOFF_MS = 300_000;
 /** Keeps the number of Leases that this replica holds at its share of the stacks. */
 export class StackBalancer {
   readonly #membership: Membership;
-  readonly #stackCount: number;
   readonly #clock: ClockPort;
   /**
    * The Leases that this replica holds or is acquiring. Those being acquired count too, because all
@@ -18,12 +17,25 @@ export class StackBalancer {
    */
   readonly #heldLeases = new Set<string>();
   readonly #freeSinceMs = new Map<string, number>();
+  /** The Leases of the stacks that are shared. That of a stack which is being removed does not count. */
+  #leases: ReadonlySet<string> = new Set();
   #handoverPausedUntilMs = 0;
 
-  constructor(membership: Membership, stackCount: number, clock: ClockPort) {
+  constructor(membership: Membership, clock: ClockPort) {
     this.#membership = membership;
-    this.#stackCount = stackCount;
     this.#clock = clock;
+  }
+
+  setLeases(names: readonly string[]): void {
+    const previous = this.#leases;
+    this.#leases = new Set(names);
+    for (const name of previous) if (!this.#leases.has(name)) this.drop(name);
+  }
+
+  /** Stops counting a Lease that the caller releases. */
+  drop(name: string): void {
+    this.#heldLeases.delete(name);
+    this.#freeSinceMs.delete(name);
   }
 
   /**
@@ -32,7 +44,7 @@ export class StackBalancer {
    */
   async hold(lease: LeasePort, name: string): Promise<LeaseState> {
     const state = await lease.hold(name, () => this.#reserve(name));
-    if (state.kind === "held") this.#heldLeases.add(name);
+    if (state.kind === "held" && this.#leases.has(name)) this.#heldLeases.add(name);
     else this.#heldLeases.delete(name);
     if (state.kind === "held" || state.holder !== "") this.#freeSinceMs.delete(name);
     return state;
@@ -41,7 +53,7 @@ export class StackBalancer {
   /** Whether a stack should be handed over now. */
   get hasSurplus(): boolean {
     return (
-      this.#heldLeases.size > this.#membership.shareOf(this.#stackCount) &&
+      this.#heldLeases.size > this.#membership.shareOf(this.#leases.size) &&
       this.#clock.now() >= this.#handoverPausedUntilMs &&
       this.#membership.arePeersReady
     );
@@ -56,8 +68,9 @@ export class StackBalancer {
   }
 
   #reserve(name: string): boolean {
+    if (!this.#leases.has(name)) return false;
     this.#heldLeases.delete(name);
-    if (this.#heldLeases.size >= this.#membership.shareOf(this.#stackCount)) {
+    if (this.#heldLeases.size >= this.#membership.shareOf(this.#leases.size)) {
       const nowMs = this.#clock.now();
       const sinceMs = this.#freeSinceMs.get(name) ?? nowMs;
       this.#freeSinceMs.set(name, sinceMs);

@@ -1,4 +1,5 @@
-import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { AgentError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
@@ -17,33 +18,54 @@ import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 /** The stacks as of their last passes, for the status page. It is kept in memory only. */
 export interface LiveView {
   read(): PageDocument;
-  /** Calls back after each pass. @returns a function that stops the calls. */
+  /** Calls back after each pass, and when the stacks change. @returns a function that stops the calls. */
   watch(onChange: () => void): () => void;
 }
 
-/** The live view, and the method that updates it. */
+/** The live view, and the methods that update it. */
 export interface LiveViewStore {
   readonly view: LiveView;
+  /** Sets the stacks to show. One whose settings changed keeps only its history of passes. */
+  setStacks(stacks: readonly StackConfig[]): void;
+  showStartError(name: string, error: AgentError): void;
   /** Records the stack's current status, and the outcome of a pass if there is one. */
   update(stack: Reconciler, outcome: PassOutcome | undefined): void;
 }
 
-export function openLiveViewStore(
-  config: AgentConfig,
-  stacks: readonly StackConfig[],
-): LiveViewStore {
-  const views = new Map(stacks.map((each) => [each.name, initialView(each)] as const));
+export function openLiveViewStore(cluster: string): LiveViewStore {
+  let views = new Map<string, PageStack>();
+  let configs: ReadonlySet<StackConfig> = new Set();
   const listeners = new Set<() => void>();
   const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
+  function notify(): void {
+    for (const onChange of listeners) onChange();
+  }
+  function viewOf(config: StackConfig): PageStack {
+    const previous = views.get(config.name);
+    if (previous !== undefined && configs.has(config)) return previous;
+    return { ...initialView(config), passes: previous?.passes ?? [] };
+  }
   return {
     view: {
-      read: () => ({ cluster: config.cluster.name, stacks: [...views.values()] }),
+      read: () => ({ cluster, stacks: [...views.values()] }),
       watch(onChange) {
         listeners.add(onChange);
         return () => {
           listeners.delete(onChange);
         };
       },
+    },
+    setStacks(stacks) {
+      views = new Map(stacks.map((each) => [each.name, viewOf(each)]));
+      configs = new Set(stacks);
+      notify();
+    },
+    showStartError(name, { code, message }) {
+      const previous = views.get(name);
+      if (previous === undefined) return;
+      const refusals = [{ id: "", code, message: `the stack cannot start: ${message}` }];
+      views.set(name, { ...previous, status: { ...emptyStatus(name), refusals } });
+      notify();
     },
     update(stack, outcome) {
       const { name } = stack.setup.config;
@@ -57,7 +79,7 @@ export function openLiveViewStore(
           passes: recordHistory(previous.passes, outcome),
         }),
       });
-      for (const onChange of listeners) onChange();
+      notify();
     },
   };
 }

@@ -11,12 +11,12 @@ const HEARTBEAT_MS = 2_000;
  */
 const EXPIRY_MS = 8_000;
 
-interface MembershipOptions {
+export interface MembershipOptions {
   readonly lease: Pick<LeasePort, "replicaId" | "writeHeartbeats">;
   readonly clock: ClockPort;
   readonly log: LogPort;
   /** Identifies the set of stacks. Only replicas of the same group share them. */
-  readonly group: string;
+  readonly findGroup: () => string;
   readonly countReadableSources: () => number;
   readonly onPeerWebhook: () => void;
 }
@@ -87,7 +87,7 @@ export class Membership {
   }
 
   async sendHeartbeat(): Promise<void> {
-    const { clock, countReadableSources, group, lease, onPeerWebhook } = this.#options;
+    const { clock, countReadableSources, findGroup, lease, onPeerWebhook } = this.#options;
     this.#sequence += 1;
     const expiredPeers = this.#peers.filter(
       ({ seenAtMs }) => this.#readAtMs - seenAtMs >= EXPIRY_MS,
@@ -96,7 +96,7 @@ export class Membership {
       expiredPeers.map(({ id }) => [id, undefined]),
     );
     changes.set(lease.replicaId, {
-      group,
+      group: findGroup(),
       sequence: this.#sequence,
       readable: countReadableSources(),
       webhooks: this.#webhookCount,
@@ -122,9 +122,9 @@ export class Membership {
   }
 
   #livePeers(): readonly Peer[] {
-    const { clock, group } = this.#options;
+    const { clock, findGroup } = this.#options;
     return this.#peers.filter(
-      (peer) => peer.group === group && clock.now() - peer.seenAtMs < EXPIRY_MS,
+      (peer) => peer.group === findGroup() && clock.now() - peer.seenAtMs < EXPIRY_MS,
     );
   }
 

@@ -1,55 +1,64 @@
-import type { LeasePort } from "../../ports/lease-port.ts";
-import type { Reconciler } from "../reconcile/reconciler.ts";
+import type { Digest } from "../../core/model/base/digest.ts";
+import { stackObjectName } from "../../core/model/base/stack-object-name.ts";
 import { StackBalancer } from "./balancer.ts";
-import { Membership } from "./membership.ts";
-import type { WebhookRouter } from "./webhooks.ts";
+import { Membership, type MembershipOptions } from "./membership.ts";
 
-interface ReplicaOptions {
-  readonly signal: AbortSignal;
-  readonly webhooks: WebhookRouter;
+interface ReplicaOptions extends Omit<MembershipOptions, "findGroup"> {
+  readonly digest: Digest;
+  readonly onInternalError: (error: unknown) => void;
 }
 
 /**
- * Runs the process's stacks and balances them with the other replicas. A single stack needs no
- * balancing, only its Lease.
+ * This process among the replicas that run the same stacks. It sends heartbeats only while there
+ * are several stacks: a single one needs no balancing, only its Lease.
  */
-export async function runAsReplica<
-  OpenStack extends { readonly stack: Reconciler; readonly lease: LeasePort },
->(
-  openStacks: readonly OpenStack[],
-  { signal, webhooks }: ReplicaOptions,
-  run: (each: OpenStack, balancer?: StackBalancer) => Promise<void>,
-): Promise<void> {
-  const [first] = openStacks;
-  if (first === undefined) return;
-  if (openStacks.length === 1) return run(first);
-  const stacks = openStacks.map(({ stack }) => stack);
-  const names = stacks.map(({ setup }) => setup.config.name).toSorted();
-  const { clock, digest, log } = first.stack.setup.ports;
-  const membership = new Membership({
-    lease: first.lease,
-    clock,
-    log,
-    group: digest(names.join(" ")).slice(0, 16),
-    countReadableSources: () =>
-      stacks.filter(({ errors, source }) => source.desired !== undefined && !errors.has("source"))
-        .length,
-    onPeerWebhook() {
-      for (const { source } of stacks) source.fetchTrigger.fire();
-      webhooks.refreshPreviews();
-    },
-  });
-  webhooks.onAccepted = () => membership.relayWebhook();
-  const balancer = new StackBalancer(membership, stacks.length, clock);
-  const abortController = new AbortController();
-  await membership.sendHeartbeat();
-  if (signal.aborted) return membership.run(signal);
-  try {
-    await Promise.all([
-      membership.run(AbortSignal.any([signal, abortController.signal])),
-      ...openStacks.map(async (each) => run(each, balancer)),
-    ]);
-  } finally {
-    abortController.abort();
+export class Replica {
+  readonly balancer: StackBalancer;
+  readonly #options: ReplicaOptions;
+  readonly #membership: Membership;
+  #group = "";
+  /** Set while heartbeats are sent. */
+  #heartbeats: AbortController | undefined;
+  #joined = Promise.resolve();
+  #left = Promise.resolve();
+
+  constructor(options: ReplicaOptions) {
+    this.#options = options;
+    this.#membership = new Membership({ ...options, findGroup: () => this.#group });
+    this.balancer = new StackBalancer(this.#membership, options.clock);
+  }
+
+  /** Resolves once the other replicas are known, so that a stack takes no Lease beyond our share. */
+  get joined(): Promise<void> {
+    return this.#joined;
+  }
+
+  setStacks(names: readonly string[]): void {
+    this.#group = this.#options.digest(names.toSorted().join(" ")).slice(0, 16);
+    this.balancer.setLeases(names.map(stackObjectName));
+    if (names.length > 1) this.#heartbeats ??= this.#join();
+    else void this.leave();
+  }
+
+  relayWebhook(): void {
+    this.#membership.relayWebhook();
+  }
+
+  async leave(): Promise<void> {
+    this.#heartbeats?.abort();
+    this.#heartbeats = undefined;
+    await this.#left;
+  }
+
+  #join(): AbortController {
+    const { onInternalError } = this.#options;
+    const abortController = new AbortController();
+    this.#joined = this.#left
+      .then(async () => this.#membership.sendHeartbeat())
+      .catch(onInternalError);
+    this.#left = this.#joined
+      .then(async () => this.#membership.run(abortController.signal))
+      .catch(onInternalError);
+    return abortController;
   }
 }

@@ -2,13 +2,10 @@ import { dequal } from "dequal";
 import type { PromoteConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { AgentError, SourceError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
+import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { formatTime } from "../../core/model/base/time.ts";
-import {
-  findPromotedTogether,
-  haveSameCommits,
-  withDependencies,
-} from "../../core/plan/stacks/related.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
+import { haveSameCommits } from "../../core/plan/stacks/stack-set.ts";
 import type { PromotionStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff, withoutReady } from "../../core/report/documents/status-predicates.ts";
 import {
@@ -50,7 +47,7 @@ export class Promoter {
   readonly #parts: Parts;
   readonly #target: Target | undefined;
   /** The other stacks that must be healthy. */
-  readonly #requiredStacks: readonly StackConfig[];
+  #requiredStacks: readonly StackConfig[] = [];
   #status: PromotionStatus | undefined;
   #healthyPeriod:
     | { readonly commit: string; readonly sinceMs: number; seenAtMs: number }
@@ -58,12 +55,9 @@ export class Promoter {
   #retryAtMs = 0;
 
   constructor(parts: Parts) {
-    const { config, ports, stacks } = parts.setup;
-    const promotedStacks = findPromotedTogether(config, stacks);
-    const git = promotedStacks[0]?.name === config.name ? ports.promotion : undefined;
+    const { config, ports } = parts.setup;
     this.#parts = parts;
-    this.#target = git && config.promote && { ...config.promote, git };
-    this.#requiredStacks = withDependencies(promotedStacks, stacks).slice(1);
+    this.#target = ports.promotion && config.promote && { ...config.promote, git: ports.promotion };
   }
 
   get status(): PromotionStatus | undefined {
@@ -100,7 +94,8 @@ export class Promoter {
     while (!signal.aborted) {
       const commit = this.#parts.currentStatus().revision;
       const isPending = commit !== "" && !(isDone(this.#status) && this.#status?.commit === commit);
-      if (!elector.isLeader) this.#healthyPeriod = undefined;
+      const isInCharge = this.#followStacks();
+      if (!elector.isLeader || !isInCharge) this.#healthyPeriod = undefined;
       else if (isPending) {
         const outcome = await this.#check(target, commit);
         if (outcome !== undefined) this.#report({ branch: target.branch, commit, ...outcome });
@@ -111,6 +106,24 @@ export class Promoter {
         signal,
       );
     }
+  }
+
+  /**
+   * Updates the required stacks. Time that was observed with other ones does not count.
+   * @returns whether this stack is the first of those that are promoted together, and acts for them.
+   */
+  #followStacks(): boolean {
+    const { config, stacks } = this.#parts.setup;
+    const promotedStacks = stacks.current.findPromotedTogether(config);
+    const isInCharge = promotedStacks[0]?.name === config.name;
+    const required = isInCharge ? stacks.current.withDependencies(promotedStacks).slice(1) : [];
+    if (!haveSameItems(required, this.#requiredStacks)) this.#healthyPeriod = undefined;
+    this.#requiredStacks = required;
+    if (!isInCharge && this.#status !== undefined) {
+      this.#status = undefined;
+      this.#parts.queue.requestPass();
+    }
+    return isInCharge;
   }
 
   /**

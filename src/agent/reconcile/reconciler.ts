@@ -4,6 +4,7 @@ import type { Plan, PlannedDrift } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { Planner } from "../../core/plan/planner.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { isAtRest } from "../../core/report/status/at-rest.ts";
 import type { StatusSummarizer } from "../../core/report/status/summary.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
@@ -273,6 +274,23 @@ export class Reconciler {
     return { ...result, status, startedAtMs, durationMs };
   }
 
+  /**
+   * Requests a pass if the configured stacks have changed in a way that may concern this one. A
+   * stack that waits for nothing does no work.
+   */
+  onStacksChanged(hasLostStack: boolean): void {
+    const { status } = this;
+    this.source.recheckReservedNames(hasLostStack);
+    const isConcerned =
+      this.#isInPass ||
+      status.orphans.length > 0 ||
+      this.#dependencies.awaitedStacks.length > 0 ||
+      withoutReady(status.objects).some(({ blockers }) =>
+        blockers.some(({ reason }) => reason === "OwnedByOther"),
+      );
+    if (isConcerned) this.queue.requestPass();
+  }
+
   /** During a long pass, stops reporting "in sync" if a change is known. @returns whether the status changed. */
   clearInSyncIfChanged(): boolean {
     const { tip } = this.source;
@@ -354,6 +372,7 @@ export class Reconciler {
   async #pass({ isPreview = false, isSinglePass = false }: PassOptions): Promise<PassResult> {
     const { elector, errors, executor, planning, source, state } = this;
     const { term } = elector;
+    const stacks = this.setup.stacks.current;
     function isLeader(): boolean {
       return !isPreview && elector.isLeader && elector.term === term;
     }
@@ -379,7 +398,7 @@ export class Reconciler {
     }
     const rawExecution = await executor.execute(
       planned.plan,
-      planned.index.scope,
+      { scope: planned.index.scope, stacks },
       () => mayWrite && isLeader(),
     );
     const execution = isPreview ? { ...rawExecution, results: new Map() } : rawExecution;

@@ -30,6 +30,7 @@ import type { Renderer } from "../../ports/renderer.ts";
 import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { ScopedCluster } from "./access/scoped-cluster.ts";
+import { ConfiguredStacks } from "./configured-stacks.ts";
 
 export interface StackPorts {
   /**
@@ -58,7 +59,7 @@ interface StackIds
   extends Pick<StackRules, "applySetId" | "earlierApplySetIds">,
     Pick<StackSetup, "stateId" | "earlierStateIds"> {}
 
-/** The ports and settings of a stack, which do not change while it runs. */
+/** The ports and settings of a stack. While it runs, only the other stacks may change. */
 export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "ports" | "clusterAs"> {
   readonly ports: StackPorts;
   readonly cryptography: Cryptography;
@@ -78,11 +79,11 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly applySetIdOf: (stack: string) => string;
   readonly idsOf: (stack: StackConfig) => StackIds;
   /** The other stacks whose namespaces may overlap with this one's. */
-  readonly otherStacks: readonly StackConfig[];
+  readonly otherStacks: () => readonly StackConfig[];
   /** The other stacks that follow the same branch, including those of other tenants. */
-  readonly stacksOnBranch: readonly StackConfig[];
+  readonly stacksOnBranch: () => readonly StackConfig[];
   /** All stacks of the configuration. */
-  readonly stacks: readonly StackConfig[];
+  readonly stacks: ConfiguredStacks;
   /** The setup for planning another stack without publishing anything. */
   readonly readOnlySetupOf: (stack: StackConfig) => StackSetup;
   readonly proposalRules: ProposalRules;
@@ -101,6 +102,8 @@ interface SetupOptions {
   };
   readonly clusterAs: (account: NonNullable<StackConfig["serviceAccount"]>) => ClusterPort;
   readonly version: string;
+  /** The default is the stacks of the configuration, which then never change. */
+  readonly stacks?: ConfiguredStacks | undefined;
   /** SHA-256 of a text in base64url without padding. */
   readonly sha256: (text: string) => string;
   /**
@@ -131,6 +134,13 @@ export function createSetup(
   stack: StackConfig,
   options: SetupOptions,
 ): StackSetup {
+  const { stacks = new ConfiguredStacks(config.stacks) } = options;
+  const liveConfig = {
+    agent: config.agent,
+    get stacks(): readonly StackConfig[] {
+      return stacks.current.all;
+    },
+  };
   function idsOf(each: StackConfig): StackIds {
     return options.memos.call(computeIds, each, config.agent.namespace, options.sha256);
   }
@@ -142,30 +152,30 @@ export function createSetup(
         : options.clusterAs(each.serviceAccount);
     // The agent's namespace is added, because an ApplySet's inventory leaves out the namespace of
     // its parent object.
-    return new ScopedCluster(cluster, new AccessPolicy(config, each), [
+    return new ScopedCluster(cluster, new AccessPolicy(liveConfig, each), [
       each.namespace,
       stateId.namespace,
     ]);
   }
   return {
     config: stack,
-    policy: new AccessPolicy(config, stack),
+    policy: new AccessPolicy(liveConfig, stack),
     clusterFor,
     rules: compileRules(stack, config.agent, ids),
     idsOf,
-    otherStacks: config.stacks.filter(
-      (each) => each.name !== stack.name && mayOverlap(stack, each),
-    ),
-    stacks: config.stacks,
+    otherStacks: () =>
+      stacks.current.all.filter((each) => each.name !== stack.name && mayOverlap(stack, each)),
+    stacks,
     readOnlySetupOf: (other) => createReadOnlySetup(config, other, options),
     openOtherSource: options.openOtherSource,
     openRenderers: options.openRenderers,
-    stacksOnBranch: config.stacks.filter(
-      ({ name, source }) =>
-        name !== stack.name &&
-        source.url === stack.source.url &&
-        source.branch === stack.source.branch,
-    ),
+    stacksOnBranch: () =>
+      stacks.current.all.filter(
+        ({ name, source }) =>
+          name !== stack.name &&
+          source.url === stack.source.url &&
+          source.branch === stack.source.branch,
+      ),
     proposalRules: {
       people: stack.reports.people.map(compilePattern),
       proposalMs: stack.reports.proposalMs,

@@ -183,6 +183,18 @@ export class SourceTracker {
   }
 
   /**
+   * Validates the commits again if a change of the configured stacks calls for it. The names of a
+   * stack's state are reserved for as long as it is configured.
+   */
+  recheckReservedNames(hasLostStack: boolean): void {
+    if (this.#setup.policy.checkManifests(this.desired?.manifests ?? []).length > 0) this.reset();
+    else if (hasLostStack && this.#rejectedTip !== undefined) {
+      this.#rejectedTip = { ...this.#rejectedTip, commit: "", retryAtMs: undefined };
+      this.#parts.queue.requestPass();
+    }
+  }
+
+  /**
    * Fetches the tip. An error leaves the active revision in place. @returns whether the tip moved.
    */
   async fetch(): Promise<boolean> {

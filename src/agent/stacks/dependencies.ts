@@ -1,8 +1,8 @@
 import { mayReadStack } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
+import { haveSameItems } from "../../core/model/base/memoize.ts";
 import type { DesiredState, StackWait } from "../../core/plan/model/snapshot.ts";
-import { withDependencies } from "../../core/plan/stacks/related.ts";
 import { checkDependency, waitForStack } from "../../core/plan/stacks/rollout.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
@@ -30,6 +30,7 @@ interface Parts {
 
 interface CheckResult {
   readonly revision: string;
+  readonly stacks: readonly StackConfig[];
   readonly waits: readonly StackWait[];
   readonly untilMs: number;
   readonly progressKey: string;
@@ -38,7 +39,7 @@ interface CheckResult {
 /** Decides whether the stacks of `dependsOn` have rolled out. */
 export class StackDependencies {
   readonly #parts: Parts;
-  readonly #stacks: readonly StackConfig[];
+  #stacks: readonly StackConfig[] = [];
   #result: CheckResult | undefined;
   #isReading = false;
   /** The dependencies that hold the current pass. Empty if the pass did not need to check. */
@@ -48,9 +49,6 @@ export class StackDependencies {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    // Include indirect dependencies: a direct one that a commit does not change counts as rolled
-    // out at once.
-    this.#stacks = withDependencies([parts.setup.config], parts.setup.stacks).slice(1);
   }
 
   get awaitedStacks(): readonly string[] {
@@ -77,11 +75,16 @@ export class StackDependencies {
 
   /** Starts a pass. Returns the last result if it is still valid, and otherwise `unread`. */
   beginPass({ revision }: DesiredState): readonly StackWait[] | "unread" {
+    const { config, stacks } = this.#parts.setup;
+    // Include indirect dependencies: a direct one that a commit does not change counts as rolled
+    // out at once.
+    this.#stacks = stacks.current.withDependencies([config]).slice(1);
     if (this.#stacks.length === 0) return this.#waits;
     this.#passAtMs = this.#parts.setup.ports.clock.now();
     const result = this.#result;
     const isValid =
       result?.revision === revision &&
+      haveSameItems(result.stacks, this.#stacks) &&
       this.#passAtMs < result.untilMs &&
       result.progressKey === this.#parts.otherStacks.progressKey(this.#stacks);
     this.#waits = isValid ? result.waits : [];
@@ -109,10 +112,11 @@ export class StackDependencies {
 
   async #read(desired: DesiredState, isSinglePass: boolean): Promise<readonly StackWait[]> {
     const { revision } = desired;
-    const progressKey = this.#parts.otherStacks.progressKey(this.#stacks);
+    const stacks = this.#stacks;
+    const progressKey = this.#parts.otherStacks.progressKey(stacks);
     this.#isReading = true;
     const results = await Promise.all(
-      this.#stacks.map(async (each) => this.#check(each, desired, isSinglePass)),
+      stacks.map(async (each) => this.#check(each, desired, isSinglePass)),
     ).finally(() => {
       this.#isReading = false;
     });
@@ -120,7 +124,7 @@ export class StackDependencies {
     const atMs = this.#parts.setup.ports.clock.now();
     if (waits.length > 0) this.#lastUnblocked = undefined;
     else if (this.#lastUnblocked?.revision !== revision) this.#lastUnblocked = { revision, atMs };
-    this.#result = { revision, waits, progressKey, untilMs: atMs + RESULT_TTL_MS };
+    this.#result = { revision, stacks, waits, progressKey, untilMs: atMs + RESULT_TTL_MS };
     return waits;
   }
 

@@ -6,6 +6,7 @@ import { keysOf, type OtherStack } from "../../core/plan/model/snapshot.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isAtRest } from "../../core/report/status/at-rest.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -40,13 +41,14 @@ export class OtherStacks {
   readonly #setup: StackSetup;
   readonly #registry: StackRegistry;
   readonly #planReadOnly: PlanReadOnly;
-  readonly #sources = new Map<string, SourcePort>();
+  /** Like the other caches, this is keyed by settings, so that nothing outlives a change of them. */
+  readonly #sources = new Map<StackConfig, SourcePort>();
   /**
    * The checkouts that pruning uses. It needs the current tip, so each `refresh` fetches it again.
    */
-  readonly #checkouts = new Map<string, StackCheckout>();
+  readonly #checkouts = new Map<StackConfig, StackCheckout>();
   /** The cached tips for `dependsOn`, which is checked every few seconds. */
-  readonly #tips = new Map<string, CachedTip>();
+  readonly #tips = new WeakMap<StackConfig, CachedTip>();
   /** Whether the other stacks' secrets have been read since this stack's last commit. */
   #hasReadSecrets = false;
 
@@ -58,7 +60,7 @@ export class OtherStacks {
 
   /** Describes the other stacks from cached data. It sends no request. */
   describe(orphans: ReadonlySet<ObjectKey>): readonly OtherStack[] {
-    return this.#setup.otherStacks.map((other) => this.#describe(other, orphans));
+    return this.#setup.otherStacks().map((other) => this.#describe(other, orphans));
   }
 
   /**
@@ -66,7 +68,7 @@ export class OtherStacks {
    * seen that commit yet.
    */
   async refresh(): Promise<void> {
-    await Promise.all(this.#setup.otherStacks.map(async (each) => this.#refresh(each)));
+    await Promise.all(this.#setup.otherStacks().map(async (each) => this.#refresh(each)));
   }
 
   /**
@@ -76,9 +78,9 @@ export class OtherStacks {
   async readSecrets(): Promise<void> {
     if (!this.#hasReadSecrets && this.#setup.isUnmerged !== true) {
       this.#hasReadSecrets = true;
-      const unreadStacks = this.#setup.otherStacks.filter(
-        ({ name }) => this.#registry.get(name)?.cache.rollouts === undefined,
-      );
+      const unreadStacks = this.#setup
+        .otherStacks()
+        .filter(({ name }) => this.#registry.get(name)?.cache.rollouts === undefined);
       await Promise.all(unreadStacks.map(async (each) => this.#refresh(each)));
     }
     this.#registry.collectSecrets();
@@ -86,11 +88,22 @@ export class OtherStacks {
 
   /**
    * Discards the cached checkouts. Called after a new commit of this stack, which may have changed
-   * the others too.
+   * the others too, and after a change of the configured stacks.
    */
   invalidate(): void {
     this.#hasReadSecrets = false;
     for (const checkout of this.#checkouts.values()) checkout.invalidate();
+  }
+
+  /** Closes what was opened for stacks that have since been changed or removed. */
+  async closeOutdated(): Promise<void> {
+    const { current } = this.#setup.stacks;
+    const outdated = [...this.#sources].filter(([stack]) => current.get(stack.name) !== stack);
+    for (const [stack] of outdated) {
+      this.#sources.delete(stack);
+      this.#checkouts.delete(stack);
+    }
+    await Promise.all(outdated.map(async ([, source]) => source.close()));
   }
 
   /**
@@ -100,6 +113,10 @@ export class OtherStacks {
    * @throws {AgentError}
    */
   async readStatus(stack: StackConfig): Promise<Pick<Dependency, "status" | "hasAgent">> {
+    // Its stored status was reached with the previous settings.
+    if (this.#registry.isInTransition(stack.name)) {
+      return { status: emptyStatus(stack.name), hasAgent: true };
+    }
     const localStack = this.#registry.get(stack.name);
     if (localStack !== undefined && localStack.elector.otherHolder === undefined) {
       return { status: localStack.status, hasAgent: !localStack.requests.hasLoopStopped };
@@ -127,10 +144,10 @@ export class OtherStacks {
    */
   async findTip(stack: StackConfig, key: string): Promise<string> {
     const nowMs = this.#setup.ports.clock.now();
-    const cached = this.#tips.get(stack.name);
+    const cached = this.#tips.get(stack);
     if (cached?.key === key && nowMs < cached.untilMs) return cached.tip;
     const tip = await this.#sourceOf(stack).findTip();
-    this.#tips.set(stack.name, { tip, key, untilMs: nowMs + TIP_TTL_MS });
+    this.#tips.set(stack, { tip, key, untilMs: nowMs + TIP_TTL_MS });
     const localSource = this.#registry.get(stack.name)?.source;
     if (localSource?.tip !== tip) localSource?.fetchTrigger.fire();
     return tip;
@@ -149,8 +166,8 @@ export class OtherStacks {
   }
 
   #sourceOf(stack: StackConfig): SourcePort {
-    const source = this.#sources.get(stack.name) ?? this.#setup.openOtherSource(stack);
-    this.#sources.set(stack.name, source);
+    const source = this.#sources.get(stack) ?? this.#setup.openOtherSource(stack);
+    this.#sources.set(stack, source);
     return source;
   }
 
@@ -159,9 +176,10 @@ export class OtherStacks {
     const { applySetId, earlierApplySetIds } = this.#setup.idsOf(stack);
     const localStack = this.#registry.get(name);
     const checkout =
-      localStack === undefined ? this.#checkouts.get(name)?.checkout : localStack.source.active;
+      localStack === undefined ? this.#checkouts.get(stack)?.checkout : localStack.source.active;
     const areKeysKnown =
       checkout !== undefined &&
+      !this.#registry.isInTransition(name) &&
       (localStack === undefined || isAtTip(localStack)) &&
       !hasGuessedKeys(checkout, orphans);
     // For a stack that this one may not see, use only the object keys, so that an object which
@@ -199,22 +217,26 @@ export class OtherStacks {
 
   async #refresh(stack: StackConfig): Promise<void> {
     const { name } = stack;
+    const { clock } = this.#setup.ports;
+    if (!(await this.#registry.waitForTransition(name, this.#setup.config.name, clock))) return;
     const localStack = this.#registry.get(name);
     if (localStack === undefined) {
       const checkout =
-        this.#checkouts.get(name) ?? new StackCheckout(this.#setup, stack, this.#registry.secrets);
-      this.#checkouts.set(name, checkout);
+        this.#checkouts.get(stack) ?? new StackCheckout(this.#setup, stack, this.#registry.secrets);
+      this.#checkouts.set(stack, checkout);
       await checkout.refresh(() => this.#sourceOf(stack));
       return;
     }
     await localStack.source.fetch();
+    // A stack that has stopped meanwhile must not open watches again.
+    if (this.#registry.get(name) !== localStack) return;
     try {
       await localStack.source.activate();
     } catch (error) {
       // That stack's own pass reports the error.
       if (!(error instanceof ClusterError)) throw error;
     }
-    await this.#registry.waitForFirstObservation(name, this.#setup.ports.clock);
+    await this.#registry.waitForFirstObservation(name, clock);
   }
 }
 

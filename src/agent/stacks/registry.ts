@@ -38,8 +38,8 @@ export interface StackWaits {
   readonly orphans: OtherStack["waiting"];
 }
 
-/** How long to wait for the first observation of a stack that started at the same time. */
-const FIRST_OBSERVATION_WAIT_MS = 20_000;
+/** How long to wait for another stack to start, and then for its first observation. */
+const START_WAIT_MS = 20_000;
 
 const POLL_MS = 50;
 
@@ -53,9 +53,21 @@ export class StackRegistry {
   /** By stack: the progress of each awaited stack at the last requeue. */
   readonly #notifiedProgress = new Map<string, Map<string, string>>();
   readonly #runningPlans = new Map<string, Promise<StackStatus>>();
+  readonly #inTransition = new Set<string>();
 
+  /** `undefined` for a stack in transition, whose running instance may have outdated settings. */
   get(name: string): RegisteredStack | undefined {
-    return this.#stacks.get(name);
+    return this.#inTransition.has(name) ? undefined : this.#stacks.get(name);
+  }
+
+  /** Whether this process is starting, restarting or stopping the stack. Nothing is known about it meanwhile. */
+  isInTransition(name: string): boolean {
+    return this.#inTransition.has(name);
+  }
+
+  setInTransition(name: string, isInTransition: boolean): void {
+    if (isInTransition) this.#inTransition.add(name);
+    else this.#inTransition.delete(name);
   }
 
   add(name: string, stack: RegisteredStack): void {
@@ -131,11 +143,23 @@ export class StackRegistry {
     });
   }
 
+  /** @returns false if the waiter is being stopped itself, which the transition may be waiting for. */
+  async waitForTransition(name: string, waiter: string, clock: ClockPort): Promise<boolean> {
+    const deadlineMs = clock.now() + START_WAIT_MS;
+    while (clock.now() < deadlineMs && this.#inTransition.has(name)) {
+      if (this.#inTransition.has(waiter)) return false;
+      await pause(clock, POLL_MS);
+    }
+    return true;
+  }
+
   async waitForFirstObservation(name: string, clock: ClockPort): Promise<void> {
     const stack = this.#stacks.get(name);
-    const deadlineMs = clock.now() + FIRST_OBSERVATION_WAIT_MS;
+    const deadlineMs = clock.now() + START_WAIT_MS;
     while (clock.now() < deadlineMs && !this.#waits.has(name)) {
-      if (stack === undefined || stack.cache.rollouts !== undefined) return;
+      if (stack === undefined || stack !== this.get(name) || stack.cache.rollouts !== undefined) {
+        return;
+      }
       if (!stack.elector.isLeader && stack.isIdle) return;
       await pause(clock, POLL_MS);
     }

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type WaitProgress, waitForCommit } from "../../agent/operations/wait.ts";
 import { countText, durationText, shortCommit } from "../../core/model/base/text.ts";
-import { haveSameCommits } from "../../core/plan/stacks/related.ts";
+import { haveSameCommits } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";

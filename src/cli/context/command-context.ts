@@ -1,6 +1,7 @@
 import type { LiveView } from "../../agent/manager/live-view.ts";
-import type { PreviewPublisher } from "../../agent/previews/publisher.ts";
-import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import type { RunnableStack } from "../../agent/manager/managed-stack.ts";
+import type { ManagerPorts } from "../../agent/manager/manager.ts";
+import type { ConfiguredStacks } from "../../agent/runtime/configured-stacks.ts";
 import type {
   AgentConfig,
   PullRequestConfig,
@@ -21,11 +22,8 @@ import type { PreviewSource } from "../arguments/command.ts";
 import type { Palette } from "../terminal/palette.ts";
 
 /** A stack with its connections open. */
-export interface OpenedStack {
-  readonly stack: Reconciler;
+export interface OpenedStack extends RunnableStack {
   readonly lease: LeasePort;
-  /** Absent unless the stack previews pull requests. */
-  readonly openPreviews?: (() => PreviewPublisher) | undefined;
 }
 
 export interface OpenStackOptions {
@@ -34,6 +32,7 @@ export interface OpenStackOptions {
   readonly configFolder: string;
   readonly version: string;
   readonly preview: PreviewSource;
+  readonly stacks?: ConfiguredStacks | undefined;
 }
 
 /**
@@ -60,11 +59,17 @@ export interface CommandContext {
   readonly openEmbedded: (config: AgentConfig) => Promise<RunningEmbedded>;
   /** Runs the demo's acts in a temporary folder. @returns a message if an act fails or the demo is stopped. */
   readonly runDemoActs: (options: { readonly isFast: boolean }) => Promise<string | undefined>;
-  /** Connects to the cluster and the repository. @throws {ClusterError} @throws {SourceError} */
+  /** Connects to the cluster. Sends no request. */
+  readonly openManagerPorts: (config: AgentConfig) => Promise<ManagerPorts>;
+  /**
+   * Connects to the cluster and the repository. `stacks` replaces those of `config`.
+   * @throws {ClusterError} @throws {SourceError}
+   */
   readonly openStack: (
     config: AgentConfig,
     stack: StackConfig,
     preview: PreviewSource,
+    stacks?: ConfiguredStacks,
   ) => Promise<OpenedStack>;
   /** Opens only the repository. @throws {SourceError} */
   readonly openSource: (

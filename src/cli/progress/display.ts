@@ -22,6 +22,8 @@ export interface Progress {
    * ours.
    */
   show(status: StackStatus, holder?: string, steps?: readonly PassStep[]): void;
+  /** Stops showing a stack. Its next status counts as its first. */
+  remove(stack: string): void;
   /** Prints a log line above the frame. */
   print(text: string): void;
   end(): void;
@@ -50,8 +52,9 @@ function logProgress(log: LogPort, now: () => number): Progress {
   return {
     show(next, holder, steps = []) {
       if (holder === undefined) logPass(log, { ...history.record(next), next, steps });
-      else history.markStandby(next.name);
+      else history.reset(next.name);
     },
+    remove: (stack) => history.reset(stack),
     print: (text) => log.info(text.trim()),
     end: () => undefined,
   };
@@ -65,7 +68,7 @@ function lineProgress(screen: Screen, now: () => number): Progress {
     const line = paintLine([`${name}: ${explainStandby(holder)}`], PLAIN);
     if (printedHolders.get(name) !== holder) screen.write(`${line}\n`);
     printedHolders.set(name, holder);
-    history.markStandby(name);
+    history.reset(name);
   }
 
   return {
@@ -77,6 +80,10 @@ function lineProgress(screen: Screen, now: () => number): Progress {
       printedHolders.delete(status.name);
       const { previous, times } = history.record(status);
       for (const line of progressLines(previous, status, times)) screen.write(`${line}\n`);
+    },
+    remove(stack) {
+      printedHolders.delete(stack);
+      history.reset(stack);
     },
     print(text) {
       screen.write(text);
@@ -100,8 +107,8 @@ interface StatusHistory {
     readonly previous: StackStatus | undefined;
     readonly times: ProgressTimes;
   };
-  /** Records that another agent leads the stack. */
-  markStandby(stack: string): void;
+  /** Records that this process does not lead the stack. */
+  reset(stack: string): void;
 }
 
 function openStatusHistory(now: () => number): StatusHistory {
@@ -118,7 +125,7 @@ function openStatusHistory(now: () => number): StatusHistory {
         times: { nowMs: now(), startedAtMs: startedAtMs.get(name) ?? openedAtMs },
       };
     },
-    markStandby(stack) {
+    reset(stack) {
       lastPrinted.delete(stack);
       startedAtMs.set(stack, now());
     },
@@ -142,6 +149,12 @@ function terminalProgress(screen: Screen, now: () => number): Progress {
     if (lines.length > 0) frame.print(paintLines(lines, screen.palette));
   }
 
+  function draw(): void {
+    const { palette } = screen;
+    const size = { columns: screen.columns(), rows: screen.rows() };
+    frame.draw(progressFrame([...statuses.values()], { nowMs: now(), palette, holders, ...size }));
+  }
+
   return {
     show(status, holder) {
       if (holder === undefined) {
@@ -149,14 +162,15 @@ function terminalProgress(screen: Screen, now: () => number): Progress {
         printNewDrift(status);
       } else {
         holders.set(status.name, holder);
-        history.markStandby(status.name);
+        history.reset(status.name);
       }
       statuses.set(status.name, status);
-      const { palette } = screen;
-      const size = { columns: screen.columns(), rows: screen.rows() };
-      frame.draw(
-        progressFrame([...statuses.values()], { nowMs: now(), palette, holders, ...size }),
-      );
+      draw();
+    },
+    remove(stack) {
+      for (const map of [statuses, holders]) map.delete(stack);
+      history.reset(stack);
+      draw();
     },
     print: frame.print,
     end: frame.end,

@@ -1,7 +1,8 @@
 import { appendFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { textAt } from "../../../src/core/model/object/json.ts";
+import { labelOf } from "../../../src/core/model/object/live-object.ts";
 import { startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
@@ -13,6 +14,10 @@ import {
 import { eventually } from "../../support/runner/eventually.ts";
 
 const COLOURS = configMapManifest("colours", { sky: "blue" });
+
+async function read(url: string): Promise<string> {
+  return (await fetch(url)).text();
+}
 
 describeReal("A configuration that changes while the agent runs", () => {
   let workspace: Workspace;
@@ -48,5 +53,51 @@ describeReal("A configuration that changes while the agent runs", () => {
 
     agent.signal("SIGTERM");
     expect((await agent.exited).code).toBe(0);
+  });
+
+  test("adds and removes a stack while the other stack and the servers go on", async () => {
+    const own = await openWorkspace();
+    onTestFinished(async () => own.close());
+    const { namespace, probesUrl } = own;
+    const [kept, moved] = [JSON.stringify(configMapManifest("kept", {})), JSON.stringify(COLOURS)];
+    async function readMoved(): Promise<readonly (string | undefined)[]> {
+      const live = (await admin().find(targetIn(namespace, COLOURS))) ?? {};
+      return [textAt(live, "metadata", "uid"), labelOf(live, "lockstep.dev/stack")];
+    }
+    const source = { path: "shop" };
+    await own.configure({ source });
+    await own.commit({ "shop/kept.yaml": kept, "shop/moved.yaml": moved });
+    const agent = startLockstep(["run"], { folder: own.folder });
+    await eventually("the object is applied", async () => (await readMoved())[1] === "shop");
+    const [uid] = await readMoved();
+
+    // The agent sees the commit at once, but polls the file.
+    const paint = { name: "paint", namespace, source: { url: "repository.git", path: "paint" } };
+    await own.configure({ source, extraStacks: [paint] });
+    await own.commit({ "shop/moved.yaml": null, "paint/moved.yaml": moved });
+    await eventually("the object has moved", async () => (await readMoved())[1] === "paint");
+    await eventually("the new stack has metrics", async () =>
+      (await read(`${probesUrl}/metrics`)).includes('lockstep_passes_total{stack="paint"'),
+    );
+
+    await own.configure({ source });
+    await eventually(
+      "the removed stack has no metrics",
+      async () => !(await read(`${probesUrl}/metrics`)).includes('stack="paint"'),
+    );
+    expect(await read(`${own.pageUrl}/status.json`)).not.toMatch(/"name": ?"paint"/);
+    expect(await readMoved()).toEqual([uid, "paint"]);
+    expect(agent.output().match(/status page at|using the API server|folder shop/g)).toHaveLength(
+      3,
+    );
+
+    await own.configure({ source, agent: { concurrency: 3 } });
+    await eventually(
+      "a change of the agent's settings restarts everything",
+      () => agent.output().match(/status page at|using the API server|folder shop/g)?.length === 6,
+    );
+    agent.signal("SIGTERM");
+    expect(await agent.exited).toMatchObject({ code: 0 });
+    expect(agent.output()).not.toContain("shutdown timed out");
   });
 });

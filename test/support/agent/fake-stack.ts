@@ -2,8 +2,10 @@ import { createHash } from "node:crypto";
 import { createCryptography } from "../../../src/adapters/cryptography/cryptography.ts";
 import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
+import type { ConfiguredStacks } from "../../../src/agent/runtime/configured-stacks.ts";
 import { createSetup } from "../../../src/agent/runtime/setup.ts";
 import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
+import type { StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { Memos } from "../../../src/core/model/base/memoize.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
@@ -49,6 +51,12 @@ export function openFakeStack(
     readonly sibling?: { readonly name: string; readonly source: FakeSource };
     /** The registry that the stacks of one agent share. */
     readonly registry?: StackRegistry;
+    /** The settings from a stack manager, in place of `config`, and the repository of each stack. */
+    readonly managed?: {
+      readonly config: StackConfig;
+      readonly stacks: ConfiguredStacks;
+      readonly sourceOf: (stack: StackConfig) => FakeSource;
+    };
   } = {},
 ): FakeStack {
   const { cluster, source, reportBranch, clock, forge } = options.reuseFrom ?? openFakePorts();
@@ -59,10 +67,12 @@ export function openFakeStack(
     lines: options.config ?? [],
     sibling: options.sibling?.name,
   });
-  const setup = createSetup(config, stackConfig, {
+  const { managed } = options;
+  const setup = createSetup(config, managed?.config ?? stackConfig, {
+    stacks: managed?.stacks,
     ports: {
       cluster,
-      source,
+      source: managed?.sourceOf(managed.config) ?? source,
       reportBranch,
       external,
       clock,
@@ -79,7 +89,7 @@ export function openFakeStack(
     sha256: (text) => createHash("sha256").update(text).digest("base64url"),
 
     openRenderers: () => options.renderers ?? PLAIN_RENDERERS,
-    openOtherSource: () => options.sibling?.source ?? source,
+    openOtherSource: (other) => managed?.sourceOf(other) ?? options.sibling?.source ?? source,
   });
   const stack = new Reconciler(setup, options.registry ?? new StackRegistry());
   return { stack, cluster, source, reportBranch, external, forge, clock, warnings, infos };

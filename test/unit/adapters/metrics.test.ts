@@ -11,6 +11,24 @@ async function lockstepSamples(
     .filter((line) => line.startsWith("lockstep_") && !line.includes("_bucket"));
 }
 
+test("a stack that no longer runs leaves no series", async () => {
+  const metrics = createMetrics();
+  for (const stack of ["shop", "gone"]) {
+    metrics.passEnded({ stack, outcome: "in-sync", durationMs: 1500 });
+    metrics.passStarted(stack);
+    metrics.written({ stack, verb: "apply", count: 3 });
+    metrics.driftFound({ stack, class: "added", action: "reverted" });
+    metrics.phases(stack, new Map([["Ready", 2]]));
+    metrics.contested(stack, [{ object: "a", path: "/x", manager: "b", count: 1 }]);
+    metrics.notified({ stack, outcome: "sent" });
+  }
+  const shop = { name: "shop", isInSync: true, isSuspended: false, isLeader: true };
+  metrics.observeStacks(() => [shop]);
+  const text = await metrics.text();
+  expect(text).not.toContain('stack="gone"');
+  expect(text).toContain('lockstep_writes_total{stack="shop",verb="apply"} 3');
+});
+
 test("records each metric with its labels", async () => {
   const metrics = createMetrics();
   metrics.passEnded({ stack: "shop", outcome: "in-sync", durationMs: 1500 });

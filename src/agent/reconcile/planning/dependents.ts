@@ -98,7 +98,7 @@ async function findMemberSearches(
     return mayDeclareVersion(kind) || setup.rules.versionPaths.has(kind);
   }
   try {
-    const visibleStacks = setup.otherStacks.filter((other) => mayReadStack(setup.config, other));
+    const visibleStacks = setup.otherStacks().filter((other) => mayReadStack(setup.config, other));
     const { objects: stateConfigMaps, isComplete } = await cluster.listPermitted({
       apiVersion: "v1",
       kind: "ConfigMap",

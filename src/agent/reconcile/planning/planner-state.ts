@@ -11,6 +11,7 @@ import type { StoredState } from "../../../core/plan/inventory/state-config-map.
 import type { Plan } from "../../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../../core/plan/model/snapshot.ts";
 import type { Planner } from "../../../core/plan/planner.ts";
+import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { findUnmanagedBlockers } from "../../../core/report/status/waits.ts";
 import type { ClusterCache } from "../../cache/cluster-cache.ts";
@@ -51,7 +52,7 @@ const NO_CONTENT = {};
 interface Parts extends QueryParts {
   readonly source: SourceTracker;
   readonly state: StateStore;
-  readonly otherStacks: Pick<OtherStacks, "describe" | "invalidate" | "refresh">;
+  readonly otherStacks: Pick<OtherStacks, "closeOutdated" | "describe" | "invalidate" | "refresh">;
   readonly dependencies: StackDependencies;
   readonly cache: ClusterCache;
   readonly queue: WorkQueue;
@@ -98,6 +99,7 @@ export class PlannerState {
   #needsFullPlan = true;
   #isQuerying = false;
   #revision = "";
+  #stacks: StackSet | undefined;
   #lastConfirmedCommit = "";
 
   constructor(setup: StackSetup, parts: Parts) {
@@ -210,7 +212,7 @@ export class PlannerState {
     options: PlanOptions,
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, otherStacks, requests, state } = this.#parts;
-    const { ports, rules } = this.#setup;
+    const { ports, rules, stacks } = this.#setup;
     const { desired, unknownKinds } = active;
     const observed = await cache.observe(desired, {
       unknownKinds,
@@ -221,10 +223,12 @@ export class PlannerState {
     const { slowWriteKeys = [] } = options;
     this.#builder.beginPass(observed, nowMs);
     this.#addResults(this.#queries.takeLateResults(), [...requests.heldKeys, ...slowWriteKeys]);
-    if (desired.revision !== this.#revision) {
+    if (desired.revision !== this.#revision || stacks.current !== this.#stacks) {
       this.#revision = desired.revision;
+      this.#stacks = stacks.current;
       this.#builder.forgetOtherStacks();
       otherStacks.invalidate();
+      await otherStacks.closeOutdated();
     }
     const { content, live } = await state.read();
     const { changedKeys, ...clusterState } = observed;

@@ -11,6 +11,9 @@ const STATE_KINDS: ReadonlySet<string> = new Set([
   "Lease.coordination.k8s.io",
 ]);
 
+/** `stacks` is read at each check, because it may change while the stack runs. */
+type PolicyConfig = Pick<AgentConfig, "agent" | "stacks">;
+
 /**
  * What the configuration lets one stack read and write. RBAC applies in addition. Each `deny`
  * method returns the reason for a denial, or `undefined` if access is allowed.
@@ -18,10 +21,10 @@ const STATE_KINDS: ReadonlySet<string> = new Set([
 export class AccessPolicy {
   /** The allowed namespaces. Empty means all. */
   readonly namespaces: readonly string[];
-  readonly #config: AgentConfig;
+  readonly #config: PolicyConfig;
   readonly #stack: StackConfig;
 
-  constructor(config: AgentConfig, stack: StackConfig) {
+  constructor(config: PolicyConfig, stack: StackConfig) {
     this.#config = config;
     this.#stack = stack;
     this.namespaces = stack.allow?.namespaces ?? [];
@@ -87,17 +90,23 @@ export class AccessPolicy {
     return ["lockstep", this.#config.agent.name].some((each) => `${name}-`.startsWith(`${each}-`));
   }
 
-  readonly checkManifests: (manifests: readonly Manifest[]) => readonly Problem[] = memoizeScan(
-    (manifests) =>
-      manifests.flatMap(({ id, location }) => {
-        const reason = this.denyWrite(id);
-        if (reason === undefined) return [];
-        return {
-          where: formatLocation(location),
-          what: `${objectKey(id)} is not allowed: ${reason}`,
-          expected: "only objects that this stack may write",
-        };
-      }),
+  checkManifests(manifests: readonly Manifest[]): readonly Problem[] {
+    return this.#findDoubtful(manifests).flatMap(({ id, location }) => {
+      const reason = this.denyWrite(id);
+      if (reason === undefined) return [];
+      return {
+        where: formatLocation(location),
+        what: `${objectKey(id)} is not allowed: ${reason}`,
+        expected: "only objects that this stack may write",
+      };
+    });
+  }
+
+  /** The manifests that are denied, or whose name another set of stacks could reserve. */
+  readonly #findDoubtful = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.filter(
+      ({ id }) => id.namespace === this.#config.agent.namespace || this.denyWrite(id) !== undefined,
+    ),
   );
 
   #denyNamespaceOrName(id: ObjectId): string | undefined {

@@ -71,7 +71,7 @@ async function adopt(
       ...stack.setup,
       config,
       renderers,
-      stacksOnBranch: hasIdenticalStack === true ? [config] : [],
+      stacksOnBranch: () => (hasIdenticalStack === true ? [config] : []),
     },
     inputs: {
       helm,

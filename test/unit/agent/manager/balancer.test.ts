@@ -39,11 +39,12 @@ function openGroup(stackCount: number) {
       lease,
       clock,
       log: { warn: () => events.push("warning") },
-      group: options.group ?? "shop",
+      findGroup: () => options.group ?? "shop",
       countReadableSources: () => options.readable ?? stackCount,
       onPeerWebhook: () => events.push("webhook"),
     });
-    const balancer = new StackBalancer(members, stackCount, clock);
+    const balancer = new StackBalancer(members, clock);
+    balancer.setLeases(names);
     async function tick(): Promise<void> {
       await members.sendHeartbeat();
       if (options.isStuck) return;

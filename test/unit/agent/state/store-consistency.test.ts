@@ -94,7 +94,11 @@ describe("a state ConfigMap that has not been read", () => {
     // This happens when the Lease changes hands in the middle of a pass.
     fake.stack.state.invalidate();
     expect(fake.stack.state.allowsWrites).toBe(false);
-    await fake.stack.executor.execute(plan, index.scope, () => true);
+    await fake.stack.executor.execute(
+      plan,
+      { scope: index.scope, stacks: fake.stack.setup.stacks.current },
+      () => true,
+    );
     expect(fake.cluster.writes()).toEqual([`apply ${STATE}`]);
     expect(fake.stack.state.current).toBeDefined();
   });

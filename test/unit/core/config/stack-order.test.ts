@@ -1,8 +1,5 @@
 import { expect, test } from "vitest";
-import {
-  findPromotedTogether,
-  withDependencies,
-} from "../../../../src/core/plan/stacks/related.ts";
+import { StackSet } from "../../../../src/core/plan/stacks/stack-set.ts";
 import { readConfig, summarizeConfig } from "../../../support/cli/config-text.ts";
 
 /** A configuration whose stacks are named a, b and c, and share one repository. */
@@ -40,14 +37,16 @@ test("indirect dependencies are included, and stacks with the same target branch
     configOf([{ dependsOn: ["b"], promote }, { dependsOn: ["c"] }, { promote }]),
   );
   const allStacks = parsed.ok ? parsed.value.config.stacks : [];
-  expect(withDependencies(allStacks.slice(0, 1), allStacks).map(({ name }) => name)).toEqual([
+  const stacks = new StackSet(allStacks);
+  expect(stacks.withDependencies(allStacks.slice(0, 1)).map(({ name }) => name)).toEqual([
     "a",
     "b",
     "c",
   ]);
   expect(
     allStacks.map((each) =>
-      findPromotedTogether(each, allStacks)
+      stacks
+        .findPromotedTogether(each)
         .map(({ name }) => name)
         .join(),
     ),

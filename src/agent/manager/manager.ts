@@ -1,0 +1,219 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { Digest } from "../../core/model/base/digest.ts";
+import type { StackHealth } from "../../ports/metrics-port.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
+import { ConfiguredStacks } from "../runtime/configured-stacks.ts";
+import { untilAborted } from "../runtime/timers.ts";
+import { type LiveView, type LiveViewStore, openLiveViewStore } from "./live-view.ts";
+import { ManagedStack, type ManagedStackParts, type RunnableStack } from "./managed-stack.ts";
+import { Replica } from "./replica.ts";
+import { WebhookRouter } from "./webhooks.ts";
+
+/** What all stacks of a process share. */
+export interface ManagerPorts
+  extends Pick<ManagedStackParts, "clock" | "lease" | "log" | "registry" | "schedule"> {
+  readonly digest: Digest;
+}
+
+interface ManagerOptions
+  extends ManagerPorts,
+    Pick<ManagedStackParts, "onStartError" | "onStatus"> {
+  readonly clusterName: string;
+  /** Stops all stacks. */
+  readonly signal: AbortSignal;
+  /** Opens a stack whose setup reads `stacks`. @throws {AgentError} */
+  readonly open: (config: StackConfig, stacks: ConfiguredStacks) => Promise<RunnableStack>;
+  /** Calls `setStacks` if a change is due. See `ConfiguredStacks.refresh`. */
+  readonly refresh: () => Promise<void>;
+  /** Called when a changed or removed stack has made its last write. */
+  readonly onStopped: (name: string) => void;
+}
+
+interface StackChanges {
+  readonly added: readonly StackConfig[];
+  readonly changed: readonly StackConfig[];
+  readonly removed: readonly StackConfig[];
+}
+
+/** Starts, restarts and stops stacks, while the other stacks and everything that they share go on. */
+export class StackManager {
+  readonly webhooks = new WebhookRouter();
+  readonly #options: ManagerOptions;
+  readonly #parts: ManagedStackParts;
+  readonly #configured: ConfiguredStacks;
+  readonly #replica: Replica;
+  readonly #liveView: LiveViewStore;
+  readonly #stacks = new Map<string, ManagedStack>();
+  /** The runs that have not ended, including those of changed and removed stacks. */
+  readonly #runs = new Map<ManagedStack, Promise<void>>();
+  /** For each name, the end of the stopped runs that may still write its objects or state. */
+  readonly #lastWrites = new Map<string, Promise<unknown>>();
+  readonly #failure = new AbortController();
+  readonly #signal: AbortSignal;
+  #wasReady = false;
+
+  constructor(options: ManagerOptions) {
+    this.#options = options;
+    this.#signal = AbortSignal.any([options.signal, this.#failure.signal]);
+    this.#configured = new ConfiguredStacks([], options.refresh);
+    this.#liveView = openLiveViewStore(options.clusterName);
+    this.#replica = new Replica({
+      ...options,
+      countReadableSources: () =>
+        this.#reconcilers.filter(
+          ({ errors, source }) => source.desired !== undefined && !errors.has("source"),
+        ).length,
+      onPeerWebhook: () => {
+        for (const { source } of this.#reconcilers) source.fetchTrigger.fire();
+        this.webhooks.refreshPreviews();
+      },
+      onInternalError: (error) => this.#failure.abort(error),
+    });
+    this.webhooks.onAccepted = () => this.#replica.relayWebhook();
+    this.#parts = {
+      ...options,
+      balancer: this.#replica.balancer,
+      webhooks: this.webhooks,
+      open: async (config) => options.open(config, this.#configured),
+      onStatus: (stack, status, outcome) => {
+        const isCurrent = this.#stacks.get(status.name)?.reconciler === stack;
+        if (isCurrent) this.#liveView.update(stack, outcome);
+        options.onStatus(stack, status, outcome);
+      },
+      onStartError: (config, error) => {
+        this.#liveView.showStartError(config.name, error);
+        options.onStartError(config, error);
+      },
+    };
+  }
+
+  get view(): LiveView {
+    return this.#liveView.view;
+  }
+
+  get health(): readonly StackHealth[] {
+    return [...this.#stacks.values()].map(({ health }) => health);
+  }
+
+  /** Names the loops that have stopped making progress. */
+  get stuckLoops(): readonly string[] {
+    return [...this.#runs.keys()].flatMap(({ config, reconciler }) =>
+      (reconciler?.watchdog.stuckLoops ?? []).map(
+        (loop) => `the ${loop} loop of stack ${config.name}`,
+      ),
+    );
+  }
+
+  /**
+   * Whether each stack has read its source, has an active revision, or failed to start. It stays
+   * true, because an unready pod gets no webhooks, and a new stack must not cost the others theirs.
+   */
+  get isReady(): boolean {
+    const { stacks } = this.view.read();
+    return (
+      this.#wasReady ||
+      (stacks.length > 0 &&
+        stacks.every(
+          ({ status: { name, refusals, revision, tip } }) =>
+            tip !== "" ||
+            revision !== "" ||
+            (refusals.length > 0 && this.#stacks.get(name)?.reconciler === undefined),
+        ))
+    );
+  }
+
+  /**
+   * Declares the stacks. From this call on, every stack sees the new set, and no prune that was
+   * planned without it is sent. Only the stacks that differ start or stop, in the background.
+   * Stopping a stack deletes nothing.
+   *
+   * @param selected The stacks that this process runs. The others are only taken into account.
+   */
+  setStacks(configs: readonly StackConfig[], selected = configs): StackChanges {
+    const previous = this.#configured.current;
+    this.#wasReady = this.isReady;
+    this.#configured.replace(configs);
+    const { current } = this.#configured;
+    if (this.#signal.aborted) return { added: [], changed: [], removed: [] };
+    const wanted = selected.flatMap(({ name }) => current.get(name) ?? []);
+    const changes = this.#compare(wanted);
+    for (const { name } of changes.removed) this.#stop(name, { hasSuccessor: false });
+    for (const { name } of changes.changed) this.#stop(name, { hasSuccessor: true });
+    if (current !== previous) {
+      const hasLostStack = previous.all.some(({ name }) => current.get(name) === undefined);
+      for (const stack of this.#reconcilers) stack.onStacksChanged(hasLostStack);
+    }
+    this.#replica.setStacks(wanted.map(({ name }) => name));
+    this.#liveView.setStacks(wanted);
+    for (const config of changes.changed) this.#start(config, { hasPredecessor: true });
+    for (const config of changes.added) this.#start(config, { hasPredecessor: false });
+    return changes;
+  }
+
+  /** Waits for the signal, and then stops all stacks. An internal error stops them too, and is thrown. */
+  async run(): Promise<void> {
+    const { registry } = this.#options;
+    await untilAborted(new Promise(() => undefined), this.#signal);
+    for (const [name, stack] of this.#stacks) {
+      registry.setInTransition(name, true);
+      stack.stop({ hasSuccessor: false });
+    }
+    await Promise.all([
+      ...this.#runs.values(),
+      ...this.#lastWrites.values(),
+      this.#replica.leave(),
+    ]);
+    for (const name of this.#stacks.keys()) registry.setInTransition(name, false);
+    this.#failure.signal.throwIfAborted();
+  }
+
+  get #reconcilers(): readonly Reconciler[] {
+    return [...this.#stacks.values()].flatMap(({ reconciler }) => reconciler ?? []);
+  }
+
+  #compare(wanted: readonly StackConfig[]): StackChanges {
+    const names = new Set(wanted.map(({ name }) => name));
+    return {
+      added: wanted.filter(({ name }) => !this.#stacks.has(name)),
+      changed: wanted.filter((each) => (this.#stacks.get(each.name)?.config ?? each) !== each),
+      removed: [...this.#stacks.values()]
+        .map(({ config }) => config)
+        .filter(({ name }) => !names.has(name)),
+    };
+  }
+
+  #start(config: StackConfig, { hasPredecessor }: { readonly hasPredecessor: boolean }): void {
+    const stack = new ManagedStack(config, this.#parts, hasPredecessor);
+    const lastWrites = namesOf(config).map(async (name) => this.#lastWrites.get(name));
+    this.#options.registry.setInTransition(config.name, true);
+    this.#stacks.set(config.name, stack);
+    const run = stack
+      .run(Promise.all([...lastWrites, this.#replica.joined]))
+      .catch((error: unknown) => this.#failure.abort(error))
+      .finally(() => this.#runs.delete(stack));
+    this.#runs.set(stack, run);
+  }
+
+  #stop(name: string, options: { readonly hasSuccessor: boolean }): void {
+    const { onStopped, registry } = this.#options;
+    const stack = this.#stacks.get(name);
+    if (stack === undefined) return;
+    this.#stacks.delete(name);
+    registry.setInTransition(name, true);
+    stack.stop(options);
+    const run = Promise.resolve(this.#runs.get(stack)).finally(() => onStopped(name));
+    for (const each of namesOf(stack.config)) {
+      const lastWrite = Promise.all([this.#lastWrites.get(each), run]).finally(() => {
+        if (this.#lastWrites.get(each) !== lastWrite) return;
+        this.#lastWrites.delete(each);
+        if (!this.#stacks.has(each)) registry.setInTransition(each, false);
+      });
+      this.#lastWrites.set(each, lastWrite);
+    }
+  }
+}
+
+/** The names whose objects and state a stack writes. */
+function namesOf({ name, renamedFrom }: StackConfig): readonly string[] {
+  return [name, ...renamedFrom];
+}

@@ -1,0 +1,72 @@
+import { isDeepStrictEqual } from "node:util";
+import pLimit from "p-limit";
+import type { Parsed } from "../../core/model/base/problem.ts";
+import { describeValidationError } from "../../core/report/messages/errors.ts";
+import type { CommandOptions } from "../arguments/command.ts";
+import type { CommandContext } from "./command-context.ts";
+import { type LoadedConfig, loadConfig } from "./config.ts";
+
+const CONFIG_REJECTED = "the changed configuration was rejected, the previous one stays active";
+
+type Context = Pick<CommandContext, "log" | "readConfig">;
+
+/** Holds the newest valid configuration. An invalid file is rejected, and the old one stays active. */
+export class ConfigWatcher {
+  /** Called when `current` has changed. */
+  onChange: (() => void) | undefined;
+  readonly #options: CommandOptions;
+  readonly #context: Context;
+  readonly #queue = pLimit(1);
+  #current: LoadedConfig;
+  /** The last content of the file. It is not parsed again, because each prune reads the file. */
+  #lastFile: Parsed<string | undefined> | undefined;
+  #lastRejection = "";
+
+  constructor(options: CommandOptions, initial: LoadedConfig, context: Context) {
+    this.#options = options;
+    this.#current = initial;
+    this.#context = context;
+  }
+
+  get current(): LoadedConfig {
+    return this.#current;
+  }
+
+  /** Reads the file again. Calls run one at a time. @returns whether the file is valid. */
+  async reload(): Promise<boolean> {
+    return this.#queue(async () => {
+      const previous = this.#current;
+      const rejection = await this.#read().catch((error: unknown) => {
+        // An unreadable file must not stop the agent.
+        this.#lastFile = undefined;
+        return error instanceof Error ? error.message : String(error);
+      });
+      if (rejection !== "" && rejection !== this.#lastRejection) {
+        this.#context.log.error(CONFIG_REJECTED, { problems: rejection });
+      }
+      this.#lastRejection = rejection;
+      if (this.#current !== previous) this.onChange?.();
+      return rejection === "";
+    });
+  }
+
+  /** @returns the errors as text, which is empty for a valid file. */
+  async #read(): Promise<string> {
+    const { log, readConfig } = this.#context;
+    const file = await readConfig(this.#options.config);
+    if (isDeepStrictEqual(file, this.#lastFile)) return this.#lastRejection;
+    this.#lastFile = file;
+    const warnings: string[] = [];
+    const result = await loadConfig(this.#options, {
+      readConfig: async () => file,
+      log: { ...log, warn: (warning) => void warnings.push(warning) },
+    });
+    if (!result.ok) return result.problems.map(describeValidationError).join("; ");
+    if (!isDeepStrictEqual(result.value, this.#current)) {
+      for (const warning of warnings) log.warn(warning);
+      log.info("the configuration changed; reloading");
+      this.#current = result.value;
+    }
+    return "";
+  }
+}

@@ -1,0 +1,149 @@
+import { onTestFinished } from "vitest";
+import { StackManager } from "../../../src/agent/manager/manager.ts";
+import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
+import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
+import type { StackConfig } from "../../../src/core/config/agent-config.ts";
+import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import type { LeasePort } from "../../../src/ports/lease-port.ts";
+import type { PromotionPort } from "../../../src/ports/promotion-port.ts";
+import { digest } from "../plan/snapshot-builder.ts";
+import { FakeSource } from "./fake-source.ts";
+import { openFakeStack } from "./fake-stack.ts";
+
+/** Stacks by name. Each reads the repository `repository`, which defaults to its name. */
+export type Stacks = Readonly<Record<string, JsonObject & { readonly repository?: string }>>;
+
+function parseStacks(stacks: Stacks): readonly StackConfig[] {
+  const config = {
+    cluster: { name: "demo", connect: "kubeconfig" },
+    agent: { namespace: "agents" },
+    stacks: Object.entries(stacks).map(([name, { repository = name, ...keys }]) => ({
+      name,
+      namespace: "shop",
+      source: { url: `https://git.example/team/${repository}` },
+      ...keys,
+    })),
+  };
+  const parsed = parseConfig(JSON.stringify(config), "agent.config.yaml");
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
+  return parsed.value.config.stacks;
+}
+
+/** The real manager with real reconcilers and in-memory ports. It runs until the test ends. */
+export function runFakeManager() {
+  const ports = openFakeStack();
+  const { clock, cluster } = ports;
+  const registry = new StackRegistry();
+  const repositories = new Map<string, FakeSource>();
+  const abortController = new AbortController();
+  /** Starts, stops, failures and changes of Leases, in order. */
+  const events: string[] = [];
+  const passes: string[] = [];
+  const reconcilers = new Map<string, Reconciler>();
+  const heldLeases = new Set<string>();
+  const heartbeatGroups: (string | undefined)[] = [];
+  const hooks: {
+    onOpen?: (name: string) => void | Promise<void>;
+    onRefresh?: () => void;
+    promotion?: PromotionPort;
+  } = {};
+
+  function repository(name: string): FakeSource {
+    const source = repositories.get(name) ?? new FakeSource();
+    repositories.set(name, source);
+    return source;
+  }
+
+  const lease: LeasePort = {
+    replicaId: "only",
+    async hold(name, mayAcquire) {
+      const isAcquired = !heldLeases.has(name);
+      if (isAcquired && mayAcquire?.() === false) {
+        return { kind: "not-held", holder: "", expiresAtMs: 0 };
+      }
+      heldLeases.add(name);
+      return { kind: "held", renewBeforeMs: clock.now() + 8_000, isAcquired };
+    },
+    async release(name) {
+      if (heldLeases.delete(name)) events.push(`release ${name}`);
+    },
+    remove: async (name) => void events.push(`remove ${name}`),
+    async writeHeartbeats(changes) {
+      heartbeatGroups.push(changes.get("only")?.group);
+      return new Map();
+    },
+  };
+
+  const manager = new StackManager({
+    clock,
+    digest,
+    lease,
+    registry,
+    log: ports.stack.setup.ports.log,
+    schedule: { repeat: () => () => undefined },
+    clusterName: "demo",
+    signal: abortController.signal,
+    async open(config, stacks) {
+      await hooks.onOpen?.(config.name);
+      const { stack } = openFakeStack({
+        reuseFrom: ports,
+        registry,
+        ...(hooks.promotion && { promotion: hooks.promotion }),
+        managed: {
+          config,
+          stacks,
+          sourceOf: ({ source }) => repository(source.url.replace(/.*\//, "")),
+        },
+      });
+      reconcilers.set(config.name, stack);
+      events.push(`start ${config.name}`);
+      return { stack };
+    },
+    refresh: async () => hooks.onRefresh?.(),
+    onStatus: (_, { name }) => void passes.push(name),
+    onStartError: ({ name }) => void events.push(`fail ${name}`),
+    onStopped: (name) => void events.push(`stopped ${name}`),
+  });
+  const run = manager.run();
+  const ended = Promise.allSettled([run]);
+
+  async function stop(): Promise<void> {
+    abortController.abort();
+    await clock.advance(100);
+    await ended;
+  }
+  onTestFinished(stop);
+
+  function declare(stacks: Stacks, selected?: readonly string[]): void {
+    const configs = parseStacks(stacks);
+    manager.setStacks(
+      configs,
+      configs.filter(({ name }) => selected?.includes(name) ?? true),
+    );
+  }
+
+  return {
+    manager,
+    clock,
+    cluster,
+    events,
+    passes,
+    heldLeases,
+    heartbeatGroups,
+    hooks,
+    run,
+    repository,
+    stop,
+    declare,
+    statusOf: (name: string) => reconcilers.get(name)?.status,
+    /** Declares the stacks, lets them settle, and clears the records. */
+    async install(stacks: Stacks, selected?: readonly string[]): Promise<void> {
+      declare(stacks, selected);
+      await clock.advance(10_000);
+      for (const list of [events, passes, cluster.requests]) list.length = 0;
+    },
+  };
+}
+
+export type FakeManager = ReturnType<typeof runFakeManager>;

@@ -1,0 +1,354 @@
+import { describe, expect, test } from "vitest";
+import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { labelOf } from "../../../../src/core/model/object/live-object.ts";
+import { type FakeManager, runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+function files(names: string, value = "1"): Record<string, string> {
+  return Object.fromEntries(
+    names.split(" ").map((name) => [`${name}.yaml`, configMapText(name, value)]),
+  );
+}
+
+/** A manager whose repositories have these ConfigMaps. */
+function openWith(repositories: Record<string, string>): FakeManager {
+  const fake = runFakeManager();
+  for (const [name, names] of Object.entries(repositories)) {
+    fake.repository(name).commit(files(names));
+  }
+  return fake;
+}
+
+function ownerOf({ cluster }: FakeManager, name: string): string | undefined {
+  const live = cluster.objects.get(keyFrom(`ConfigMap/shop/${name}`));
+  return live && labelOf(live, "lockstep.dev/stack");
+}
+
+function deletes({ cluster }: FakeManager): readonly string[] {
+  return cluster.writes().filter((line) => /^delete \w+\/shop\//.test(line));
+}
+
+function shown({ manager }: FakeManager): readonly (readonly string[])[] {
+  return [
+    manager.view.read().stacks.map(({ status }) => status.name),
+    manager.health.map(({ name }) => name).toSorted(),
+  ];
+}
+
+/** Makes the stack's next starts wait until the trigger fires. */
+function delayStart({ hooks }: FakeManager, stack: string): Trigger {
+  const trigger = new Trigger();
+  hooks.onOpen = async (name) => (name === stack ? trigger.wait() : undefined);
+  return trigger;
+}
+
+/** Makes the next apply of a ConfigMap wait until the trigger fires. */
+function delayApply({ cluster }: FakeManager, name: string): Trigger {
+  const trigger = new Trigger();
+  const apply = cluster.apply.bind(cluster);
+  cluster.apply = async (request) => {
+    if (request.ref.id.name === name && !request.isDryRun) {
+      cluster.apply = apply;
+      await trigger.wait();
+    }
+    return apply(request);
+  };
+  return trigger;
+}
+
+function failStart({ hooks }: FakeManager, stack: string): void {
+  hooks.onOpen = (name) => {
+    if (name === stack) throw new SourceError("unsupported", "no such scheme");
+  };
+}
+
+const CHANGED = { schedule: "*/5 * * * *" };
+
+describe("a change of the stacks", () => {
+  test("starts and stops only those that differ, and costs the others no pass", async () => {
+    const fake = openWith({ a: "a", b: "b", c: "c", d: "d" });
+    await fake.install({ a: {}, b: {}, c: {} });
+    fake.declare({ d: {}, b: CHANGED, a: {} });
+    await fake.clock.advance(10_000);
+    expect(fake.events.toSorted()).toEqual([
+      "release lockstep-c",
+      "start b",
+      "start d",
+      "stopped b",
+      "stopped c",
+    ]);
+    expect(new Set(fake.passes)).toEqual(new Set(["b", "d"]));
+    expect(shown(fake)).toEqual([
+      ["d", "b", "a"],
+      ["a", "b", "d"],
+    ]);
+    expect(fake.manager.health.every(({ isInSync, isLeader }) => isInSync && isLeader)).toBe(true);
+  });
+
+  test("a removed stack deletes nothing, gets no webhooks, and resumes when it is added again", async () => {
+    const fake = openWith({ a: "a", b: "b" });
+    await fake.install({ a: {}, b: {} });
+    fake.declare({ a: {} });
+    fake.repository("b").commit(files("b2"));
+    await fake.clock.advance(10_000);
+    expect(fake.cluster.writes()).toEqual([]);
+    expect(fake.manager.webhooks.trigger(["https://git.example/team/b"])).toBe(0);
+    await fake.install({ a: {}, b: {} });
+    expect([ownerOf(fake, "b"), ownerOf(fake, "b2")]).toEqual([undefined, "b"]);
+    expect(fake.manager.webhooks.trigger(["https://git.example/team/b"])).toBe(1);
+  });
+
+  test.each([
+    ["changed", [{ a: CHANGED }], ["stopped a", "start a"]],
+    [
+      "changed twice",
+      [{ a: CHANGED }, { a: { mode: "observe" } }],
+      ["stopped a", "stopped a", "start a"],
+    ],
+    [
+      "renamed",
+      [{ b: { repository: "a", renamedFrom: ["a"] } }],
+      ["release lockstep-a", "stopped a", "start b"],
+    ],
+  ])("a stack that is %s starts only after its last write has ended", async (_, edits, events) => {
+    const fake = openWith({ a: "x" });
+    await fake.install({ a: {} });
+    const write = delayApply(fake, "x");
+    fake.repository("a").commit(files("x", "2"));
+    await fake.clock.advance(1_000);
+    for (const stacks of edits) fake.declare(stacks);
+    await fake.clock.advance(3_000);
+    expect(fake.events).toEqual([]);
+    expect(fake.manager.view.read().stacks.map(({ status }) => status.inSync)).toEqual([false]);
+    write.fire();
+    await fake.clock.advance(10_000);
+    expect(fake.events).toEqual(events);
+    expect(fake.manager.health.map(({ isInSync }) => isInSync)).toEqual([true]);
+  });
+
+  test("a stack that is changed and then removed releases its Lease", async () => {
+    const fake = openWith({ a: "a", b: "b" });
+    await fake.install({ a: {}, b: {} });
+    fake.declare({ a: {}, b: CHANGED });
+    fake.declare({ a: {} });
+    await fake.clock.advance(10_000);
+    expect([...fake.heldLeases]).toEqual(["lockstep-a"]);
+  });
+
+  test("heartbeats are sent only while there are several stacks, and name the current set", async () => {
+    const fake = openWith({ a: "a", b: "b", c: "c" });
+    for (const stacks of [{ a: {} }, { a: {}, b: {} }, { a: {}, c: {} }, { a: {} }]) {
+      await fake.install(stacks);
+    }
+    const text = expect.any(String);
+    expect([...new Set(fake.heartbeatGroups)]).toEqual([text, text, undefined]);
+    expect(fake.heartbeatGroups.indexOf(undefined)).toBe(fake.heartbeatGroups.length - 1);
+  });
+});
+
+describe("during start-up", () => {
+  test("an edit replaces a stack that is still being opened", async () => {
+    const fake = openWith({ old: "x", new: "z" });
+    const start = delayStart(fake, "a");
+    await fake.install({ a: { repository: "old" } });
+    fake.declare({ a: { repository: "new" } });
+    fake.hooks.onOpen = undefined;
+    start.fire();
+    await fake.clock.advance(10_000);
+    expect([ownerOf(fake, "x"), ownerOf(fake, "z")]).toEqual([undefined, "a"]);
+  });
+
+  test("an edit does not wait for a repository that hangs", async () => {
+    const fake = openWith({ new: "z" });
+    fake.repository("old").onRequest = async () => new Trigger().wait();
+    await fake.install({ a: { repository: "old" } });
+    await fake.install({ a: { repository: "new" } });
+    expect(ownerOf(fake, "z")).toBe("a");
+  });
+
+  test("a stop ends the run without a write", async () => {
+    const fake = openWith({ a: "a" });
+    const start = delayStart(fake, "a");
+    await fake.install({ a: {} });
+    const stopped = fake.stop();
+    start.fire();
+    await stopped;
+    fake.declare({ a: {}, b: {} });
+    await fake.clock.advance(10_000);
+    expect([fake.cluster.writes(), [...fake.heldLeases]]).toEqual([[], []]);
+  });
+});
+
+describe("a stack that cannot start", () => {
+  test("shows its error, holds no other stack, and is tried again", async () => {
+    const fake = openWith({ a: "a x", b: "b" });
+    failStart(fake, "b");
+    await fake.install({ a: {}, b: {} });
+    fake.repository("a").commit(files("a"));
+    await fake.clock.advance(2_000);
+    expect([deletes(fake), fake.manager.isReady]).toEqual([["delete ConfigMap/shop/x"], true]);
+    expect(fake.manager.view.read().stacks[1]?.status.refusals).toEqual([
+      { id: "", code: "unsupported", message: "the stack cannot start: no such scheme" },
+    ]);
+    fake.hooks.onOpen = undefined;
+    await fake.clock.advance(20_000);
+    expect(ownerOf(fake, "b")).toBe("b");
+  });
+
+  test("gives up the Lease that it inherited", async () => {
+    const fake = openWith({ a: "a" });
+    await fake.install({ a: {} });
+    failStart(fake, "a");
+    await fake.install({ a: CHANGED });
+    expect([...fake.heldLeases]).toEqual([]);
+  });
+
+  test("an unreadable repository delays readiness at the start, but does not end it", async () => {
+    const fake = openWith({ a: "a" });
+    fake.repository("b").error = new SourceError("unreachable", "down");
+    const readiness = [];
+    for (const stacks of [{ a: {}, b: {} }, { a: {} }, { a: {}, b: {} }]) {
+      await fake.install(stacks);
+      readiness.push(fake.manager.isReady);
+    }
+    expect(readiness).toEqual([false, true, true]);
+  });
+
+  test("an internal error stops all stacks, and is thrown", async () => {
+    const fake = openWith({ a: "a" });
+    await fake.install({ a: {} });
+    fake.hooks.onOpen = () => {
+      throw new TypeError("bug");
+    };
+    await fake.install({ a: {}, b: {} });
+    await expect(fake.run).rejects.toThrow("bug");
+    expect([...fake.heldLeases]).toEqual([]);
+  });
+});
+
+/** Lets the stacks `a` and `b` settle, and describes what became of the ConfigMap `x`. */
+async function settleMove(fake: FakeManager): Promise<object> {
+  await fake.clock.advance(15_000);
+  const inSync = ["a", "b"].map((name) => fake.statusOf(name)?.inSync);
+  return { deletes: deletes(fake), owner: ownerOf(fake, "x"), inSync };
+}
+
+const MOVED = { deletes: [], owner: "b", inSync: [true, true] };
+
+describe("an object that moves to another stack is not deleted", () => {
+  test("if one edit narrows its stack and adds the other", async () => {
+    const fake = openWith({ a: "a x", narrow: "a", b: "x" });
+    await fake.install({ a: {} });
+    fake.declare({ a: { repository: "narrow" }, b: {} });
+    expect(await settleMove(fake)).toEqual(MOVED);
+  });
+
+  test("if its stack keeps running, and the new one is slow to start", async () => {
+    const fake = openWith({ a: "a x", b: "x" });
+    await fake.install({ a: {} });
+    const start = delayStart(fake, "b");
+    fake.declare({ a: {}, b: {} });
+    fake.repository("a").commit(files("a"));
+    await fake.clock.advance(60_000);
+    start.fire();
+    expect(await settleMove(fake)).toEqual(MOVED);
+  });
+
+  test("if the other stack still runs with its previous settings", async () => {
+    const fake = openWith({ a: "a x", narrow: "a", b: "b", wide: "b x" });
+    await fake.install({ a: {}, b: {} });
+    const write = delayApply(fake, "b");
+    fake.repository("b").commit(files("b", "2"));
+    await fake.clock.advance(1_000);
+    fake.declare({ a: { repository: "narrow" }, b: { repository: "wide" } });
+    await fake.clock.advance(40_000);
+    write.fire();
+    expect(await settleMove(fake)).toEqual(MOVED);
+  });
+
+  test("if the edit is noticed only after the prune was planned", async () => {
+    const fake = openWith({ a: "a x", b: "x" });
+    await fake.install({ a: {} });
+    fake.hooks.onRefresh = () => fake.declare({ a: {}, b: {} });
+    fake.repository("a").commit(files("a"));
+    expect(await settleMove(fake)).toEqual(MOVED);
+  });
+
+  test("if the other stack runs elsewhere and its repository changes", async () => {
+    const fake = openWith({ a: "a x z", b: "b", wide: "b x" });
+    await fake.install({ a: {}, b: {} }, ["a"]);
+    fake.repository("a").commit(files("a x"));
+    await fake.clock.advance(10_000);
+    expect(deletes(fake)).toEqual(["delete ConfigMap/shop/z"]);
+    await fake.install({ a: {}, b: { repository: "wide" } }, ["a"]);
+    fake.repository("a").commit(files("a"));
+    await fake.clock.advance(60_000);
+    expect(deletes(fake)).toEqual([]);
+  });
+});
+
+describe("a stack that keeps running", () => {
+  test("prunes once the broken stack that held it is removed", async () => {
+    const fake = openWith({ a: "a x" });
+    fake.repository("b").commit({ "broken.yaml": "kind: [" });
+    await fake.install({ a: {}, b: {} });
+    fake.repository("a").commit(files("a"));
+    await fake.clock.advance(5_000);
+    expect(deletes(fake)).toEqual([]);
+    fake.declare({ a: {} });
+    await fake.clock.advance(1_000);
+    expect(deletes(fake)).toEqual(["delete ConfigMap/shop/x"]);
+  });
+
+  test("may not manage the state of another stack while that one is configured", async () => {
+    const fake = openWith({ a: "lockstep-b", b: "b" });
+    const a = { namespace: "agents" };
+    const problems = [];
+    for (const stacks of [{ a }, { a, b: {} }, { a }]) {
+      await fake.install(stacks, ["a"]);
+      problems.push(fake.statusOf("a")?.problems.map(({ what }) => what));
+    }
+    expect(problems).toEqual([[], [expect.stringContaining("the name is reserved")], []]);
+  });
+
+  test.each([
+    ["restarts", { b: CHANGED }, "b"],
+    ["gains a dependency", { b: { dependsOn: ["c"] }, c: {} }, "c"],
+  ])("waits while its dependency %s", async (_, stacks, slowStack) => {
+    const fake = openWith({ a: "a", b: "b", c: "c" });
+    const a = { dependsOn: ["b"] };
+    await fake.install({ a, b: {} });
+    const start = delayStart(fake, slowStack);
+    fake.declare({ a, ...stacks });
+    fake.repository("a").commit(files("a a2"));
+    await fake.clock.advance(30_000);
+    expect(ownerOf(fake, "a2")).toBeUndefined();
+    start.fire();
+    await fake.clock.advance(10_000);
+    expect(ownerOf(fake, "a2")).toBe("a");
+  });
+
+  test("promotes only while the stacks that now share its branch are healthy", async () => {
+    const fake = openWith({ a: "a" });
+    const pushed: string[] = [];
+    fake.hooks.promotion = {
+      contains: async () => false,
+      async fastForward(_branch, commit) {
+        pushed.push(commit);
+        return true;
+      },
+      close: async () => undefined,
+    };
+    const a = { repository: "a", promote: { branch: "production", after: "1m" } };
+    await fake.install({ a });
+    failStart(fake, "b");
+    fake.declare({ a, b: a });
+    await fake.clock.advance(90_000);
+    expect(pushed).toEqual([]);
+    fake.declare({ a });
+    await fake.clock.advance(90_000);
+    expect(pushed).toEqual([fake.repository("a").tip]);
+  });
+});
