@@ -19,6 +19,9 @@ afterAll(async () => {
   await fixture.close();
 });
 
+const WORKFLOWS_ADVICE =
+  "grant write access to Workflows (the workflow scope of a classic token), which GitHub may require after a workflow has changed on the source branch";
+
 /** What forges print when a rule rejects a push, and the advice that Lockstep adds. */
 const RULES = [
   [
@@ -55,6 +58,21 @@ const RULES = [
     "Gitea's rule for signatures",
     "Gitea: Branch lockstep/demo/shop is protected from unsigned commits",
     "sign the commits with reports.signingKeyFile",
+  ],
+  [
+    "GitHub's rule for an app and workflows",
+    "refusing to allow a GitHub App to create or update workflow `.github/workflows/ci.yml` without `workflows` permission",
+    WORKFLOWS_ADVICE,
+  ],
+  [
+    "GitHub's rule for a token and workflows",
+    "refusing to allow a Personal Access Token to create or update workflow `.github/workflows/unsigned.yml` without `workflow` scope",
+    WORKFLOWS_ADVICE,
+  ],
+  [
+    "GitHub's time-out in its check for workflows",
+    "Unable to determine if workflow can be created or updated due to timeout; `workflows` scope may be required.",
+    WORKFLOWS_ADVICE,
   ],
 ] as const;
 

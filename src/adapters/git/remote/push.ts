@@ -145,6 +145,13 @@ function invalidResponseError(url: string): SourceError {
 /** Advice by the server's rejection message. The first match wins. */
 const ADVICE: readonly { readonly pattern: RegExp; readonly advice: string }[] = [
   {
+    // GitHub's messages: https://github.com/peter-evans/create-pull-request/issues/1234 and
+    // https://github.com/oxyplot/oxyplot/pull/1430
+    pattern: /\bworkflows?\W+(?:permission|scope)|create or update \W?\.github\/workflows/i,
+    advice:
+      "grant write access to Workflows (the workflow scope of a classic token), which GitHub may require after a workflow has changed on the source branch",
+  },
+  {
     pattern: /verified signature|unsigned|not signed|must be (?:gpg |ssh )?signed/i,
     advice: "sign the commits with reports.signingKeyFile",
   },
