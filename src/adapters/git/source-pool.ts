@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import pLimit from "p-limit";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -9,30 +10,52 @@ const COMMIT = /^[0-9a-f]{40}$/;
 type Repository = ReturnType<typeof openSource>;
 
 /**
+ * The settings in which stacks must agree to share a clone. They are all but those cleared here, so
+ * that a stack never reads with another stack's credentials.
+ */
+export function sharedSettingsOf(config: SourceConfig): object {
+  return {
+    ...config,
+    path: undefined,
+    conventions: undefined,
+    allowHosts: undefined,
+    credentials: undefined,
+  };
+}
+
+/**
  * Lets stacks with the same URL, ref, credentials and trusted keys share a clone, which is kept in
  * the first stack's work folder.
  */
 export class SourcePool {
   readonly #repositories = new Map<string, SharedRepository>();
+  readonly #usedFolders = new Set<string>();
 
   open(config: SourceConfig, options: SourceOptions): SourcePort {
-    // The key has every setting except those cleared here, so that a stack never reads with
-    // another stack's credentials.
     const key = JSON.stringify([
-      {
-        ...config,
-        path: undefined,
-        conventions: undefined,
-        allowHosts: undefined,
-        credentials: undefined,
-      },
+      sharedSettingsOf(config),
       { ...options, workDir: undefined, clock: undefined },
     ]);
-    const shared =
-      this.#repositories.get(key) ??
-      new SharedRepository(openSource(config, options), () => this.#repositories.delete(key));
+    const shared = this.#repositories.get(key) ?? this.#openShared(key, config, options);
     this.#repositories.set(key, shared);
     return shared.view(config.path);
+  }
+
+  /**
+   * A stack whose settings have changed gets a subfolder if others still use the clone that it
+   * opened, so that no clone has two writers or two sets of credentials.
+   */
+  #openShared(key: string, config: SourceConfig, options: SourceOptions): SharedRepository {
+    let { workDir } = options;
+    for (let count = 2; this.#usedFolders.has(workDir); count += 1) {
+      workDir = join(options.workDir, `clone-${count}`);
+    }
+    const repository = openSource(config, { ...options, workDir });
+    this.#usedFolders.add(workDir);
+    return new SharedRepository(repository, () => {
+      this.#repositories.delete(key);
+      this.#usedFolders.delete(workDir);
+    });
   }
 
   /**

@@ -69,6 +69,18 @@ test("the clone stays open until its last stack closes, and can be opened again"
   expect(await fixture.openSource(url, { pool, token }).findTip()).toBe(commit);
 });
 
+test("a stack whose credentials change leaves its clone to the stacks that still use it", async () => {
+  const { folder, url } = await fixture.makeRepository();
+  const commit = await commitFiles(folder, { files: { "a/x": "1" } });
+  const shared = { pool: new SourcePool(), workDir: `${folder}-work` };
+  const [first, second] = [1, 2].map(() => fixture.openSource(url, { ...shared, token }));
+  await second.findTip();
+  await first.close();
+  const changed = fixture.openSource(url, { ...shared, token: "wrong" });
+  await expect(changed.readTree(commit)).rejects.toMatchObject({ code: "unauthorized" });
+  expect(await second.readTree(commit)).toMatchObject([{ path: "a/x" }]);
+});
+
 test("a local commit reaches the stacks that still watch", async () => {
   const { folder, a, b } = await openStacks(true);
   const notifiedStacks = new Set<string>();
