@@ -19,18 +19,18 @@ import { displayPath } from "./adapters/files/paths.ts";
 import { openWebhookSecret } from "./adapters/files/secrets.ts";
 import { makeTemporaryFolder } from "./adapters/files/temporary-folder.ts";
 import { chooseWorkTree } from "./adapters/files/work-tree.ts";
-import { openForge, openGitHubApp, openProposalPorts } from "./adapters/forge/connection.ts";
+import {
+  openForge,
+  openGitHubApp,
+  openProposalPorts,
+  previewSharingKey,
+} from "./adapters/forge/connection.ts";
 import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
 import { NO_REPORT_BRANCH, openReportBranch } from "./adapters/git/branches/report-branch.ts";
 import { openDemoEnvironment } from "./adapters/git/example/demo-environment.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseCommitter } from "./adapters/git/signing/commit-signer.ts";
-import {
-  openSource,
-  resolveSourceOptions,
-  type SourceOptions,
-  seedExample,
-} from "./adapters/git/source.ts";
+import { resolveSourceOptions, type SourceOptions, seedExample } from "./adapters/git/source.ts";
 import { SourcePool } from "./adapters/git/source-pool.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
 import { ClusterPins, chooseCredentials } from "./adapters/kubernetes/credentials/credentials.ts";
@@ -40,8 +40,8 @@ import { Receiver } from "./adapters/notifications/receiver.ts";
 import { abortRenders } from "./adapters/render/process/exit-handlers.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
-import type { PreviewPorts } from "./agent/previews/planner.ts";
-import { PreviewPublisher } from "./agent/previews/publisher.ts";
+import { PreviewPublisher, type PublisherPorts } from "./agent/previews/publisher.ts";
+import { PreviewRepositories } from "./agent/previews/shared/repository.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { createSetup } from "./agent/runtime/setup.ts";
 import { StackRegistry } from "./agent/stacks/registry.ts";
@@ -92,6 +92,8 @@ const registry = new StackRegistry();
 let connection: ReturnType<typeof connectKubernetes> | undefined;
 const clusterPins = new ClusterPins();
 const sources = new SourcePool();
+const previewSources = new SourcePool();
+const previewRepositories = new PreviewRepositories();
 /** The embedded cluster, which is started on first use. */
 let embeddedClusterPromise: Promise<EmbeddedClusterHandle> | undefined;
 
@@ -346,7 +348,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
 function openPreviewPorts(
   { config, stack, configFolder }: OpenStackOptions,
   forge: PullRequestConfig,
-): PreviewPorts {
+): PublisherPorts {
   const { workDir } = sourceOptionsOf(config, stack, configFolder);
   function isolatedOptions(each: StackConfig): SourceOptions {
     return {
@@ -356,11 +358,15 @@ function openPreviewPorts(
   }
   const section = stack.reports.pullRequest === undefined ? "previews" : "reports.pullRequest";
   return {
-    forge: openForge(forge, { ...environment, configFolder, section, token: tokenOf(forge) }),
+    repositories: previewRepositories,
+    key: previewSharingKey(stack.source, forge),
+    openForge: () =>
+      openForge(forge, { ...environment, configFolder, section, token: tokenOf(forge) }),
     reportBranch: NO_REPORT_BRANCH,
     // Signatures are not verified: often only the merge is signed, and a pull request is untrusted
     // either way.
-    openSource: (each) => openSource({ ...each.source, verify: undefined }, isolatedOptions(each)),
+    openSource: (each) =>
+      previewSources.open({ ...each.source, verify: undefined }, isolatedOptions(each)),
     openRenderers: (each) =>
       openRenderers(each, { ...isolatedOptions(each), isUnmerged: true }, process.env),
   };

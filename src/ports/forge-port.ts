@@ -21,8 +21,12 @@ export interface ForgePort {
    */
   findFilePage(file: BranchFile): Promise<string | undefined>;
   setCommitStatus(commit: string, status: CommitStatus): Promise<void>;
-  /** The newest status with this context. */
-  findCommitStatus(commit: string, context: string): Promise<PostedStatus | undefined>;
+  /** The newest status with this context, in one GitLab pipeline if `pipelineId` is given. */
+  findCommitStatus(
+    commit: string,
+    context: string,
+    pipelineId?: number,
+  ): Promise<PostedStatus | undefined>;
   /** Maximum text lengths in UTF-16 units. Longer texts throw `too-large` and are not sent. */
   readonly limits: ForgeLimits;
   close(): Promise<void>;
@@ -86,6 +90,8 @@ export interface CommitStatus {
    * contains the commit.
    */
   readonly branch?: string;
+  /** The GitLab pipeline that gets the status. The commit and `branch` must be the pipeline's. */
+  readonly pipelineId?: number | undefined;
 }
 
 export type PostedStatus = Pick<CommitStatus, "state" | "description">;

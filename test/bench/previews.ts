@@ -43,7 +43,8 @@ async function measure(shop: Awaited<ReturnType<typeof openPreviewedStack>>): Pr
   const previewTimesMs: number[] = [];
   const planTimesMs: number[] = [];
   for (const index of range(PUSHES)) {
-    await delay(2_000);
+    // Webhooks cause one listing in ten seconds, and the last push may have caused two.
+    await delay(21_000);
     previewTimesMs.push(await push(`push-${index}`));
     planTimesMs.push(
       await timeMs(async () => {

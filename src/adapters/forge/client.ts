@@ -1,3 +1,4 @@
+import { LRUCache } from "lru-cache";
 import { ForgeError, SourceError } from "../../core/model/base/errors.ts";
 import { type Json, parseJson } from "../../core/model/object/json.ts";
 import { HttpClient } from "../http/client.ts";
@@ -41,13 +42,28 @@ export interface ForgeRequest {
   readonly body?: Json;
   /** Completes "cannot …" in error messages: `open a pull request`. */
   readonly action: string;
+  /** Set for a read that is repeated. Its response is kept, and revalidated by its ETag. */
+  readonly isConditional?: boolean;
 }
 
 /** A response with any status. */
-interface ForgeResponse extends ResponseSummary {
+export interface ForgeResponse extends ResponseSummary {
   /** `undefined` if the body is not JSON. */
   readonly json: Json | undefined;
+  /** Whether this is the kept response to a conditional request. Its headers may be outdated. */
+  readonly isUnchanged: boolean;
 }
+
+interface KeptResponse {
+  readonly headers: ResponseSummary["headers"];
+  readonly text: string;
+}
+
+/** A response over the size limit. The caller may ask for less. */
+export class ResponseTooLargeError extends ForgeError {}
+
+/** The total length of the responses that are kept for conditional requests. */
+const KEPT_LENGTH_MAX = 16 * 1024 * 1024;
 
 const REDIRECTS_MAX = 3;
 
@@ -59,6 +75,13 @@ const TOKEN = /^[\x21-\x7e]{1,4096}$/;
  * `bad-answer` for an invalid response.
  */
 export class ForgeClient {
+  /** The paths of pages that were too large recently, and are not worth downloading again. */
+  readonly oversizedPages = new LRUCache<string, true>({ max: 1_000, ttl: 3_600_000 });
+  readonly #kept = new LRUCache<string, KeptResponse>({
+    max: 2_000,
+    maxSize: KEPT_LENGTH_MAX,
+    sizeCalculation: ({ text }) => text.length + 1,
+  });
   readonly #access: ForgeAccess;
   readonly #client: HttpClient;
 
@@ -89,9 +112,16 @@ export class ForgeClient {
     return translateForgeError(response, { api, repository, section, action, nowMs: now() });
   }
 
-  /** Returns the response whatever its status. Redirects are followed only within the API. */
-  async send({ method, path, body }: ForgeRequest): Promise<ForgeResponse> {
+  /**
+   * Returns the response whatever its status. Redirects are followed only within the API. A 304
+   * yields the kept response, and does not count against GitHub's rate limit.
+   *
+   * @see https://docs.github.com/en/rest/using-the-rest-api/best-practices-for-using-the-rest-api#use-conditional-requests-if-appropriate
+   */
+  async send({ method, path, body, isConditional = false }: ForgeRequest): Promise<ForgeResponse> {
     const { api, limits, headersOf } = this.#access;
+    const kept = isConditional ? this.#kept.get(path) : undefined;
+    const etag = kept?.headers["etag"];
     try {
       const token = await this.#readToken();
       const response = await this.#client.send({
@@ -100,6 +130,7 @@ export class ForgeClient {
         headers: {
           accept: "application/json",
           ...headersOf(token),
+          ...(etag === undefined ? {} : { "if-none-match": etag }),
           ...(body === undefined ? {} : { "content-type": "application/json" }),
         },
         body: body === undefined ? undefined : JSON.stringify(body),
@@ -112,11 +143,17 @@ export class ForgeClient {
           return target;
         },
       });
-      const text = await this.#readText(response);
+      const received = { headers: response.joinedHeaders(), text: await this.#readText(response) };
+      const isUnchanged = response.status === 304 && kept !== undefined;
+      const { headers, text } = isUnchanged ? kept : received;
+      if (isConditional && response.status === 200 && headers["etag"] !== undefined) {
+        this.#kept.set(path, received);
+      }
       const json = text.trim() === "" ? null : parseJson(text);
       return {
-        status: response.status,
-        headers: response.joinedHeaders(),
+        status: isUnchanged ? 200 : response.status,
+        headers,
+        isUnchanged,
         json,
         detail: forgeErrorText(json, [token]),
       };
@@ -142,9 +179,13 @@ export class ForgeClient {
     const { responseBytesMax } = this.#access.limits;
     const body = await response.read(responseBytesMax);
     if (body !== undefined) return body.toString("utf8");
+    const message = `${this.#access.api}: the response exceeds ${responseBytesMax} bytes`;
+    if (response.joinedHeaders()["content-type"]?.includes("json") ?? true) {
+      throw new ResponseTooLargeError("bad-answer", message);
+    }
     throw new ForgeError(
       "bad-answer",
-      `${this.#access.api}: the response exceeds ${responseBytesMax} bytes: check that ${this.#access.section}.api is the base URL of the forge's API`,
+      `${message}: check that ${this.#access.section}.api is the base URL of the forge's API`,
     );
   }
 

@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import type {
   GitHubAppConfig,
   PullRequestConfig,
+  SourceConfig,
   StackConfig,
 } from "../../core/config/agent-config.ts";
 import { ForgeError } from "../../core/model/base/errors.ts";
@@ -11,6 +12,7 @@ import type { ProposalPorts } from "../../ports/proposal-ports.ts";
 import { TokenFile } from "../files/secrets.ts";
 import { openProposalBranch } from "../git/branches/proposal-branch.ts";
 import type { Authorship } from "../git/signing/commit-signer.ts";
+import { sharedSettingsOf } from "../git/source-pool.ts";
 import type { NetworkSettings } from "../http/connections.ts";
 import { type ForgeAccess, ForgeClient, type ForgeClientLimits } from "./client.ts";
 import { createGiteaForge, giteaHeaders } from "./gitea.ts";
@@ -38,7 +40,9 @@ const LIMITS: ForgeClientLimits = {
   connectTimeoutMs: 10_000,
   idleTimeoutMs: 20_000,
   timeoutMs: 30_000,
-  responseBytesMax: 4 * 1024 * 1024,
+  // One merge request always fits. Its description has up to 1,048,576 characters, and JSON takes
+  // six bytes for an escaped one. See https://docs.gitlab.com/api/merge_requests/
+  responseBytesMax: 8 * 1024 * 1024,
 };
 
 const FORGES = {
@@ -56,7 +60,20 @@ export function openForge(
   const { create, headersOf } = FORGES[config.forge];
   const readToken = tokenReader(config, options);
   const http = new ForgeClient({ ...accessOf(config, options), readToken, headersOf });
-  return { ...create(http, { api, repository }), previews: new PreviewApi(http, config) };
+  const forge = create(http, { api, repository });
+  return { ...forge, previews: new PreviewApi(http, config, forge) };
+}
+
+/**
+ * Equal for stacks whose previews may share what they read: those with the same repository and
+ * branch, and the same credentials for both Git and the forge.
+ */
+export function previewSharingKey(source: SourceConfig, config: PullRequestConfig): string {
+  const { forge, api, repository, tokenFile, tokenEnv, githubApp, caFile } = config;
+  return JSON.stringify([
+    sharedSettingsOf({ ...source, verify: undefined }),
+    { forge, api, repository, tokenFile, tokenEnv, githubApp, caFile },
+  ]);
 }
 
 /** Creates the token source for a GitHub App. Reads no file and sends no request. */

@@ -99,7 +99,8 @@ export function createGitLabForge(
       filePathPrefix: "-/blob",
     }),
     setCommitStatus: async (commit, status) => await setCommitStatus(project, commit, status),
-    findCommitStatus: async (commit, context) => await findStatus(project, commit, context),
+    findCommitStatus: async (commit, context, pipelineId) =>
+      await findStatus(project, commit, context, pipelineId),
     close: async () => await http.close(),
   };
 }
@@ -172,7 +173,7 @@ async function setCommitStatus(
   commit: string,
   status: CommitStatus,
 ): Promise<void> {
-  const { context, state, description, url, branch } = status;
+  const { context, state, description, url, branch, pipelineId } = status;
   checkTextLimits({ description }, LIMITS, api);
   const request: ForgeRequest = {
     method: "POST",
@@ -183,6 +184,7 @@ async function setCommitStatus(
       description,
       ...(url === undefined ? {} : { target_url: url }),
       ...(branch === undefined ? {} : { ref: branch }),
+      ...(pipelineId === undefined ? {} : { pipeline_id: pipelineId }),
     },
     action: `set the status of commit ${commit}`,
   };
@@ -198,8 +200,10 @@ async function findStatus(
   { http, root }: Project,
   commit: string,
   context: string,
+  pipelineId?: number,
 ): Promise<PostedStatus | undefined> {
   const query = new URLSearchParams({ name: context, per_page: "100" });
+  if (pipelineId !== undefined) query.set("pipeline_id", String(pipelineId));
   const path = `${root}/repository/commits/${encodeURIComponent(commit)}/statuses?${query.toString()}`;
   const found: Json[] = [];
   const action = `read the status of commit ${commit}`;
@@ -207,7 +211,13 @@ async function findStatus(
     found.push(...page.filter((each) => textAt(each, "name") === context));
   }
   // Each pipeline of the commit may have its own status.
-  const [newest] = found.toSorted((a, b) => (numberAt(b, "id") ?? 0) - (numberAt(a, "id") ?? 0));
+  const [newest] = found
+    // GitLab ignores the filter in the query before version 17.9.
+    .filter(
+      (each) =>
+        pipelineId === undefined || (numberAt(each, "pipeline_id") ?? pipelineId) === pipelineId,
+    )
+    .toSorted((a, b) => (numberAt(b, "id") ?? 0) - (numberAt(a, "id") ?? 0));
   return newest === undefined ? undefined : readCommitStatus(newest);
 }
 

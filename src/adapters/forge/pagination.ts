@@ -1,48 +1,92 @@
 import { type Json, listAt, textAt } from "../../core/model/object/json.ts";
 import type { BranchFile } from "../../ports/forge-port.ts";
-import type { ForgeClient } from "./client.ts";
+import {
+  type ForgeClient,
+  type ForgeRequest,
+  type ForgeResponse,
+  ResponseTooLargeError,
+} from "./client.ts";
 
 interface PagedRequest {
-  /** The path with a query string, to which `page` is added. */
+  /** The path with a query string that has the page size. `page` is added to it. */
   readonly path: string;
   readonly action: string;
   /** The field that holds the list, if the response is an object. */
   readonly field?: string;
 }
 
-/** The most pages that are read. Real lists of open pull requests or labels are far shorter. */
+/** The most full-size pages that are read. Real lists of open pull requests or labels are far shorter. */
 const PAGES_MAX = 20;
 
-/**
- * The page size. It keeps a page of pull requests with the longest bodies that Lockstep writes
- * below the client's response size limit.
- */
 export const PULL_REQUESTS_PER_PAGE = 30;
 
-/** Yields the pages of a list, up to `PAGES_MAX`. */
+/** The page size in a query string: `per_page` at GitHub and GitLab, and `limit` at Gitea. */
+const PAGE_SIZE = /(?<=[?&](?:per_page|limit)=)\d+/g;
+
+/** Yields the pages of a list. A page that is too large is read as several smaller ones. */
 export async function* readPages(
   http: ForgeClient,
   { path, action, field }: PagedRequest,
 ): AsyncGenerator<readonly Json[]> {
-  let itemCount = 0;
-  for (let page = 1; page <= PAGES_MAX; page += 1) {
-    const request = { method: "GET", path: `${path}&page=${page}`, action } as const;
-    const response = await http.send(request);
+  let fullSize = Number(path.match(PAGE_SIZE)?.[0] ?? PULL_REQUESTS_PER_PAGE);
+  let size = fullSize;
+  let offset = 0;
+  while (offset < fullSize * PAGES_MAX) {
+    const page = offset / size + 1;
+    const pagePath = `${path.replaceAll(PAGE_SIZE, String(size))}&page=${page}`;
+    const request = { method: "GET", path: pagePath, action, isConditional: true } as const;
+    const response = size === 1 ? await http.send(request) : await sendIfItFits(http, request);
+    if (response === undefined) {
+      size = largestDivisor(size);
+      continue;
+    }
     const json = http.jsonOrThrow(response, request);
     const items = field === undefined ? listAt(json) : listAt(json, field);
     yield items;
-    itemCount += items.length;
-    if (items.length === 0 || !hasMore(response.headers, itemCount)) return;
+    if (items.length === 0 || !hasMore(response, { offset, size, count: items.length })) return;
+    // Gitea, which alone sends this header, lowers the page size to its `MAX_RESPONSE_ITEMS`.
+    if (items.length < size && "x-total-count" in response.headers) fullSize = size = items.length;
+    offset = page * size;
+    size = fullSize;
+    while (offset % size !== 0) size = largestDivisor(size);
   }
 }
 
+/** Returns `undefined` if the page is too large. */
+async function sendIfItFits(
+  http: ForgeClient,
+  request: ForgeRequest,
+): Promise<ForgeResponse | undefined> {
+  if (http.oversizedPages.has(request.path)) return undefined;
+  try {
+    return await http.send(request);
+  } catch (error) {
+    if (!(error instanceof ResponseTooLargeError)) throw error;
+    http.oversizedPages.set(request.path, true);
+    return undefined;
+  }
+}
+
+/** The next smaller page size. It divides `size`, so that the pages of both sizes line up. */
+function largestDivisor(size: number): number {
+  let divisor = size - 1;
+  while (size % divisor !== 0) divisor -= 1;
+  return divisor;
+}
+
 /**
- * Whether another page follows. Most lists link to it, but Gitea's label list only has a total
- * count.
+ * Whether another page may follow. Most lists link to it, but Gitea's label list only has a total
+ * count. A full page keeps its ETag when the list grows beyond it, so its kept headers cannot tell.
  */
-function hasMore(headers: Readonly<Record<string, string>>, itemCount: number): boolean {
-  const hasNextLink = /;\s*rel="?next"?/i.test(headers["link"] ?? "");
-  return hasNextLink || Number(headers["x-total-count"] ?? "0") > itemCount;
+function hasMore(
+  { headers, isUnchanged }: ForgeResponse,
+  { offset, size, count }: Readonly<Record<"offset" | "size" | "count", number>>,
+): boolean {
+  return (
+    /;\s*rel="?next"?/i.test(headers["link"] ?? "") ||
+    Number(headers["x-total-count"] ?? "0") > offset + count ||
+    (isUnchanged && count === size)
+  );
 }
 
 interface FileUrlOptions {

@@ -1,18 +1,31 @@
 import type { PullRequestConfig } from "../../core/config/agent-config.ts";
+import { uniqueBy } from "../../core/model/base/collections.ts";
 import { ForgeError } from "../../core/model/base/errors.ts";
 import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
-import type { ForgeComment, OpenPullRequest, PreviewForge } from "../../ports/preview-forge.ts";
+import type { ForgePort, PostedStatus } from "../../ports/forge-port.ts";
+import type {
+  CommitComparison,
+  CommitPair,
+  ForgeComment,
+  OpenPullRequest,
+  PreviewForge,
+} from "../../ports/preview-forge.ts";
 import type { ForgeClient } from "./client.ts";
+import { COMMIT, compareAtGitHub, compareAtGitLab, missingMergeBaseError } from "./comparison.ts";
 import { escapeQuickActions } from "./gitlab.ts";
-import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
-
-const COMMIT = /^[0-9a-f]{40}$/;
+import { findHeadPipeline } from "./gitlab-pipeline.ts";
+import { readPages } from "./pagination.ts";
 
 /**
  * The page size as a query string. Forges name the parameter differently, and each ignores the
  * other name.
  */
-const PAGE_SIZE_QUERY = `per_page=${PULL_REQUESTS_PER_PAGE}&limit=${PULL_REQUESTS_PER_PAGE}`;
+const PAGE_SIZE_QUERY = "per_page=100&limit=100";
+
+/** The most open pull requests that are listed. */
+const PULL_REQUESTS_MAX = 600;
+
+type StatusPort = Pick<ForgePort, "findCommitStatus" | "setCommitStatus">;
 
 /**
  * Pull requests and their comments at GitHub, Gitea or GitLab.
@@ -23,12 +36,15 @@ export class PreviewApi implements PreviewForge {
   readonly #http: ForgeClient;
   readonly #forge: PullRequestConfig["forge"];
   readonly #root: string;
+  readonly #statuses: StatusPort;
   #user: { readonly id: number | undefined } | undefined;
 
   constructor(
     http: ForgeClient,
     { forge, repository }: Pick<PullRequestConfig, "forge" | "repository">,
+    statuses: StatusPort,
   ) {
+    this.#statuses = statuses;
     this.#http = http;
     this.#forge = forge;
     this.#root =
@@ -44,44 +60,52 @@ export class PreviewApi implements PreviewForge {
     const path = `${this.#root}/${filter}=${encodeURIComponent(base)}&${PAGE_SIZE_QUERY}`;
     const parse = this.#forge === "gitlab" ? parseMergeRequest : parsePullRequest;
     const pulls: OpenPullRequest[] = [];
+    let listedCount = 0;
     for await (const page of readPages(this.#http, { path, action: "list pull requests" })) {
       pulls.push(...page.flatMap((each) => parse(each, base) ?? []));
+      listedCount += page.length;
+      if (listedCount >= PULL_REQUESTS_MAX) break;
     }
     // Skips pull requests without a branch. With Gitea's AGit flow, anyone who can read the
-    // repository can open one.
-    return pulls.filter(
+    // repository can open one. Pages overlap if the list grows while it is read.
+    return uniqueBy(pulls, ({ number }) => String(number)).filter(
       ({ headCommit, branch }) =>
         COMMIT.test(headCommit) && branch !== "" && !branch.startsWith("refs/"),
     );
   }
 
-  async findMergeBase(
-    { number, headCommit, mergeBase }: OpenPullRequest,
-    tip: string,
-  ): Promise<string> {
-    const request = {
-      method: "GET",
-      action: `find the merge base of pull request ${number}`,
-    } as const;
-    let found = mergeBase;
-    if (this.#forge === "gitlab") {
-      const path = `${this.#root}/repository/merge_base?refs[]=${tip}&refs[]=${headCommit}`;
-      found = textAt(await this.#http.request({ ...request, path }), "id");
-    } else if (this.#forge === "github") {
-      // Requests page 2, because page 1 includes the diffs, which can exceed the response size
-      // limit.
-      const path = `${this.#root}/compare/${tip}...${headCommit}?per_page=1&page=2`;
-      found = textAt(await this.#http.request({ ...request, path }), "merge_base_commit", "sha");
-    }
-    if (found !== undefined && COMMIT.test(found)) return found;
-    throw new ForgeError(
-      // The error code for an invalid response.
-      "bad-answer",
-      `the forge returned no merge base for pull request ${number}`,
-    );
+  async compare(commits: CommitPair): Promise<CommitComparison> {
+    if (this.#forge === "gitea") throw missingMergeBaseError(commits.head);
+    const compare = this.#forge === "github" ? compareAtGitHub : compareAtGitLab;
+    return await compare(this.#http, this.#root, commits);
   }
 
-  async findComment(number: number, prefix: string): Promise<ForgeComment | undefined> {
+  /**
+   * GitLab adds a status to the pipeline that matches its commit, ref and `pipeline_id`, and
+   * otherwise creates one. A success must not create one, which would pass the merge check alone.
+   *
+   * @see https://docs.gitlab.com/ci/ci_cd_for_external_repos/external_commit_statuses/
+   * @see https://gitlab.com/gitlab-org/gitlab/-/blob/master/app/services/ci/create_commit_status_service.rb
+   */
+  async ensureStatus(
+    pull: OpenPullRequest,
+    context: string,
+    status: PostedStatus,
+  ): Promise<boolean> {
+    const isGitLab = this.#forge === "gitlab";
+    const isSuccess = status.state === "success";
+    const pipeline = isGitLab ? await findHeadPipeline(this.#http, this.#root, pull) : undefined;
+    if (isGitLab && isSuccess && pipeline === undefined) return true;
+    const { id: pipelineId, commit = pull.headCommit, ref: branch = pull.branch } = pipeline ?? {};
+    const posted = await this.#statuses.findCommitStatus(commit, context, pipelineId);
+    if (posted?.state !== status.state || posted.description !== status.description) {
+      const target = { context, branch, pipelineId, url: pull.url };
+      await this.#statuses.setCommitStatus(commit, { ...status, ...target });
+    }
+    return isGitLab && !isSuccess;
+  }
+
+  async listComments(number: number, prefix: string): Promise<readonly ForgeComment[]> {
     const listPath =
       this.#forge === "gitlab"
         ? `merge_requests/${number}/notes?sort=asc&`
@@ -90,12 +114,12 @@ export class PreviewApi implements PreviewForge {
       path: `${this.#root}/${listPath}${PAGE_SIZE_QUERY}`,
       action: `read the comments of pull request ${number}`,
     };
-    let found: ForgeComment | undefined;
+    const found: ForgeComment[] = [];
     for await (const page of readPages(this.#http, request)) {
       for (const each of page) {
         const [id, body = ""] = [numberAt(each, "id"), textAt(each, "body")];
         if (id !== undefined && body.startsWith(prefix) && (await this.#mayBeOurs(each))) {
-          found = { id, body };
+          found.push({ id, body });
         }
       }
     }
@@ -146,7 +170,7 @@ function parsePullRequest(json: Json, base: string): OpenPullRequest | undefined
     url: textAt(json, "html_url") ?? "",
     branch: textAt(json, "head", "ref") ?? "",
     headCommit: textAt(json, "head", "sha") ?? "",
-    mergeBase: textAt(json, "merge_base"),
+    mergeBase: COMMIT.exec(textAt(json, "merge_base") ?? "")?.[0],
   };
 }
 

@@ -114,7 +114,7 @@ async function findStatus(
   context: string,
 ): Promise<PostedStatus | undefined> {
   // The page size is `per_page` at GitHub, and `limit` at Gitea.
-  const path = `${root}/commits/${encodeURIComponent(commit)}/status?per_page=100&limit=50`;
+  const path = `${root}/commits/${encodeURIComponent(commit)}/status?per_page=100&limit=100`;
   const action = `read the status of commit ${commit}`;
   for await (const page of readPages(http, { path, action, field: "statuses" })) {
     const found = page.find((each) => textAt(each, "context") === context);

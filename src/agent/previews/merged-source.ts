@@ -4,6 +4,7 @@ import {
   normalizeFolder,
   type TreeEntry,
 } from "../../core/manifests/files/source-tree.ts";
+import { setOrDelete } from "../../core/model/base/collections.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { type SourcePort } from "../../ports/source-port.ts";
 
@@ -25,6 +26,28 @@ export interface MergeCommits {
   readonly head: string;
 }
 
+type Versions = readonly [before: TreeEntry | undefined, after: TreeEntry | undefined];
+
+/** The files that a pull request changes, by path. */
+export type Changes = ReadonlyMap<string, Versions>;
+
+export async function readChanges(
+  source: SourcePort,
+  { mergeBase, head }: Omit<MergeCommits, "tip">,
+): Promise<Changes> {
+  const before = byPath(await source.readRepositoryTree(mergeBase));
+  const after = byPath(await source.readRepositoryTree(head));
+  return new Map(
+    [...new Set([...before.keys(), ...after.keys()])]
+      .filter((path) => !isSameEntry(before.get(path), after.get(path)))
+      .map((path) => [path, [before.get(path), after.get(path)]]),
+  );
+}
+
+function byPath(entries: readonly TreeEntry[]): Map<string, TreeEntry> {
+  return new Map(entries.map((each) => [each.path, each]));
+}
+
 /**
  * Creates a view of the repository in which `head` has the content of its merge into `tip`. Without
  * the merge, a branch that is behind would seem to undo newer commits. A conflict throws only when
@@ -34,14 +57,23 @@ export interface MergeCommits {
 export async function mergeSource(
   source: SourcePort,
   commits: MergeCommits,
+  changes: Changes,
 ): Promise<(path: string) => SourcePort> {
-  const { head } = commits;
-  const entries = await mergeTrees(source, commits);
+  const { tip, mergeBase, head } = commits;
+  const entries = applyChanges(await source.readRepositoryTree(tip), changes);
+  const changedBlobs = new Set([...changes.values()].map(([, after]) => after?.oid));
+  /** Reading a commit fetches it again if the clone was replaced since `changes` were read. */
+  async function ensureFetched(blobId: string): Promise<void> {
+    const isMerged = blobId.startsWith(MERGED_ID_PREFIX);
+    if (isMerged) await source.readCommit(mergeBase);
+    if (isMerged || changedBlobs.has(blobId)) await source.readCommit(head);
+  }
   async function readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
     return commit === head ? entries : source.readRepositoryTree(commit);
   }
   const mergedTexts = new Map<string, string>();
   async function readText(blobId: string): Promise<string> {
+    await ensureFetched(blobId);
     if (!blobId.startsWith(MERGED_ID_PREFIX)) return source.readText(blobId);
     const text = mergedTexts.get(blobId) ?? (await mergeBlobs(source, blobId.split(":").slice(1)));
     mergedTexts.set(blobId, text);
@@ -63,10 +95,11 @@ export async function mergeSource(
         ? entries.find((each) => each.path === file && each.kind === "file")
         : source.findFile(commit, file),
     readText,
-    readBytes: async (blobId) =>
-      blobId.startsWith(MERGED_ID_PREFIX)
-        ? Buffer.from(await readText(blobId))
-        : source.readBytes(blobId),
+    async readBytes(blobId) {
+      if (blobId.startsWith(MERGED_ID_PREFIX)) return Buffer.from(await readText(blobId));
+      await ensureFetched(blobId);
+      return source.readBytes(blobId);
+    },
     readCommit: async (commit) => source.readCommit(commit),
     relate: async (commit, other) => source.relate(commit, other),
     watch: () => () => undefined,
@@ -74,29 +107,18 @@ export async function mergeSource(
   });
 }
 
-async function mergeTrees(
-  source: SourcePort,
-  { tip, mergeBase, head }: MergeCommits,
-): Promise<readonly TreeEntry[]> {
-  if (mergeBase === tip) return source.readRepositoryTree(head);
-  async function read(commit: string): Promise<ReadonlyMap<string, TreeEntry>> {
-    return new Map((await source.readRepositoryTree(commit)).map((each) => [each.path, each]));
+function applyChanges(tipEntries: readonly TreeEntry[], changes: Changes): readonly TreeEntry[] {
+  const entries = byPath(tipEntries);
+  for (const [path, [base, theirs]] of changes) {
+    const ours = entries.get(path);
+    if (isSameEntry(theirs, ours)) continue;
+    const blobIds = [ours, base, theirs].map((each) => (each?.kind === "file" ? each.oid : ""));
+    const merged: TreeEntry | undefined = isSameEntry(ours, base)
+      ? theirs
+      : { path, kind: "file", oid: MERGED_ID_PREFIX + blobIds.join(":") };
+    setOrDelete(entries, path, merged);
   }
-  const trees = [await read(tip), await read(mergeBase), await read(head)];
-  const paths = new Set(trees.flatMap((tree) => [...tree.keys()]));
-  return [...paths].toSorted().flatMap((path): TreeEntry | TreeEntry[] => {
-    const versions = trees.map((tree) => tree.get(path));
-    const [ours, base, theirs] = versions;
-    if (isSameEntry(theirs, base) || isSameEntry(theirs, ours)) return ours ?? [];
-    if (isSameEntry(ours, base)) return theirs ?? [];
-    return {
-      path,
-      kind: "file",
-      oid:
-        MERGED_ID_PREFIX +
-        versions.map((each) => (each?.kind === "file" ? each.oid : "")).join(":"),
-    };
-  });
+  return [...entries.values()];
 }
 
 function isSameEntry(a: TreeEntry | undefined, b: TreeEntry | undefined): boolean {

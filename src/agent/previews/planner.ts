@@ -12,8 +12,6 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { Comparison } from "../../core/report/previews/comparison.ts";
 import { reviewPullRequest } from "../../core/report/previews/disclosure.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import type { ForgePort } from "../../ports/forge-port.ts";
-import type { PreviewForge } from "../../ports/preview-forge.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -41,7 +39,6 @@ const CONCURRENCY = 4;
 
 /** The ports that a stack's previews use. None is shared with the sync. */
 export interface PreviewPorts {
-  readonly forge: ForgePort & { readonly previews: PreviewForge };
   /** A stub that discards drift reports. */
   readonly reportBranch: ReportBranchPort;
   readonly openSource: (stack: StackConfig) => SourcePort;

@@ -4,6 +4,7 @@ import { renderReview } from "../../core/report/diff/markdown.ts";
 import { type Review, reviewPlan, summarizeReview } from "../../core/report/diff/review.ts";
 import { markdownCode } from "../../core/report/messages/markdown.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import type { PostedStatus } from "../../ports/forge-port.ts";
 import type { ForgeComment, OpenPullRequest } from "../../ports/preview-forge.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -11,10 +12,16 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
-import { mergeSource } from "./merged-source.ts";
+import { MARKER_PREFIX, type Marker, parseMarker, renderMarker } from "./marker.ts";
+import { mergeSource, readChanges } from "./merged-source.ts";
 import { type PreviewedStack, PreviewPlanner, type PreviewPorts } from "./planner.ts";
+import type {
+  PreviewRepositories,
+  PreviewRepository,
+  RepositoryAccess,
+} from "./shared/repository.ts";
 
-/** The shortest time between two listings of the pull requests. */
+/** The shortest time between two rounds over the pull requests. */
 const INTERVAL_MS = 1_000;
 /**
  * The retry delay. It doubles for a failing pull request, but stays at `firstMs` when a whole round
@@ -24,16 +31,20 @@ const BACKOFF: Backoff = { firstMs: 60_000, maxMs: 3_600_000 };
 /** The longest that a preview waits for a running pass to end. */
 const YIELD_MS_MAX = 10_000;
 const POLL_MS = 50;
+/** The longest that stopping waits for the round. It cannot abort requests that other stacks share. */
+const STOP_MS_MAX = 2_000;
+
+export interface PublisherPorts extends PreviewPorts, Pick<RepositoryAccess, "key" | "openForge"> {
+  readonly repositories: PreviewRepositories;
+}
 
 type Stack = PreviewedStack & Pick<Reconciler, "elector" | "errors" | "hasFinished" | "isIdle">;
 
 /** The last preview of a pull request. */
-interface PreviewRecord {
+interface PreviewRecord extends Marker {
   readonly head: string;
   /** The stack's tip and state, and the merge base, when the preview was made. */
   readonly baseKey: string;
-  /** A digest of the inputs of the preview. Absent if it must be retried. */
-  readonly fingerprint?: string | undefined;
   readonly retry?: { readonly atMs: number; readonly failures: number };
 }
 
@@ -45,23 +56,46 @@ export class PreviewPublisher {
   readonly #stack: Stack;
   readonly #ports: PreviewPorts;
   readonly #source: SourcePort;
+  readonly #repository: PreviewRepository;
+  readonly #leaveRepository: () => Promise<void>;
   readonly #trigger = new Trigger();
   readonly #records = new Map<number, PreviewRecord>();
   /** The context of the commit status. It also identifies the comment. */
   readonly #statusContext: string;
   #lastStackState = "";
   #isRefreshRequested = false;
+  #isPollDue = false;
+  #wasLeader = false;
 
-  constructor(stack: Stack, ports: PreviewPorts) {
+  constructor(stack: Stack, ports: PublisherPorts) {
     const { clusterName, config } = stack.setup;
     this.#stack = stack;
     this.#ports = ports;
     this.#source = ports.openSource(config);
     this.#statusContext = `lockstep/${clusterName}/${config.name}/preview`;
+    const { key, openForge, repositories } = ports;
+    const { repository, leave } = repositories.join(
+      { key, openForge, branch: config.source.branch, clock: stack.setup.ports.clock },
+      () => this.#requestRound(),
+    );
+    this.#repository = repository;
+    this.#leaveRepository = leave;
   }
 
-  /** Requests another round over the pull requests. */
+  /** Responds to a webhook. The pull requests are listed at most once in ten seconds. */
   refresh(): void {
+    this.#repository.pulls.refresh();
+    this.#requestRound();
+  }
+
+  /** Responds to the stack's schedule. */
+  poll(): void {
+    this.#isPollDue = true;
+    this.#repository.pulls.poll();
+    this.#requestRound();
+  }
+
+  #requestRound(): void {
     this.#isRefreshRequested = true;
     this.#trigger.fire();
   }
@@ -81,7 +115,9 @@ export class PreviewPublisher {
       return;
     }
     this.#lastStackState = `${state} ${hasFinished}`;
-    this.refresh();
+    // A round may not run between losing the Lease and winning it back.
+    if (!elector.isLeader) this.#wasLeader = false;
+    this.#requestRound();
   }
 
   /** Starts publishing. @returns a function that stops it and closes its connections. */
@@ -90,15 +126,16 @@ export class PreviewPublisher {
     const loop = this.#run(schedule, abortController.signal);
     return async () => {
       abortController.abort();
-      await Promise.all([this.#source.close(), this.#ports.forge.close(), loop]);
+      await Promise.all([this.#source.close(), this.#leaveRepository()]);
+      await Promise.race([loop, pause(this.#stack.setup.ports.clock, STOP_MS_MAX)]);
     };
   }
 
   async #run(schedule: SchedulePort, signal: AbortSignal): Promise<void> {
     const { config, ports } = this.#stack.setup;
     const { clock } = ports;
-    const stop = schedule.repeat(config.schedule, () => this.refresh());
-    signal.addEventListener("abort", () => this.refresh(), { once: true });
+    const stop = schedule.repeat(config.schedule, () => this.poll());
+    signal.addEventListener("abort", () => this.#requestRound(), { once: true });
     try {
       while (!signal.aborted) {
         await this.#trigger.wait();
@@ -108,7 +145,7 @@ export class PreviewPublisher {
         } catch (error) {
           this.#warn("cannot preview pull requests", error);
           nextAtMs = nextAttemptAtMs(BACKOFF, { atMs: clock.now(), error });
-          this.refresh();
+          this.#requestRound();
         }
         await pause(clock, Math.max(0, nextAtMs - clock.now()), signal);
       }
@@ -119,16 +156,40 @@ export class PreviewPublisher {
 
   /** Updates the previews of the open pull requests, starting with those that have a new commit. */
   async publish(signal: AbortSignal): Promise<void> {
-    const { elector, errors, setup } = this.#stack;
+    const { elector, errors, source } = this.#stack;
     this.#isRefreshRequested = false;
-    if (!elector.isLeader) this.#records.clear();
-    if (signal.aborted || !elector.isLeader || errors.has("cluster")) return;
-    const pulls = await this.#ports.forge.previews.listOpen(setup.config.source.branch);
+    if (elector.isLeader && !this.#wasLeader) {
+      // Another leader may have written this stack's comments meanwhile.
+      this.#records.clear();
+      this.#repository.comments.clear();
+    }
+    this.#wasLeader = elector.isLeader;
+    if (signal.aborted || !elector.isLeader || errors.has("cluster") || !this.#hasSeenTip) return;
+    const { tip } = source;
+    const pulls = await this.#repository.pulls.read(tip);
+    if (pulls === undefined || source.tip !== tip) return;
     const openNumbers = new Set(pulls.map(({ number }) => number));
     for (const number of this.#records.keys()) {
       if (!openNumbers.has(number)) this.#records.delete(number);
     }
-    if (this.#hasSeenTip) await this.#updateAll(pulls, signal);
+    if (this.#isPollDue) await this.#checkStatuses(pulls, signal);
+    if (source.tip === tip) await this.#updateAll(pulls, signal);
+  }
+
+  /** Repeats the statuses that a new pipeline may lack. */
+  async #checkStatuses(pulls: readonly OpenPullRequest[], signal: AbortSignal): Promise<void> {
+    this.#isPollDue = false;
+    for (const pull of pulls) {
+      if (signal.aborted || !this.#stack.elector.isLeader) return;
+      const record = this.#records.get(pull.number);
+      if (record?.head !== pull.headCommit || record.watchedStatus === undefined) continue;
+      try {
+        const watchedStatus = await this.#postStatus(pull, record.watchedStatus);
+        this.#records.set(pull.number, { ...record, watchedStatus });
+      } catch (error) {
+        this.#warnUnlessRateLimited(pull, error);
+      }
+    }
   }
 
   /** Whether the stack has planned its tip, or rejected it. */
@@ -157,7 +218,7 @@ export class PreviewPublisher {
       await this.#yieldToSync(signal);
       if (signal.aborted || !elector.isLeader || source.tip !== tip) return;
       const isRefresh = this.#records.get(pull.number)?.head === pull.headCommit;
-      await this.#updateAndRecord(pull, { planner, tip, stackState });
+      await this.#updateAndRecord(pull, { planner, tip, stackState, signal });
       // Start a new round, so that a newly pushed pull request does not wait behind the many
       // previews that a merge made outdated.
       if (isRefresh && this.#isRefreshRequested) return;
@@ -197,20 +258,20 @@ export class PreviewPublisher {
     }
   }
 
-  /**
-   * Updates one preview and records the result. Any error except a rate limit is only logged, so
-   * that it stops neither the other previews nor the sync.
-   */
+  /** Updates one preview and records the result. */
   async #updateAndRecord(pull: OpenPullRequest, round: Round): Promise<void> {
-    const fingerprint = await this.#update(pull, round).catch((error: unknown) => {
-      if (error instanceof ForgeError && error.code === "rate-limited") throw error;
-      this.#warn(`cannot preview pull request ${pull.number}`, error);
-      return undefined;
-    });
+    const { fingerprint, watchedStatus } = await this.#update(pull, round).catch(
+      (error: unknown): Marker => {
+        this.#warnUnlessRateLimited(pull, error);
+        const previous = this.#records.get(pull.number);
+        return previous?.head === pull.headCommit ? { watchedStatus: previous.watchedStatus } : {};
+      },
+    );
     const failures = (this.#records.get(pull.number)?.retry?.failures ?? 0) + 1;
     const nowMs = this.#stack.setup.ports.clock.now();
     this.#records.set(pull.number, {
       head: pull.headCommit,
+      watchedStatus,
       baseKey: `${round.tip} ${round.stackState} ${pull.mergeBase}`,
       ...(fingerprint === undefined
         ? { retry: { atMs: nextAttemptAtMs(BACKOFF, { atMs: nowMs, count: failures }), failures } }
@@ -218,41 +279,65 @@ export class PreviewPublisher {
     });
   }
 
-  /**
-   * Plans and posts one preview. @returns a digest of its inputs, or `undefined` if it must be
-   * retried.
-   */
+  /** Plans and posts one preview. */
   async #update(
     pull: OpenPullRequest,
-    { planner, tip, stackState }: Round,
-  ): Promise<string | undefined> {
-    const { config, ports, version } = this.#stack.setup;
-    const { previews } = this.#ports.forge;
+    { planner, tip, stackState, signal }: Round,
+  ): Promise<Marker> {
     const { number, headCommit: head } = pull;
-    const mergeBase = await previews.findMergeBase(pull, tip);
+    const mergeBase = await this.#repository.mergeBases.find(pull, tip);
     // The pull request is already merged and about to be closed, so it needs no preview.
-    if (mergeBase === head) return "";
-    const merge = { head, sourceAt: await mergeSource(this.#source, { tip, mergeBase, head }) };
+    if (mergeBase === head) return { fingerprint: "" };
+    const commits = { tip, mergeBase, head };
+    const changes = await this.#repository.changes.get(`${mergeBase} ${head}`, async () =>
+      readChanges(this.#source, commits),
+    );
+    const merge = { head, sourceAt: await mergeSource(this.#source, commits, changes) };
     const inputKey = await planner.computeInputKey(merge);
-    const settings = [config.mode, config.modes, config.prune, config.gates, config.ignore];
-    const fingerprint = ports
-      .digest(JSON.stringify([head, inputKey && [inputKey, stackState, version, settings]]))
-      .slice(0, 32);
-    if (this.#records.get(number)?.fingerprint === fingerprint) return fingerprint;
-    // The comment carries the fingerprint across restarts and to the next leader.
-    const prefix = `<!-- ${this.#statusContext} `;
-    const comment = await previews.findComment(number, prefix);
-    if (comment?.body.startsWith(prefix + fingerprint) === true) return fingerprint;
-    const { review, isTransient = false } =
+    const fingerprint = this.#fingerprintOf(head, { inputKey, stackState });
+    const record = this.#records.get(number);
+    if (record?.fingerprint === fingerprint) return record;
+    const comment = await this.#findComment(number, { isFresh: inputKey !== undefined });
+    const marker = parseMarker(comment?.body ?? "");
+    if (marker.fingerprint === fingerprint) return marker;
+    const { review, isTransient } =
       inputKey === undefined ? { review: undefined } : await planner.preview(merge);
-    if (!this.#stack.elector.isLeader) return undefined;
-    if ((review ?? comment) !== undefined) {
-      await this.#post(pull, review ?? reviewPlan(emptyStatus("")), {
-        comment,
-        marker: `${prefix}${isTransient ? "retry" : fingerprint} -->`,
-      });
-    }
-    return isTransient ? undefined : fingerprint;
+    if (signal.aborted || !this.#stack.elector.isLeader) return {};
+    const result = { fingerprint: isTransient === true ? undefined : fingerprint };
+    if ((review ?? comment) === undefined) return result;
+    return this.#post(pull, review ?? reviewPlan(emptyStatus("")), { ...result, comment });
+  }
+
+  /** `inputKey` is `undefined` if the pull request does not affect the stack. */
+  #fingerprintOf(
+    head: string,
+    {
+      inputKey,
+      stackState,
+    }: { readonly inputKey: string | undefined; readonly stackState: string },
+  ): string {
+    const { config, ports, version } = this.#stack.setup;
+    const { mode, modes, prune, gates, ignore, previews } = config;
+    const settings = [version, mode, modes, prune, gates, ignore, previews?.commitStatus];
+    return ports
+      .digest(JSON.stringify([head, inputKey && [inputKey, stackState, settings]]))
+      .slice(0, 32);
+  }
+
+  /**
+   * This stack's newest comment. Unless `isFresh` is set, it may come from an earlier read for any
+   * stack, which is valid until a comment is written or a leader changes.
+   */
+  async #findComment(
+    number: number,
+    { isFresh }: { readonly isFresh: boolean },
+  ): Promise<ForgeComment | undefined> {
+    const { comments, forge } = this.#repository;
+    if (isFresh) comments.delete(String(number));
+    const found = await comments.get(String(number), async () =>
+      forge.previews.listComments(number, MARKER_PREFIX),
+    );
+    return found.findLast(({ body }) => body.startsWith(`<!-- ${this.#statusContext} `));
   }
 
   /**
@@ -260,26 +345,43 @@ export class PreviewPublisher {
    * the preview is complete.
    */
   async #post(
-    { number, headCommit, branch, url }: OpenPullRequest,
+    pull: OpenPullRequest,
     review: Review,
-    { comment, marker }: { readonly comment: ForgeComment | undefined; readonly marker: string },
-  ): Promise<void> {
+    { comment, fingerprint }: Marker & { readonly comment: ForgeComment | undefined },
+  ): Promise<Marker> {
     const { clusterName, config } = this.#stack.setup;
-    const { forge } = this.#ports;
-    const state = review.failures.length > 0 ? "failure" : "success";
-    const description = summarizeReview(review).slice(0, forge.limits.description);
-    const postedStatus = await forge.findCommitStatus(headCommit, this.#statusContext);
-    if (postedStatus?.state !== state || postedStatus.description !== description) {
-      await forge.setCommitStatus(headCommit, {
-        context: this.#statusContext,
-        state,
-        description,
-        branch,
-        url,
-      });
-    }
+    const { comments, forge } = this.#repository;
+    const watchedStatus = await this.#postStatus(pull, {
+      state: review.failures.length > 0 ? "failure" : "success",
+      description: summarizeReview(review).slice(0, forge.limits.description),
+    });
+    const marker = { fingerprint, watchedStatus };
     const title = `Lockstep preview: ${markdownCode(config.name)} on ${markdownCode(clusterName)}`;
-    const body = `${marker}\n${renderReview(title, review)}\n<sub>Commit ${shortCommit(headCommit)}, as if merged. Nothing was applied.</sub>`;
+    const body = `${renderMarker(this.#statusContext, marker)}\n${renderReview(title, review)}\n<sub>Commit ${shortCommit(pull.headCommit)}, as if merged. Nothing was applied.</sub>`;
+    try {
+      await this.#writeComment(pull.number, comment, body);
+    } finally {
+      comments.delete(String(pull.number));
+    }
+    return marker;
+  }
+
+  /** @returns the status if it must be checked again. */
+  async #postStatus(
+    pull: OpenPullRequest,
+    status: PostedStatus,
+  ): Promise<PostedStatus | undefined> {
+    if (this.#stack.setup.config.previews?.commitStatus === false) return undefined;
+    const { previews } = this.#repository.forge;
+    return (await previews.ensureStatus(pull, this.#statusContext, status)) ? status : undefined;
+  }
+
+  async #writeComment(
+    number: number,
+    comment: ForgeComment | undefined,
+    body: string,
+  ): Promise<void> {
+    const { forge } = this.#repository;
     if (comment === undefined) return forge.comment(number, body);
     if (comment.body === body) return;
     try {
@@ -291,6 +393,12 @@ export class PreviewPublisher {
       }
       await forge.comment(number, body);
     }
+  }
+
+  /** Rethrows a rate limit. Any other error must stop neither the other previews nor the sync. */
+  #warnUnlessRateLimited({ number }: OpenPullRequest, error: unknown): void {
+    if (error instanceof ForgeError && error.code === "rate-limited") throw error;
+    this.#warn(`cannot preview pull request ${number}`, error);
   }
 
   #warn(summary: string, error: unknown): void {
@@ -311,6 +419,7 @@ export class PreviewPublisher {
 
 interface Round {
   readonly planner: PreviewPlanner;
+  readonly signal: AbortSignal;
   readonly tip: string;
   /** The parts of the stack's state, besides the tip, that affect a preview. */
   readonly stackState: string;

@@ -70,7 +70,7 @@ interface NormalisedStackKeys {
   };
   readonly fights: FightRules;
   /** The forge whose pull requests are previewed; `undefined` if previews are off. */
-  readonly previews?: PullRequestConfig | undefined;
+  readonly previews?: (PullRequestConfig & { readonly commitStatus: boolean }) | undefined;
   readonly secrets: RestartSettings;
   readonly reports: ReportsConfig;
 }

@@ -70,11 +70,11 @@ describe.each([
       },
     ],
     [
-      "a response of 5 MiB",
+      "a response of 9 MiB",
       // The code for a response that is too large, malformed or wrongly redirected.
       "bad-answer",
       (_request, response) => {
-        response.writeHead(200).end(`[${" ".repeat(5 * 1024 * 1024)}]`);
+        response.writeHead(200).end(`[${" ".repeat(9 * 1024 * 1024)}]`);
       },
     ],
     [

@@ -42,13 +42,18 @@ const GITHUB_ROUTES = {
     pull(3, null),
     pull(4, { id: 1 }, "other"),
   ],
-  [`GET /repos/a/b/compare/${TIP}...${HEAD}`]: { merge_base_commit: { sha: BASE } },
+  [`GET /repos/a/b/compare/${TIP}...${HEAD}`]: {
+    merge_base_commit: { sha: BASE },
+    total_commits: 1,
+    commits: [{ sha: HEAD }],
+  },
   "GET /repos/a/b/issues/1/comments": comments("user"),
   "PATCH /repos/a/b/issues/comments/11": {},
 };
 const GITLAB_ROUTES = {
   "GET /projects/a%2Fb/merge_requests": [mergeRequest(1, 1), mergeRequest(2, 2)],
   "GET /projects/a%2Fb/repository/merge_base": { id: BASE },
+  "GET /projects/a%2Fb/repository/commits": [{ id: HEAD }],
   "GET /projects/a%2Fb/merge_requests/1/notes": comments("author"),
   "PUT /projects/a%2Fb/merge_requests/1/notes/11": {},
 };
@@ -101,8 +106,13 @@ test.each([
     expect(openPulls).toEqual([
       { number: 1, url: "pull-request-url", branch: "bump", headCommit: HEAD },
     ]);
-    expect(await client.previews.findMergeBase(openPulls[0], TIP)).toBe(BASE);
-    expect(await client.previews.findComment(1, "marker")).toEqual({ id: 11, body: "marker ours" });
+    expect(await client.previews.compare({ base: TIP, head: HEAD })).toEqual({
+      mergeBase: BASE,
+      commits: [HEAD],
+    });
+    expect(await client.previews.listComments(1, "marker")).toEqual([
+      { id: 11, body: "marker ours" },
+    ]);
     await client.previews.editComment(1, { id: 11, body: "/merge" });
     expect(bodies).toEqual([{ body: expectedBody }]);
   },

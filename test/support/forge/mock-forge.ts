@@ -77,6 +77,8 @@ export interface MockForge {
   readonly repositories: MockRepository[];
   /** The requests received, oldest first, such as `GET /repos/…`. */
   readonly requests: string[];
+  /** The HTTP statuses of the responses, oldest first, without those of `intercept`. */
+  readonly statuses: number[];
   intercept: Intercept;
   addRepository(path: string): MockRepository;
   close(): Promise<void>;
@@ -88,6 +90,7 @@ export async function startMockForge(dialect: MockDialect, token: string): Promi
   const { caFile, keyFile } = await makeCertificate(folder);
   const repositories: MockRepository[] = [];
   const requests: string[] = [];
+  const statuses: number[] = [];
   const state: { intercept: Intercept } = { intercept: () => false };
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -106,8 +109,13 @@ export async function startMockForge(dialect: MockDialect, token: string): Promi
     const { status, json, headers } = isAuthorized
       ? (dialect.respond(mockRequest, repositories) ?? { status: 404, json: dialect.notFoundBody })
       : { status: 401, json: dialect.unauthorizedBody };
-    response.writeHead(status, { "content-type": "application/json", ...headers });
-    response.end(JSON.stringify(json));
+    const body = JSON.stringify(json);
+    const etag = `W/"${createHash("sha1").update(body).digest("hex")}"`;
+    const isUnchanged = status === 200 && request.headers["if-none-match"] === etag;
+    statuses.push(isUnchanged ? 304 : status);
+    if (isUnchanged) response.writeHead(304, { etag });
+    else response.writeHead(status, { "content-type": "application/json", etag, ...headers });
+    response.end(isUnchanged ? undefined : body);
   }
 
   const server = createServer(
@@ -127,6 +135,7 @@ export async function startMockForge(dialect: MockDialect, token: string): Promi
     token,
     repositories,
     requests,
+    statuses,
     get intercept() {
       return state.intercept;
     },

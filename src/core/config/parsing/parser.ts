@@ -170,11 +170,15 @@ function normalisePullRequest(
  * Previews use the forge settings of `reports.pullRequest`. If the stack has no such section, the
  * settings come from `previews`.
  */
-function normalisePreviews(stack: ConfigFileStack, cluster: string): PullRequestConfig | undefined {
+function normalisePreviews(stack: ConfigFileStack, cluster: string): StackConfig["previews"] {
   if (stack.previews?.enabled !== true) return undefined;
-  const { enabled: _, ...keys } = stack.previews;
+  const { enabled: _, commitStatus, ...keys } = stack.previews;
   const pullRequest = stack.reports.pullRequest ?? { ...keys, labels: [], includeRights: false };
-  return normalisePullRequest({ ...stack, reports: { ...stack.reports, pullRequest } }, cluster);
+  const forge = normalisePullRequest(
+    { ...stack, reports: { ...stack.reports, pullRequest } },
+    cluster,
+  );
+  return forge && { ...forge, commitStatus };
 }
 
 function normaliseGitHubApp(stack: ConfigFileStack): GitHubAppConfig | undefined {

@@ -54,7 +54,7 @@ function isPreviewed(stack: Json): boolean {
  */
 function findPreviewConflicts(stack: Json, index: number): readonly Conflict[] {
   const path = ["stacks", index, "previews"];
-  const { enabled: _, ...keys } = objectAt(stack, "previews") ?? {};
+  const { enabled: _, commitStatus: __, ...keys } = objectAt(stack, "previews") ?? {};
   if (hasSourceKey(stack, "tag", "semver", "commit")) {
     return [
       conflictAt(

@@ -334,7 +334,11 @@ const stack = section({
   skipLabels: z.array(text(STRING_CHECKS.skipLabel)).default([]),
   secrets: secrets.prefault({}),
   reports: reports.prefault({}),
-  previews: section({ enabled: z.boolean().default(false), ...forgeKeys }).optional(),
+  previews: section({
+    enabled: z.boolean().default(false),
+    commitStatus: z.boolean().default(true),
+    ...forgeKeys,
+  }).optional(),
   notifications: z.array(receiverConfig).optional(),
 });
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { mergeSource } from "../../../../src/agent/previews/merged-source.ts";
+import { mergeSource, readChanges } from "../../../../src/agent/previews/merged-source.ts";
 
 /**
  * Merges three versions of a file. Commas stand for line breaks and `-` for a missing file. Returns
@@ -10,11 +10,13 @@ async function mergeVersions(mergeBase: string, tip: string, head: string): Prom
   const repository = {
     readRepositoryTree: async (commit) =>
       texts[commit] === "-" ? [] : [{ path: "a.yaml", kind: "file", oid: texts[commit] }],
+    readCommit: async () => undefined,
     readText: async (blob) => blob.replaceAll(",", "\n"),
   };
-  const source = (
-    await mergeSource(repository, { mergeBase: "mergeBase", tip: "tip", head: "head" })
-  )(".");
+  const commits = { mergeBase: "mergeBase", tip: "tip", head: "head" };
+  const source = (await mergeSource(repository, commits, await readChanges(repository, commits)))(
+    ".",
+  );
   const [entry] = await source.readRepositoryTree("head");
   return entry === undefined
     ? "-"
@@ -37,4 +39,21 @@ test.each([
   ["-", "a", "b", "unsupported"],
 ])("base %s, tip %s and head %s give %s", async (base, tip, head, expected) => {
   expect(await mergeVersions(base, tip, head)).toBe(expected);
+});
+
+test("a changed file is fetched again if the clone was replaced after the changes were read", async () => {
+  const fetched = new Set<string>();
+  const repository = {
+    readRepositoryTree: async () => [],
+    readCommit: async (commit) => fetched.add(commit),
+    readBytes: async () => (fetched.has("head") ? "content" : "missing"),
+  };
+  const changes = new Map([["a.yaml", [undefined, { path: "a.yaml", kind: "file", oid: "new" }]]]);
+  const sourceAt = await mergeSource(
+    repository,
+    { mergeBase: "tip", tip: "tip", head: "head" },
+    changes,
+  );
+  expect(fetched.size).toBe(0);
+  expect(await sourceAt(".").readBytes("new")).toBe("content");
 });

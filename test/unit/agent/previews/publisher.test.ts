@@ -4,6 +4,7 @@ import { SOPS_PLACEHOLDERS } from "../../../../src/adapters/render/sops/placehol
 import { blameObject } from "../../../../src/agent/operations/blame.ts";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
 import { PreviewPublisher } from "../../../../src/agent/previews/publisher.ts";
+import { PreviewRepositories } from "../../../../src/agent/previews/shared/repository.ts";
 import { RenderError } from "../../../../src/core/manifests/render/error.ts";
 import { ForgeError } from "../../../../src/core/model/base/errors.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
@@ -33,24 +34,26 @@ async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {
   const comments = new Map<number, string>();
   const forge = {
     limits: { description: 140 },
-    findCommitStatus: async () => undefined,
-    setCommitStatus: async () => undefined,
     comment: async (number: number, body: string) => void comments.set(number, body),
     previews: {
       listOpen: async () => pulls,
-      findMergeBase: async () => mergeBase,
-      findComment: async (id: number) =>
-        comments.has(id) ? { id, body: comments.get(id) } : undefined,
+      compare: async () => ({ mergeBase }),
+      ensureStatus: async () => false,
+      listComments: async (id: number) =>
+        comments.has(id) ? [{ id, body: comments.get(id) }] : [],
       editComment: async (number: number, { body }) => void comments.set(number, body),
     },
   };
   const ports = {
-    forge,
+    openForge: () => forge,
     reportBranch: fake.reportBranch,
     openSource: () => fake.source,
     openRenderers: () => stack.renderers ?? [plainRenderer({ sops: SOPS_PLACEHOLDERS })],
   };
-  let publisher = new PreviewPublisher(fake.stack, ports);
+  function openPublisher(): PreviewPublisher {
+    return new PreviewPublisher(fake.stack, { ...ports, repositories: new PreviewRepositories() });
+  }
+  let publisher = openPublisher();
   return {
     fake,
     forge,
@@ -65,9 +68,13 @@ async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {
       fake.source.tip = tip;
     },
     restart() {
-      publisher = new PreviewPublisher(fake.stack, ports);
+      publisher = openPublisher();
     },
-    publish: async () => publisher.publish(new AbortController().signal),
+    async publish() {
+      await fake.clock.advance(1_000);
+      publisher.poll();
+      await publisher.publish(new AbortController().signal);
+    },
     countRenders: () => fake.infos.filter((each) => each.startsWith("rendering")).length,
   };
 }
@@ -179,7 +186,7 @@ test("a pull request is not blamed for the errors of its base, and its fix of th
   const shop = await openPreviewFixture();
   const broken = { "a.yaml": "apiVersion: v1\nkind: ConfigMap\n" };
   const base = await shop.sync(broken);
-  shop.forge.previews.findMergeBase = async () => base;
+  shop.forge.previews.compare = async () => ({ mergeBase: base });
   shop.propose({ ...broken, "README.md": "unrelated" });
   shop.propose({ "a.yaml": configMapText("a", "fixed") });
   await shop.publish();
@@ -209,7 +216,7 @@ test("a secret that was pasted into a live object appears in no preview, plan, b
     "b.yaml": `${configMapText("b", value)}sops:\n  mac: ${value}\n`,
   };
   const base = await shop.sync(files);
-  shop.forge.previews.findMergeBase = async () => base;
+  shop.forge.previews.compare = async () => ({ mergeBase: base });
   const live = cluster.objects.get("ConfigMap/shop/a");
   cluster.put(editObject(live, "kubectl-edit", { data: { y: "is hidden" } }));
   const changed = { ...files, "a.yaml": configMapText("a", "new") };
@@ -250,7 +257,7 @@ test("a cycle and the prune limit are each reported once", async () => {
     configMapText(`spare-${index}`, "x"),
   );
   const base = await shop.sync({ ...FILES, "spare.yaml": spareManifests.join("---\n") });
-  shop.forge.previews.findMergeBase = async () => base;
+  shop.forge.previews.compare = async () => ({ mergeBase: base });
   shop.propose({
     "hen.yaml": configMapText("hen", "x", "{ lockstep.dev/after: ConfigMap/egg }"),
     "egg.yaml": configMapText("egg", "x", "{ lockstep.dev/after: ConfigMap/hen }"),

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { previewSharingKey } from "../../../../src/adapters/forge/connection.ts";
 import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
 
 const source = { url: "https://github.com/team/shop.git", tokenEnv: "GIT" };
@@ -36,4 +37,31 @@ test.each([
   ],
 ])("%j is rejected", (stack, what) => {
   expect(parse(stack)).toContain(what);
+});
+
+test("commitStatus can be turned off, also beside reports.pullRequest", () => {
+  const previews = { enabled: true, commitStatus: false };
+  expect(parse({})).toMatchObject({ previews: { commitStatus: true } });
+  expect(parse({ previews, reports: { pullRequest: {} } })).toMatchObject({
+    previews: { commitStatus: false },
+  });
+});
+
+test.each([
+  [{ name: "other", source: { ...source, path: "other" } }, true],
+  [{ reports: { pullRequest: { labels: ["drift"] } } }, true],
+  [{ previews: { enabled: true, commitStatus: false } }, true],
+  [{ previews: { enabled: true, tokenEnv: "OTHER" } }, false],
+  [{ previews: { enabled: true, tokenFile: "other" } }, false],
+  [{ previews: { enabled: true, repository: "team/other" } }, false],
+  [{ source: { ...source, branch: "other" } }, false],
+  [
+    { source: { ...source, tokenEnv: "OTHER" }, previews: { enabled: true, tokenEnv: "GIT" } },
+    false,
+  ],
+])("a stack with %j shares its reads with the default one: %s", (stack, isShared) => {
+  const [a, b] = [parse({}), parse(stack)].map((each) =>
+    previewSharingKey(each.source, each.previews),
+  );
+  expect(a === b).toBe(isShared);
 });

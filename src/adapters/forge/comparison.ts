@@ -1,0 +1,80 @@
+import { ForgeError } from "../../core/model/base/errors.ts";
+import { type Json, listAt, numberAt, textAt } from "../../core/model/object/json.ts";
+import type { CommitComparison, CommitPair } from "../../ports/preview-forge.ts";
+import { type ForgeClient, ResponseTooLargeError } from "./client.ts";
+
+export const COMMIT = /^[0-9a-f]{40}$/;
+
+/** The largest page size of GitHub and GitLab. */
+const COMMITS_MAX = 100;
+
+const ACTION = "compare two commits";
+
+/**
+ * Compares two commits at GitHub. The first page also has the diffs of `head`, which may be too
+ * large. The reverse comparison has the same merge base, and the diffs of `base` instead. A second
+ * page has no diffs, but is the last resort, because it is not documented for a single commit.
+ *
+ * @see https://docs.github.com/en/rest/commits/commits#compare-two-commits
+ */
+export async function compareAtGitHub(
+  http: ForgeClient,
+  root: string,
+  { base, head }: CommitPair,
+): Promise<CommitComparison> {
+  async function read(range: string): Promise<Json> {
+    return await http.request({ method: "GET", path: `${root}/compare/${range}`, action: ACTION });
+  }
+  const forward = await read(`${base}...${head}?per_page=${COMMITS_MAX}`).catch(ignoreTooLarge);
+  const json =
+    forward ??
+    (await read(`${head}...${base}?per_page=1`).catch(ignoreTooLarge)) ??
+    (await read(`${base}...${head}?per_page=1&page=2`));
+  const commits = listAt(forward, "commits").flatMap((each) => textAt(each, "sha") ?? []);
+  const isComplete =
+    forward !== undefined && (numberAt(forward, "total_commits") ?? 0) === commits.length;
+  return {
+    mergeBase: checkMergeBase(textAt(json, "merge_base_commit", "sha"), head),
+    commits: isComplete ? commits : undefined,
+  };
+}
+
+/**
+ * Compares two commits at GitLab, without its comparison, which always has the diffs.
+ *
+ * @see https://docs.gitlab.com/api/repositories/#get-merge-base
+ * @see https://docs.gitlab.com/api/commits/#list-repository-commits
+ */
+export async function compareAtGitLab(
+  http: ForgeClient,
+  root: string,
+  { base, head }: CommitPair,
+): Promise<CommitComparison> {
+  async function read(path: string): Promise<Json> {
+    const request = { method: "GET", path: `${root}/repository/${path}`, action: ACTION } as const;
+    return await http.request(request);
+  }
+  const mergeBase = textAt(await read(`merge_base?refs[]=${base}&refs[]=${head}`), "id");
+  const range = `commits?ref_name=${base}..${head}&per_page=${COMMITS_MAX}`;
+  const list = await read(range).catch(ignoreTooLarge);
+  const commits = listAt(list).flatMap((each) => textAt(each, "id") ?? []);
+  return {
+    mergeBase: checkMergeBase(mergeBase, head),
+    commits: list !== undefined && commits.length < COMMITS_MAX ? commits : undefined,
+  };
+}
+
+function ignoreTooLarge(error: unknown): undefined {
+  if (error instanceof ResponseTooLargeError) return undefined;
+  throw error;
+}
+
+function checkMergeBase(found: string | undefined, head: string): string {
+  if (found !== undefined && COMMIT.test(found)) return found;
+  throw missingMergeBaseError(head);
+}
+
+export function missingMergeBaseError(head: string): ForgeError {
+  // `bad-answer` is the error code for an invalid response.
+  return new ForgeError("bad-answer", `the forge returned no merge base for commit ${head}`);
+}

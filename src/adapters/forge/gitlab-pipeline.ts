@@ -1,0 +1,36 @@
+import { numberAt, objectAt, textAt, textsAt } from "../../core/model/object/json.ts";
+import type { OpenPullRequest } from "../../ports/preview-forge.ts";
+import type { ForgeClient } from "./client.ts";
+
+export interface Pipeline {
+  readonly id: number;
+  readonly commit: string;
+  readonly ref: string;
+}
+
+/**
+ * The pipeline that GitLab's merge check reads, or `undefined` if the head commit has none yet.
+ * Like `MergeRequest#diff_head_pipeline`, it ignores the pipeline of an earlier commit. A merged
+ * results pipeline runs on a merge commit, of which the head commit is a parent.
+ *
+ * @see https://gitlab.com/gitlab-org/gitlab/-/blob/master/app/models/merge_request.rb
+ */
+export async function findHeadPipeline(
+  http: ForgeClient,
+  root: string,
+  { number, headCommit }: OpenPullRequest,
+): Promise<Pipeline | undefined> {
+  const action = `find the pipeline of merge request ${number}`;
+  const request = { method: "GET", action, isConditional: true } as const;
+  const json = objectAt(
+    await http.request({ ...request, path: `${root}/merge_requests/${number}` }),
+    "head_pipeline",
+  );
+  const [id, commit, ref] = [numberAt(json, "id"), textAt(json, "sha"), textAt(json, "ref")];
+  if (id === undefined || commit === undefined || ref === undefined) return undefined;
+  if (commit === headCommit) return { id, commit, ref };
+  if (ref !== `refs/merge-requests/${number}/merge`) return undefined;
+  const path = `${root}/repository/commits/${encodeURIComponent(commit)}`;
+  const parents = textsAt(await http.request({ ...request, path }), "parent_ids");
+  return parents.includes(headCommit) ? { id, commit, ref } : undefined;
+}

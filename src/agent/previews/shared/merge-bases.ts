@@ -1,0 +1,62 @@
+import { LRUCache } from "lru-cache";
+import type {
+  CommitComparison,
+  OpenPullRequest,
+  PreviewForge,
+} from "../../../ports/preview-forge.ts";
+import { SharedReads } from "./reads.ts";
+
+/** The most head commits whose merge base is kept. */
+const HEADS_MAX = 2_000;
+/** The most commit ids that are kept, over all comparisons. */
+const COMMITS_MAX = 100_000;
+
+interface Known extends CommitComparison {
+  /** The tip of the base branch for which the comparison holds. */
+  readonly tip: string;
+}
+
+/**
+ * The merge bases of pull requests. One can only change if the base branch is rewritten or gains a
+ * commit of that pull request, so one comparison of the old and the new tip settles most of them.
+ */
+export class MergeBases {
+  readonly #forge: Pick<PreviewForge, "compare">;
+  readonly #byHead = new LRUCache<string, Known>({ max: HEADS_MAX });
+  readonly #comparisons = new SharedReads<CommitComparison>(
+    COMMITS_MAX,
+    ({ commits }) => commits?.length ?? 0,
+  );
+
+  constructor(forge: Pick<PreviewForge, "compare">) {
+    this.#forge = forge;
+  }
+
+  /** The newest commit that a pull request shares with `tip`. @throws {ForgeError} */
+  async find({ headCommit: head, mergeBase }: OpenPullRequest, tip: string): Promise<string> {
+    if (mergeBase !== undefined) return mergeBase;
+    const known = this.#byHead.get(head);
+    const comparison =
+      known !== undefined && (await this.#holdsAt(tip, known))
+        ? known
+        : await this.#compare(tip, head);
+    this.#byHead.set(head, { ...comparison, tip });
+    return comparison.mergeBase;
+  }
+
+  async #holdsAt(tip: string, known: Known): Promise<boolean> {
+    if (known.tip === tip) return true;
+    if (known.commits === undefined) return false;
+    // The forge may have lost the old tip. Any other error recurs in the caller's own comparison.
+    const move = await this.#compare(known.tip, tip).catch(() => undefined);
+    if (move?.mergeBase !== known.tip || move.commits === undefined) return false;
+    const gained = new Set(move.commits);
+    return !known.commits.some((commit) => gained.has(commit));
+  }
+
+  async #compare(base: string, head: string): Promise<CommitComparison> {
+    return this.#comparisons.get(`${base} ${head}`, async () =>
+      this.#forge.compare({ base, head }),
+    );
+  }
+}

@@ -1,0 +1,36 @@
+import { LRUCache } from "lru-cache";
+
+/** Runs a read once for all who ask for its key, and keeps the result. A failure is not kept. */
+export class SharedReads<Value> {
+  readonly #reads: LRUCache<string, { readonly result: Promise<Value> }>;
+  readonly #sizeOf: (value: Value) => number;
+
+  /** @param sizeMax The limit for the sum of `sizeOf` over the kept results. */
+  constructor(sizeMax: number, sizeOf: (value: Value) => number) {
+    this.#reads = new LRUCache({ maxSize: sizeMax });
+    this.#sizeOf = sizeOf;
+  }
+
+  async get(key: string, read: () => Promise<Value>): Promise<Value> {
+    const known = this.#reads.get(key);
+    if (known !== undefined) return known.result;
+    const entry = { result: read() };
+    this.#reads.set(key, entry, { size: 1 });
+    try {
+      const size = this.#sizeOf(await entry.result) + 1;
+      // The cache takes a new size only with a new object.
+      if (this.#reads.peek(key) === entry) this.#reads.set(key, { ...entry }, { size });
+    } catch {
+      if (this.#reads.peek(key) === entry) this.#reads.delete(key);
+    }
+    return entry.result;
+  }
+
+  delete(key: string): void {
+    this.#reads.delete(key);
+  }
+
+  clear(): void {
+    this.#reads.clear();
+  }
+}

@@ -1,0 +1,37 @@
+import { expect, test } from "vitest";
+import { openScriptedForge, RESPONSE_BYTES_MAX } from "../../support/forge/scripted-forge.ts";
+
+const [HEAD, TIP, BASE] = ["a", "b", "c"].map((digit) => digit.repeat(40));
+
+test.each([
+  { name: "one commit", total: 1, large: [], hasSecondPage: false, commits: [HEAD] },
+  { name: "more commits than a page holds", total: 101, large: [], hasSecondPage: false },
+  { name: "a large diff", total: 1, large: [HEAD], hasSecondPage: false },
+  { name: "large diffs on both branches", total: 2, large: [HEAD, TIP], hasSecondPage: true },
+])(
+  "GitHub: the merge base is found for $name",
+  async ({ total, large, hasSecondPage, commits }) => {
+    const { previews } = await openScriptedForge("github", ({ path, query }) => {
+      const json = {
+        merge_base_commit: { sha: BASE },
+        total_commits: total,
+        commits: [{ sha: HEAD }],
+      };
+      if (query.get("page") === "2") return hasSecondPage ? { json } : { status: 404 };
+      const patch = large.some((commit) => path.endsWith(commit))
+        ? "x".repeat(RESPONSE_BYTES_MAX)
+        : "";
+      return { json: { ...json, files: [{ patch }] } };
+    });
+    expect(await previews.compare({ base: TIP, head: HEAD })).toEqual({ mergeBase: BASE, commits });
+  },
+);
+
+test("GitLab: a full page of commits does not count as all of them", async () => {
+  const { previews } = await openScriptedForge("gitlab", ({ path }) => ({
+    json: path.endsWith("merge_base")
+      ? { id: BASE }
+      : Array.from({ length: 100 }, () => ({ id: HEAD })),
+  }));
+  expect(await previews.compare({ base: TIP, head: HEAD })).toEqual({ mergeBase: BASE });
+});

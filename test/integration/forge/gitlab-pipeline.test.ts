@@ -1,0 +1,72 @@
+import { expect, test } from "vitest";
+import { openScriptedForge } from "../../support/forge/scripted-forge.ts";
+
+const PULL = { number: 1, url: "url", branch: "bump", headCommit: "head" };
+const BRANCH = { id: 1, sha: "head", ref: "bump" };
+const DETACHED = { id: 2, sha: "head", ref: "refs/merge-requests/1/head" };
+const MERGED = { id: 3, sha: "merge-of-head", ref: "refs/merge-requests/1/merge" };
+const OLD = { id: 4, sha: "old", ref: "refs/merge-requests/1/head" };
+const OLD_MERGED = { id: 5, sha: "merge-of-old", ref: "refs/merge-requests/1/merge" };
+const CREATED_ID = 99;
+
+/** A GitLab that selects pipelines as `Ci::CreateCommitStatusService` does. The last one is the head pipeline. */
+async function openGitLab(pipelines: (typeof BRANCH)[]) {
+  const statuses = [];
+  const { previews } = await openScriptedForge("gitlab", ({ method, path, body }) => {
+    const commit = /(?:commits|statuses)\/([^/]+)/.exec(path)?.[1];
+    if (commit === undefined) return { json: { head_pipeline: pipelines.at(-1) ?? null } };
+    if (method === "POST") {
+      const pipeline = pipelines.findLast(
+        ({ id, sha, ref }) => sha === commit && ref === body.ref && id === (body.pipeline_id ?? id),
+      );
+      const pipelineId = pipeline?.id ?? CREATED_ID;
+      statuses.push({
+        ...body,
+        id: statuses.length,
+        commit,
+        status: body.state,
+        pipeline_id: pipelineId,
+      });
+      return { status: 201 };
+    }
+    return path.endsWith("/statuses")
+      ? { json: statuses.filter((each) => each.commit === commit) }
+      : { json: { parent_ids: ["tip", commit.replace("merge-of-", "")] } };
+  });
+  return {
+    ensure: async (state) => previews.ensureStatus(PULL, "preview", { state, description: state }),
+    pipelineIds: () => statuses.map((each) => each.pipeline_id),
+  };
+}
+
+test.each([
+  ["a branch pipeline", [BRANCH], BRANCH.id],
+  ["a merge request pipeline", [BRANCH, DETACHED], DETACHED.id],
+  ["a merged results pipeline", [BRANCH, MERGED], MERGED.id],
+])("a status joins %s, once", async (_, pipelines, id) => {
+  const gitLab = await openGitLab(pipelines);
+  expect([await gitLab.ensure("success"), await gitLab.ensure("success")]).toEqual([false, false]);
+  expect(gitLab.pipelineIds()).toEqual([id]);
+});
+
+test.each([
+  ["no pipeline", []],
+  ["the pipeline of an earlier commit", [OLD]],
+  ["the merged results pipeline of an earlier commit", [OLD_MERGED]],
+])("with %s, only a failure creates a pipeline", async (_, pipelines) => {
+  const gitLab = await openGitLab(pipelines);
+  expect(await gitLab.ensure("success")).toBe(true);
+  expect(gitLab.pipelineIds()).toEqual([]);
+  await gitLab.ensure("failure");
+  expect(gitLab.pipelineIds()).toEqual([CREATED_ID]);
+});
+
+test("a failure follows the head pipeline", async () => {
+  const pipelines = [BRANCH];
+  const gitLab = await openGitLab(pipelines);
+  expect(await gitLab.ensure("failure")).toBe(true);
+  pipelines.push(DETACHED);
+  await gitLab.ensure("failure");
+  await gitLab.ensure("failure");
+  expect(gitLab.pipelineIds()).toEqual([BRANCH.id, DETACHED.id]);
+});

@@ -1,0 +1,79 @@
+import { expect, test } from "vitest";
+import { pageOf } from "../../support/forge/mock-forge.ts";
+import { openScriptedForge, RESPONSE_BYTES_MAX } from "../../support/forge/scripted-forge.ts";
+
+function range(length: number): number[] {
+  return Array.from({ length }, (_, index) => index + 1);
+}
+
+/** A pull request in the fields of every forge. */
+function pull(number: number, length = 0) {
+  const side = { ref: "main", sha: "a".repeat(40), repo: { id: 1 } };
+  return {
+    number,
+    head: side,
+    base: side,
+    iid: number,
+    sha: side.sha,
+    source_branch: "bump",
+    target_branch: "main",
+    source_project_id: 1,
+    target_project_id: 1,
+    description: "x".repeat(length),
+  };
+}
+
+async function listNumbers({ previews }): Promise<number[]> {
+  return (await previews.listOpen("main")).map(({ number }) => number);
+}
+
+test("an unchanged list is revalidated, and a changed one is read again", async () => {
+  const pulls = range(120).map((number) => pull(number));
+  const forge = await openScriptedForge("github", (request) => pageOf(pulls, request));
+  await listNumbers(forge);
+  expect(await listNumbers(forge)).toEqual(range(120));
+  pulls.pop();
+  expect(await listNumbers(forge)).toEqual(range(119));
+  expect(forge.server.statuses).toEqual([200, 200, 304, 304, 304, 200]);
+});
+
+test("a list that grows beyond an unchanged full page is read to its end", async () => {
+  const pulls = range(100).map((number) => pull(number));
+  const forge = await openScriptedForge("github", (request) => pageOf(pulls, request));
+  await listNumbers(forge);
+  pulls.push(pull(101));
+  expect(await listNumbers(forge)).toEqual(range(101));
+});
+
+test.each([
+  ["at the start", [1, 2, 3, 4, 5]],
+  ["across two pages", [99, 100, 101, 102]],
+  ["far apart", [7, 60, 130, 230]],
+])("long descriptions %s are read in smaller pages, which are remembered", async (_, long) => {
+  const pulls = range(230).map((number) =>
+    pull(number, long.includes(number) ? RESPONSE_BYTES_MAX * 0.6 : 0),
+  );
+  const forge = await openScriptedForge("gitlab", (request) => pageOf(pulls, request));
+  expect(await listNumbers(forge)).toEqual(range(230));
+  const firstCount = forge.server.requests.splice(0).length;
+  expect(await listNumbers(forge)).toEqual(range(230));
+  expect(forge.server.requests.length).toBeLessThan(Math.min(firstCount, 40));
+});
+
+test("smaller pages skip nothing at a Gitea that lowers the page size", async () => {
+  const pulls = range(50).map((number) =>
+    pull(number, [23, 24].includes(number) ? RESPONSE_BYTES_MAX * 0.6 : 0),
+  );
+  const forge = await openScriptedForge("gitea", (request) => {
+    request.query.set("per_page", String(Math.min(7, Number(request.query.get("limit")))));
+    return { json: pageOf(pulls, request).json, headers: { "x-total-count": "50" } };
+  });
+  expect(await listNumbers(forge)).toEqual(range(50));
+});
+
+test("one entry over the limit is an error that does not blame the API's address", async () => {
+  const forge = await openScriptedForge("gitlab", (request) =>
+    pageOf([pull(1, RESPONSE_BYTES_MAX)], request),
+  );
+  await expect(listNumbers(forge)).rejects.toThrow(/the response exceeds 100000 bytes$/);
+});
