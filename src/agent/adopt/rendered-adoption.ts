@@ -7,7 +7,7 @@ import type {
   UnadoptedReason,
 } from "../../core/drift/adopt/adoption.ts";
 import { type ChartValues, valuesEdits } from "../../core/drift/adopt/built/helm-values.ts";
-import { localFilesOf, overlayEdits } from "../../core/drift/adopt/built/overlay.ts";
+import { localFilesOf, manifestEdits, overlayEdits } from "../../core/drift/adopt/built/overlay.ts";
 import {
   compareRenders,
   findRenderedField,
@@ -24,7 +24,7 @@ import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/file
 import { folderOf, isWithin } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
-import { parseStrictJson } from "../../core/model/object/json.ts";
+import { isJsonEqual, parseStrictJson, valueAt } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { buildCheckOutOptions } from "../source/checkout.ts";
@@ -151,6 +151,7 @@ class EditSearch<D extends AdoptableDrift> {
     const { file } = field.object.location;
     const build = unit.builds.find(({ path }) => isWithin(file, folderOf(path))) ?? unit.builds[0];
     if (build === undefined) return "no-file";
+    if (await isSetByStack(field, drift, build, this.#context.draft)) return "kustomize";
     const isOverlay = KUSTOMIZATION_FILE.test(file);
     const candidates = await (isOverlay ? findOverlayEdits : findValuesEdits)(
       field,
@@ -210,22 +211,47 @@ interface EditContext {
   readonly valuesFiles: readonly string[];
 }
 
+/**
+ * Whether the stack's `kustomize` patches or images set the field. An edit in Git would then either
+ * have no effect or defeat the setting.
+ */
+async function isSetByStack(
+  { object, change }: RenderedField,
+  drift: AdoptableDrift,
+  build: SelectedFile,
+  draft: DraftCommit,
+): Promise<boolean> {
+  const { overlay } = build;
+  if (overlay === undefined) return false;
+  const settings = { ...overlay.settings, patches: [], images: [] };
+  const objects = await draft.render([{ ...build, overlay: { ...overlay, settings } }]);
+  const inGit = objects && findRenderedField(objects, drift);
+  if (typeof inGit !== "object") return false;
+  return !isJsonEqual(
+    valueAt(inGit.object.body, ...inGit.change.steps),
+    valueAt(object.body, ...change.steps),
+  );
+}
+
 async function findOverlayEdits(
   field: RenderedField,
-  { path }: SelectedFile,
+  { path, overlay: stackOverlay }: SelectedFile,
   { draft, sharedFiles }: EditContext,
 ): Promise<CandidateEdits> {
   if (sharedFiles.isBuildShared(path)) return "shared-base";
-  const overlay = await draft.open(path);
-  if (overlay === undefined) return "no-file";
+  // A generated kustomization is not in Git, so only the manifests that it lists can be edited.
+  const resources = stackOverlay?.resources;
+  const overlay = resources === undefined ? await draft.open(path) : undefined;
+  const paths = overlay === undefined ? resources : localFilesOf(overlay);
+  if (paths === undefined) return "no-file";
   const files: SourceText[] = [];
-  for (const referencedPath of localFilesOf(overlay)) {
+  for (const referencedPath of paths) {
     const file = sharedFiles.isFileShared(referencedPath, path)
       ? undefined
       : await draft.open(referencedPath);
     if (file !== undefined) files.push(file);
   }
-  return overlayEdits(field, overlay, files);
+  return overlay === undefined ? manifestEdits(field, files) : overlayEdits(field, overlay, files);
 }
 
 async function findValuesEdits(

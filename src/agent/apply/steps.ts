@@ -6,7 +6,10 @@ import type { JsonObject } from "../../core/model/object/json.ts";
 import { annotationOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { asCreateError } from "../../core/plan/apply/recreate.ts";
-import { withPreconditions } from "../../core/plan/desired/request-body.ts";
+import {
+  withAbsencePrecondition,
+  withPreconditions,
+} from "../../core/plan/desired/request-body.ts";
 import type {
   AcknowledgeStep,
   DeleteStep,
@@ -120,9 +123,10 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
       if (why === "release") return { kind: "written", object: live };
       isHalfDone = true;
     }
+    const created = step.isOnlyIfAbsent === true ? withAbsencePrecondition(desired) : desired;
     const { object } = await cluster.apply({
       ref,
-      body: live === undefined ? desired : withPreconditions(desired, live),
+      body: live === undefined ? created : withPreconditions(desired, live),
       isDryRun: false,
       mayWrite,
     });

@@ -177,6 +177,8 @@ export function buildCheckOutOptions(
     cache: dependencies.cache,
     renderers,
     helm: config.helm,
+    kustomize: config.kustomize,
+    createNamespace: config.createNamespace,
     capabilities: async () => cluster.readCapabilities(false),
     now: () => dependencies.clock.now(),
     path: config.source.path,

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import type { KustomizeSettings } from "../../core/manifests/files/overlay.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
 import type { Capabilities } from "../../core/manifests/render/rendered-file.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
@@ -20,6 +21,7 @@ import { releaseSchema, type StoredRelease } from "./release/release.ts";
 /** Everything besides the commit that a render depends on. */
 export interface Inputs {
   readonly helm: HelmSettings;
+  readonly kustomize?: KustomizeSettings | undefined;
   readonly variables?: Variables | undefined;
   readonly capabilities?: Capabilities | undefined;
   /**
@@ -36,6 +38,8 @@ const BYTES_MAX = 900_000;
 
 const HISTORY_KEY = "inputs.json";
 
+const kustomizeFields = z.record(z.string(), z.string().optional());
+
 const historySchema = z.array(
   z.object({
     helm: z.object({
@@ -45,6 +49,14 @@ const historySchema = z.array(
       values: z.record(z.string(), z.json()),
       skipCrds: z.boolean().optional(),
     }),
+    kustomize: z
+      .object({
+        namespace: z.string().optional(),
+        components: z.array(z.string()),
+        patches: z.array(z.object({ patch: z.string(), target: kustomizeFields.optional() })),
+        images: z.array(kustomizeFields),
+      })
+      .optional(),
     variables: z
       .object({ values: z.record(z.string(), z.string()), secretNames: z.array(z.string()) })
       .optional(),

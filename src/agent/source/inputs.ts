@@ -21,7 +21,7 @@ const SECRETS_MAX = 20_000;
 /** The inputs of one checkout. */
 export type InputOptions = Pick<
   CheckOutOptions,
-  "helm" | "capabilities" | "variables" | "digests" | "onSecrets" | "release"
+  "helm" | "kustomize" | "capabilities" | "variables" | "digests" | "onSecrets" | "release"
 >;
 
 interface ActiveInputs {
@@ -66,7 +66,7 @@ export class StackInputs {
     this.#history = new InputHistory(setup);
     const reader = new LookupReader(setup.config, setup.ports.cluster);
     this.revisions = new Revisions(setup.config, reader);
-    this.#current = this.#optionsOf({ helm: setup.config.helm });
+    this.#current = this.#optionsOf({ helm: setup.config.helm, kustomize: setup.config.kustomize });
   }
 
   get current(): InputOptions {
@@ -125,7 +125,11 @@ export class StackInputs {
       return false;
     }
     this.#current = {
-      ...this.#optionsOf({ helm, capabilities: this.#capabilities }),
+      ...this.#optionsOf({
+        helm,
+        kustomize: this.#setup.config.kustomize,
+        capabilities: this.#capabilities,
+      }),
       variables,
     };
     return true;
@@ -152,9 +156,10 @@ export class StackInputs {
   /** The inputs of the last good revision, for use while the tip cannot be rendered. */
   async readLastGood(): Promise<InputOptions> {
     if (this.#active !== undefined) return this.#active.options;
-    const { substitute, helm } = this.#setup.config;
+    const { substitute, helm, kustomize } = this.#setup.config;
     const hasInputs =
       substitute !== undefined ||
+      kustomize !== undefined ||
       helm.chart !== undefined ||
       this.#capabilities !== undefined ||
       helm.valuesFiles.length + Object.keys(helm.values).length > 0;
@@ -191,7 +196,7 @@ export class StackInputs {
       return;
     }
     await this.#checkKey(active);
-    const { helm, variables, capabilities } = active.options;
+    const { helm, kustomize, variables, capabilities } = active.options;
     const [newest] = await this.#history.read();
     const usedCapabilities =
       this.#capabilities === undefined ? newest?.capabilities : await capabilities();
@@ -200,6 +205,7 @@ export class StackInputs {
       await this.#history.add({
         release,
         helm,
+        kustomize,
         variables: valueOf(variables),
         capabilities: hasWrites ? usedCapabilities : (newest?.capabilities ?? usedCapabilities),
       });
@@ -267,10 +273,11 @@ export class StackInputs {
     );
   }
 
-  #optionsOf({ helm, variables, capabilities, release }: Inputs): InputOptions {
+  #optionsOf({ helm, kustomize, variables, capabilities, release }: Inputs): InputOptions {
     let cachedCapabilities = capabilities;
     return {
       helm,
+      kustomize,
       ...(release && { release: async () => this.revisions.restore(release) }),
       variables: { ok: true, value: variables },
       capabilities: async () => {

@@ -111,6 +111,8 @@ function optionsOf(
     cache: openSourceCache(),
     renderers: context.openRenderers(config, stack),
     helm: stack.helm,
+    kustomize: stack.kustomize,
+    createNamespace: stack.createNamespace,
     now: context.now,
     path: stack.source.path,
     conventions: stack.source.conventions,

@@ -67,6 +67,8 @@ export interface Manifest {
    */
   readonly body: JsonObject;
   readonly location: ManifestLocation;
+  /** Set for the Namespace of `createNamespace`. It is only ever created, and belongs to no stack. */
+  readonly isImplicit?: true;
   readonly hook?: Hook;
   /** Set if hooks in Git share the object's name: those of them that it stands in for. */
   readonly twins?: readonly Hook[];
@@ -118,6 +120,7 @@ export interface ParsedManifest {
   readonly body: JsonObject;
   readonly location: ManifestLocation;
   readonly rendering?: Rendering;
+  readonly isImplicit?: true;
 }
 
 /** The parsed content of one file. It depends only on the file's path and text. */

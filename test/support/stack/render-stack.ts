@@ -97,6 +97,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     path: stack.source.path,
     reportsPath: stack.reports.path,
     helm: stack.helm,
+    kustomize: stack.kustomize,
     defaultNamespace: stack.namespace,
     now: () => nowMs,
     release: options.release,

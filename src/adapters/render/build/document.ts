@@ -1,9 +1,17 @@
-import { parseAllDocuments } from "yaml";
+import { type Document, parseAllDocuments } from "yaml";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { isJsonObject, type JsonObject } from "../../../core/model/object/json.ts";
 
 /** The mappings in a file that configures a build. Scalars stay text, so that version `1.10` keeps its zero. */
 export function readMappings(path: string, text: string): readonly JsonObject[] {
+  return readMappingDocuments(path, text).map(({ value }) => value);
+}
+
+/** As `readMappings`, with the syntax tree of each mapping. */
+export function readMappingDocuments(
+  path: string,
+  text: string,
+): readonly { readonly value: JsonObject; readonly document: Document }[] {
   const documents = parseAllDocuments(text, {
     schema: "failsafe",
     customTags: ["null"],
@@ -16,7 +24,7 @@ export function readMappings(path: string, text: string): readonly JsonObject[] 
     try {
       if (syntaxError !== undefined) throw syntaxError;
       const value: unknown = document.toJS();
-      return isJsonObject(value) ? [value] : [];
+      return isJsonObject(value) ? [{ value, document }] : [];
     } catch (error) {
       const reason = error instanceof Error ? error.message.replace(/ at line \d.*/s, "") : "";
       const where = `${path}:${syntaxError?.linePos?.[0].line ?? 1}`;

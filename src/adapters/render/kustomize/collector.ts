@@ -1,24 +1,30 @@
 import { posix } from "node:path";
+import type { StackOverlay } from "../../../core/manifests/files/overlay.ts";
+import { isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import type { Json } from "../../../core/model/object/json.ts";
+import { isJsonObject, type Json, type JsonObject } from "../../../core/model/object/json.ts";
 import { sha256Hex } from "../../digest/digests.ts";
-import { locateText, readMappings } from "../build/document.ts";
+import { locateText } from "../build/document.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import { rejectLfsPointer } from "../build/lfs.ts";
 import type { ResolvedPath, Tree, TreeFile } from "../build/tree.ts";
 import { addChart, CHART_NAME } from "../helm/chart.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import type { Repositories } from "../remote/repositories.ts";
+import { readCanonical, textOf, writeCanonical, writeInline } from "./canonical.ts";
+import { generateKustomization, withSettings } from "./overlay.ts";
 import {
+  BUILT_IN_PLUGIN_FIELDS,
+  type FileFields,
   isInline,
   isRemote,
-  kustomizationFiles,
+  KUSTOMIZATION_FIELDS,
   parseRemoteBase,
-  pluginFiles,
-  replaceEntries,
+  replaceStrings,
   stringsAt,
   valuesAt,
+  withField,
 } from "./references.ts";
 
 export const KUSTOMIZATION_NAMES = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
@@ -41,16 +47,36 @@ interface Referrer {
   readonly locate: (entry: string) => string;
 }
 
+interface Kustomization {
+  readonly path: string;
+  readonly text: string;
+  readonly value: JsonObject;
+}
+
 export interface Remotes {
   readonly downloads: Downloads;
   readonly repositories: Repositories;
 }
 
-/** Follows a kustomization to everything that it reads. Remote entries are replaced by local copies. */
+interface Collected {
+  readonly hasCharts: boolean;
+  readonly hasRemotes: boolean;
+  /** The files of the repository that are part of the build, and not only copied into it. */
+  readonly reads: ReadonlySet<string>;
+}
+
+/**
+ * Follows a kustomization to everything that it reads. A remote entry, or a file outside the
+ * kustomization's folder, is replaced by a copy inside it. kustomize can then keep its restriction to
+ * that folder, so a path that is missed here fails the build and reads nothing else.
+ */
 export class Collector {
   readonly #inputs: BuildInputs;
   readonly #remotes: Remotes;
   readonly #visited = new Set<string>();
+  /** The rewritten kustomizations and plugin configurations, by their path in the build. */
+  readonly #texts = new Map<string, string>();
+  readonly #copiedPaths = new Set<string>();
   #hasCharts = false;
   #hasRemotes = false;
   /**
@@ -64,16 +90,24 @@ export class Collector {
     this.#remotes = remotes;
   }
 
-  async collect(
-    root: Folder,
-    where: string,
-  ): Promise<{ readonly hasCharts: boolean; readonly hasRemotes: boolean }> {
-    await this.#addFolder(root, where, undefined);
+  async collect(root: Folder, where: string, overlay?: StackOverlay): Promise<Collected> {
+    const written =
+      overlay?.resources === undefined
+        ? await readKustomization(root, where)
+        : { path: where, text: "", value: await generateKustomization(overlay, root.tree, where) };
+    const value = overlay ? withSettings(written.value, overlay.settings) : written.value;
+    this.#visited.add(visitKey(root, undefined));
+    await this.#addKustomization(root, { ...written, value }, undefined);
     if (this.#hasCharts && this.#pluginModifierPath !== undefined) {
       const what = "a folder of plugin configurations cannot modify them in a build that uses Helm";
       throw new RenderError({ where: this.#pluginModifierPath, what, expected: "only resources" });
     }
-    return { hasCharts: this.#hasCharts, hasRemotes: this.#hasRemotes };
+    // These come last, so that no other entry puts the unchecked original in their place.
+    for (const [path, rewritten] of this.#texts) this.#inputs.addText(path, rewritten);
+    const reads = [...this.#inputs.repositoryPaths()].filter(
+      (path) => !this.#copiedPaths.has(path),
+    );
+    return { hasCharts: this.#hasCharts, hasRemotes: this.#hasRemotes, reads: new Set(reads) };
   }
 
   /**
@@ -81,82 +115,73 @@ export class Collector {
    * configures, if any.
    */
   async #addFolder(folder: Folder, where: string, pluginOwner: Folder | undefined): Promise<void> {
-    const key = `${buildPathOf(folder)}\0${pluginOwner === undefined ? "" : buildPathOf(pluginOwner)}`;
+    const key = visitKey(folder, pluginOwner);
     if (this.#visited.has(key)) return;
     this.#visited.add(key);
     if (this.#visited.size > FOLDERS_MAX) {
       const what = `the build includes more than ${FOLDERS_MAX} folders`;
       throw new RenderError({ where, what, expected: "several smaller builds" });
     }
-    const names = folder.tree
-      .namesIn(folder.path)
-      .filter((name) => KUSTOMIZATION_NAMES.includes(name));
-    const [name] = names;
-    if (name === undefined || names.length > 1) {
-      const what = `${folder.path} has ${names.length} kustomization files`;
-      throw new RenderError({ where, what, expected: "a folder with one kustomization.yaml" });
-    }
-    const file = await folder.tree.getFile(folder.path, name, where);
-    const text = await this.#addKustomization(folder, file, pluginOwner);
-    this.#inputs.addText(buildPathOf(folder, name), text);
+    await this.#addKustomization(folder, await readKustomization(folder, where), pluginOwner);
   }
 
-  /**
-   * Adds what a kustomization references, and returns its text with remote entries replaced by
-   * local copies.
-   */
   async #addKustomization(
     folder: Folder,
-    file: TreeFile,
+    { path, text, value }: Kustomization,
     pluginOwner: Folder | undefined,
-  ): Promise<string> {
-    const bytes = await file.read();
-    rejectLfsPointer(file.path, bytes);
-    const { text } = decodeText(bytes);
-    const [value = {}] = readMappings(file.path, text);
-    const referrer = { folder, locate: (entry: string) => locateText(file.path, text, entry) };
+  ): Promise<void> {
+    const referrer = { folder, locate: (entry: string) => locateText(path, text, entry) };
     const hasOnlyResources = Object.keys(value).every((key) =>
       ["apiVersion", "kind", "resources"].includes(key),
     );
-    if (pluginOwner !== undefined && !hasOnlyResources) this.#pluginModifierPath = file.path;
-    const localCopies = new Map<string, string>();
+    if (pluginOwner !== undefined && !hasOnlyResources) this.#pluginModifierPath = path;
+    let local: Json = value;
     for (const field of [...RESOURCE_FIELDS, ...PLUGIN_FIELDS]) {
       const owner = PLUGIN_FIELDS.includes(field) ? folder : pluginOwner;
-      for (const entry of stringsAt(value, field)) {
-        if (isRemote(entry)) localCopies.set(entry, await this.#addRemote(referrer, entry, owner));
-        else await this.#addLocal(referrer, entry, owner);
-      }
+      local = await replaceStrings(local, [field], async (entry) =>
+        isRemote(entry)
+          ? this.#addRemote(referrer, entry, owner)
+          : this.#addLocal(referrer, entry, owner),
+      );
     }
-    await this.#addFiles(referrer, kustomizationFiles(value));
+    local = await this.#addFiles(referrer, local, KUSTOMIZATION_FIELDS);
     rejectField(referrer, value, "helmChartInflationGenerator");
     for (const chart of valuesAt(value, "helmCharts")) {
       await this.#addChart(referrer, chart, singleValue(referrer, value, "helmGlobals") ?? null);
     }
-    if (localCopies.size === 0) return text;
-    const local = replaceEntries(text, localCopies);
-    const [rewritten = null] = readMappings(file.path, local);
-    if (!stringsAt(rewritten, ...RESOURCE_FIELDS, ...PLUGIN_FIELDS).some(isRemote)) return local;
-    const what = "a remote entry is not written as an item of a list";
-    throw new RenderError({ where: file.path, what, expected: "the URL itself, without an alias" });
+    local = await this.#addChartFiles(referrer, local, ["helmCharts.", "helmGlobals."]);
+    const name = folder.tree
+      .namesIn(folder.path)
+      .find((each) => KUSTOMIZATION_NAMES.includes(each));
+    this.#texts.set(buildPathOf(folder, name ?? posix.basename(path)), writeCanonical([local]));
   }
 
+  /** Adds a resource, component or plugin, and returns the entry for the build. */
   async #addLocal(
     referrer: Referrer,
     entry: string,
     pluginOwner: Folder | undefined,
-  ): Promise<void> {
+  ): Promise<string> {
     const { folder } = referrer;
     const where = referrer.locate(entry);
     if (pluginOwner !== undefined && isInline(entry)) {
-      return this.#addPlugins(pluginOwner, where, entry);
+      return writeInline(await this.#addPlugins(pluginOwner, where, entry));
     }
-    const { path, file } = await this.#addPath(folder, entry, where);
-    if (file === undefined) return this.#addFolder({ ...folder, path }, where, pluginOwner);
-    if (pluginOwner === undefined) return;
+    const found = await folder.tree.get(folder.path, entry, where);
+    const { path, file } = found;
+    const { localEntry, buildPath } = this.#add(folder, entry, found);
+    if (file === undefined) await this.#addFolder({ ...folder, path }, where, pluginOwner);
+    else if (pluginOwner !== undefined) await this.#addPluginFile(pluginOwner, file, buildPath);
+    return localEntry;
+  }
+
+  async #addPluginFile(owner: Folder, file: TreeFile, buildPath: string): Promise<void> {
     const bytes = await file.read();
+    rejectLfsPointer(file.path, bytes);
+    const plugins = await this.#addPlugins(owner, file.path, decodeText(bytes).text);
     // Decryption changes a plugin's fields after we have checked them.
-    if (bytes.includes("ENC[AES256_GCM,")) this.#pluginModifierPath = path;
-    await this.#addPlugins(pluginOwner, path, decodeText(bytes).text);
+    if (bytes.includes("ENC[AES256_GCM,")) this.#pluginModifierPath = file.path;
+    else this.#texts.set(buildPath, writeCanonical(plugins));
   }
 
   /**
@@ -174,10 +199,9 @@ export class Collector {
     if (base === undefined) {
       const file = this.#remotes.downloads.file(entry, where);
       const name = `remote-${sha256Hex(entry).slice(0, 16)}.yaml`;
-      this.#inputs.add(buildPathOf(referrer.folder, name), file);
-      if (pluginOwner !== undefined) {
-        await this.#addPlugins(pluginOwner, file.path, decodeText(await file.read()).text);
-      }
+      const buildPath = buildPathOf(referrer.folder, name);
+      this.#inputs.add(buildPath, file);
+      if (pluginOwner !== undefined) await this.#addPluginFile(pluginOwner, file, buildPath);
       return name;
     }
     const { tree, commit } = await this.#remotes.repositories.open(base, where);
@@ -187,14 +211,26 @@ export class Collector {
     return posix.relative(buildPathOf(referrer.folder), buildPathOf(folder));
   }
 
-  async #addPlugins(folder: Folder, path: string, text: string): Promise<void> {
+  /** Adds what plugin configurations read, and returns them with their entries for the build. */
+  async #addPlugins(folder: Folder, path: string, text: string): Promise<readonly Json[]> {
     const referrer = { folder, locate: (entry: string) => locateText(path, text, entry) };
-    for (const plugin of readMappings(path, text).flatMap(flattenListItems)) {
-      await this.#addFiles(referrer, pluginFiles(plugin));
+    return this.#addPluginList(referrer, readCanonical(path, text));
+  }
+
+  async #addPluginList(referrer: Referrer, plugins: readonly Json[]): Promise<readonly Json[]> {
+    const locals: Json[] = [];
+    for (const plugin of plugins) {
+      let local = await this.#addFiles(referrer, plugin, BUILT_IN_PLUGIN_FIELDS);
       if (stringsAt(plugin, "kind").includes("HelmChartInflationGenerator")) {
         await this.#addChart(referrer, plugin, plugin);
+        local = await this.#addChartFiles(referrer, local, ["", ""]);
       }
+      const items = await this.#addPluginList(referrer, valuesAt(plugin, "items"));
+      locals.push(
+        items.length > 0 && isJsonObject(local) ? withField(local, "items", items) : local,
+      );
     }
+    return locals;
   }
 
   async #addChart(referrer: Referrer, chart: Json, globals: Json): Promise<void> {
@@ -215,63 +251,125 @@ export class Collector {
     // Helm would load plugins from `configHome`.
     rejectField(referrer, globals, "configHome");
     const chartHome = singleString(referrer, globals, "chartHome") || "charts";
-    const path = posix.join(
-      chartHome,
+    const inHome = posix.join(
       repository === "" || version === "" ? "" : `${name}-${version}`,
       name,
     );
+    const path = posix.join(chartHome, inHome);
+    const buildPath = buildPathOf(folder, posix.join(localChartHome(chartHome), inHome));
     const { downloads } = this.#remotes;
     if ((await folder.tree.find(folder.path, path, where)) === undefined && repository !== "") {
-      this.#inputs.add(
-        buildPathOf(folder, path),
-        downloads.chart({ repository, name, version }, where),
-        "unpack",
-      );
-    } else {
-      const local = (await this.#addPath(folder, path, where)).path;
-      await folder.tree.getFile(local, "Chart.yaml", where);
-      const location = { folder: local, buildPath: posix.join(folder.mount, local) };
-      await addChart({ tree: folder.tree, inputs: this.#inputs, downloads }, location);
+      this.#inputs.add(buildPath, downloads.chart({ repository, name, version }, where), "unpack");
+      return;
     }
-    await this.#addFiles(referrer, stringsAt(chart, "valuesFile", "additionalValuesFiles"));
+    const found = await folder.tree.get(folder.path, path, where);
+    await folder.tree.getFile(found.path, "Chart.yaml", where);
+    // Without `valuesFile`, kustomize reads the chart's own values, which must be in its folder.
+    const isCopied =
+      localChartHome(chartHome) !== chartHome ||
+      (!isWithin(found.path, folder.path) && singleString(referrer, chart, "valuesFile") === "");
+    if (!isCopied) this.#add(folder, path, found);
+    await addChart(
+      { tree: folder.tree, inputs: this.#inputs, downloads },
+      {
+        folder: found.path,
+        buildPath: isCopied ? buildPath : posix.join(folder.mount, found.path),
+      },
+    );
+  }
+
+  /** Adds the values files of charts. The prefixes lead to a chart's fields and to `chartHome`. */
+  async #addChartFiles(
+    referrer: Referrer,
+    value: Json,
+    [chart, globals]: readonly [string, string],
+  ): Promise<Json> {
+    const files = [`${chart}valuesFile`, `${chart}additionalValuesFiles`];
+    const local = await this.#addFiles(referrer, value, { files, keyedFiles: [] });
+    return replaceStrings(local, [`${globals}chartHome`], async (home) => localChartHome(home));
+  }
+
+  async #addFiles(referrer: Referrer, value: Json, fields: FileFields): Promise<Json> {
+    const local = await replaceStrings(value, fields.keyedFiles, async (entry) => {
+      const pathStart = entry.indexOf("=") + 1;
+      return entry.slice(0, pathStart) + (await this.#addFile(referrer, entry.slice(pathStart)));
+    });
+    return replaceStrings(local, fields.files, async (entry) => this.#addFile(referrer, entry));
   }
 
   /**
-   * Adds the files that exist. A missing file may be part of a downloaded chart, and otherwise
-   * kustomize reports it.
+   * Adds a file if it exists, and returns the entry for the build. A missing file may be part of a
+   * downloaded chart, and otherwise kustomize reports it.
    */
-  async #addFiles({ folder, locate }: Referrer, entries: readonly string[]): Promise<void> {
-    for (const entry of entries) {
-      const where = locate(entry);
-      if (isRemote(entry)) {
-        const what = "patches, values and generator inputs cannot be downloaded";
-        throw new RenderError({ where, what, expected: "a file in the repository" });
-      }
-      const found = await folder.tree.find(folder.path, entry, where);
-      if (found !== undefined) this.#add(folder, found);
+  async #addFile({ folder, locate }: Referrer, entry: string): Promise<string> {
+    if (isInline(entry)) return entry;
+    const where = locate(entry);
+    if (isRemote(entry)) {
+      const what = "patches, values and generator inputs cannot be downloaded";
+      throw new RenderError({ where, what, expected: "a file in the repository" });
     }
+    const found = await folder.tree.find(folder.path, entry, where);
+    return found === undefined ? entry : this.#add(folder, entry, found).localEntry;
   }
 
-  async #addPath(folder: Folder, entry: string, where: string): Promise<ResolvedPath> {
-    const found = await folder.tree.get(folder.path, entry, where);
-    this.#add(folder, found);
-    return found;
-  }
-
-  #add({ mount }: Folder, { path, file, links }: ResolvedPath): void {
+  #add(
+    folder: Folder,
+    entry: string,
+    { path, file, links }: ResolvedPath,
+  ): { readonly localEntry: string; readonly buildPath: string } {
+    const { mount } = folder;
+    // A kustomization that is read as data is copied too, because the build has it rewritten.
+    const isInPlace =
+      isWithin(path, folder.path) && !KUSTOMIZATION_NAMES.includes(posix.basename(path));
+    if (file !== undefined && !isInPlace) {
+      // The name stays, because a generator takes its key from it.
+      const localEntry = posix.join(copyFolderOf(entry), posix.basename(entry));
+      const buildPath = buildPathOf(folder, localEntry);
+      this.#inputs.add(buildPath, file, "decrypt");
+      this.#copiedPaths.add(path);
+      return { localEntry, buildPath };
+    }
     for (const [link, target] of links) {
       this.#inputs.addLink(posix.join(mount, link), posix.join(mount, target));
     }
-    if (file !== undefined) this.#inputs.add(posix.join(mount, path), file, "decrypt");
+    const buildPath = posix.join(mount, path);
+    if (file !== undefined) this.#inputs.add(buildPath, file, "decrypt");
+    return { localEntry: entry, buildPath };
   }
+}
+
+async function readKustomization(folder: Folder, where: string): Promise<Kustomization> {
+  const names = folder.tree
+    .namesIn(folder.path)
+    .filter((name) => KUSTOMIZATION_NAMES.includes(name));
+  const [name] = names;
+  if (name === undefined || names.length > 1) {
+    const what = `${folder.path} has ${names.length} kustomization files`;
+    throw new RenderError({ where, what, expected: "a folder with one kustomization.yaml" });
+  }
+  const file = await folder.tree.getFile(folder.path, name, where);
+  const bytes = await file.read();
+  rejectLfsPointer(file.path, bytes);
+  const { text } = decodeText(bytes);
+  const [value = {}] = readCanonical(file.path, text);
+  return { path: file.path, text, value };
+}
+
+function visitKey(folder: Folder, pluginOwner: Folder | undefined): string {
+  return `${buildPathOf(folder)}\0${pluginOwner === undefined ? "" : buildPathOf(pluginOwner)}`;
+}
+
+/** The folder beside a kustomization that holds the copy of an entry. */
+function copyFolderOf(entry: string): string {
+  return `copy-${sha256Hex(entry).slice(0, 16)}`;
+}
+
+function localChartHome(chartHome: string): string {
+  return /^\.\.(?:\/|$)/.test(posix.normalize(chartHome)) ? copyFolderOf(chartHome) : chartHome;
 }
 
 function buildPathOf({ mount, path }: Folder, name = "."): string {
   return posix.join(mount, path, name);
-}
-
-function flattenListItems(object: Json): readonly Json[] {
-  return [object, ...valuesAt(object, "items").flatMap(flattenListItems)];
 }
 
 function singleValue(referrer: Referrer, object: Json, field: string): Json | undefined {
@@ -286,7 +384,7 @@ function singleValue(referrer: Referrer, object: Json, field: string): Json | un
 
 function singleString(referrer: Referrer, object: Json, field: string): string {
   const value = singleValue(referrer, object, field);
-  return typeof value === "string" ? value : "";
+  return typeof value === "string" ? textOf(value) : "";
 }
 
 function rejectField(referrer: Referrer, object: Json, field: string): void {

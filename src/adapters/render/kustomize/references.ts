@@ -1,5 +1,10 @@
-import { isScalar, isSeq, parseDocument, visit } from "yaml";
-import { isJsonList, isJsonObject, type Json } from "../../../core/model/object/json.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../core/model/object/json.ts";
+import { textOf } from "./canonical.ts";
 
 /** The values at a dotted path, through lists. Field names match in any case, as they do for kustomize. */
 export function valuesAt(value: Json, path: string): readonly Json[] {
@@ -16,43 +21,77 @@ export function valuesAt(value: Json, path: string): readonly Json[] {
 export function stringsAt(value: Json, ...paths: readonly string[]): readonly string[] {
   return paths
     .flatMap((path) => valuesAt(value, path))
-    .flatMap((each) => (typeof each === "string" && each !== "" ? [each] : []));
+    .flatMap((each) => (typeof each === "string" && each !== "" ? [textOf(each)] : []));
 }
 
-/** The files that a kustomization names, other than resources, plugins and Helm values. */
-export function kustomizationFiles(kustomization: Json): readonly string[] {
-  const generators = ["configMapGenerator", "secretGenerator"].flatMap((field) =>
-    valuesAt(kustomization, field),
-  );
-  return [
-    ...stringsAt(kustomization, "crds", "configurations", "openapi.path", "replacements.path"),
-    ...stringsAt(
-      kustomization,
-      "patches",
-      "patches.path",
-      "patchesJson6902.path",
-      "patchesStrategicMerge",
-    ),
-    ...generators.flatMap(generatorFiles),
-  ].filter((entry) => !isInline(entry));
+/** Replaces the strings that `stringsAt` finds, in order. */
+export async function replaceStrings(
+  value: Json,
+  paths: readonly string[],
+  replace: (entry: string) => Promise<string>,
+): Promise<Json> {
+  async function visit(node: Json, [field, ...rest]: readonly string[]): Promise<Json> {
+    if (isJsonList(node)) {
+      const items: Json[] = [];
+      for (const item of node) items.push(await visit(item, field ? [field, ...rest] : []));
+      return items;
+    }
+    if (field === undefined) {
+      if (typeof node !== "string" || node === "") return node;
+      const replacement = await replace(textOf(node));
+      return replacement === textOf(node) ? node : replacement;
+    }
+    if (!isJsonObject(node)) return node;
+    const members: [string, Json][] = [];
+    for (const [key, child] of Object.entries(node)) {
+      members.push([key, foldCase(key) === field ? await visit(child, rest) : child]);
+    }
+    return Object.fromEntries(members);
+  }
+  let result = value;
+  for (const path of paths) result = await visit(result, path.split(".").map(foldCase));
+  return result;
 }
 
-/** The files that the configuration of a built-in generator or transformer names. */
-export function pluginFiles(plugin: Json): readonly string[] {
-  return [
-    ...stringsAt(plugin, "path", "paths", "replacements.path", "targetFilePath"),
-    ...generatorFiles(plugin),
-  ].filter((entry) => !isInline(entry));
+/** Sets a field, in place of its spellings in another case. */
+export function withField(object: JsonObject, field: string, value: Json): JsonObject {
+  const others = Object.entries(object).filter(([key]) => foldCase(key) !== foldCase(field));
+  return { ...Object.fromEntries(others), [field]: value };
 }
+
+/** The fields that name files. An entry of `keyedFiles` may be written as `key=path`. */
+export interface FileFields {
+  readonly files: readonly string[];
+  readonly keyedFiles: readonly string[];
+}
+
+const GENERATORS = ["configMapGenerator", "secretGenerator"];
+
+/** The fields of a kustomization, other than resources, plugins and Helm values. */
+export const KUSTOMIZATION_FIELDS: FileFields = {
+  files: [
+    "crds",
+    "configurations",
+    "openapi.path",
+    "replacements.path",
+    "patches",
+    "patches.path",
+    "patchesJson6902.path",
+    "patchesStrategicMerge",
+    ...GENERATORS.flatMap((each) => [`${each}.envs`, `${each}.env`]),
+  ],
+  keyedFiles: GENERATORS.map((each) => `${each}.files`),
+};
+
+/** The fields of the configuration of a built-in generator or transformer. */
+export const BUILT_IN_PLUGIN_FIELDS: FileFields = {
+  files: ["path", "paths", "replacements.path", "targetFilePath", "envs", "env"],
+  keyedFiles: ["files"],
+};
 
 /** Whether an entry is inline YAML. Some fields take either that or a file name. */
 export function isInline(entry: string): boolean {
   return entry.includes("\n") || entry.startsWith("{");
-}
-
-function generatorFiles(generator: Json): readonly string[] {
-  const files = stringsAt(generator, "files").map((entry) => entry.replace(/^[^=]*=/, ""));
-  return [...files, ...stringsAt(generator, "envs", "env")];
 }
 
 function foldCase(key: string): string {
@@ -96,23 +135,4 @@ export function parseRemoteBase(entry: string): RemoteBase | undefined {
   const [, repository = path, folder = ""] =
     REPOSITORY_SPLIT_PATTERNS.find((pattern) => pattern.test(path))?.exec(path) ?? [];
   return { url: server + repository, folder: folder.replace(/^\/+/, "") || ".", ref };
-}
-
-/** Replaces list items in a kustomization and leaves every other byte as it is. */
-export function replaceEntries(text: string, replacements: ReadonlyMap<string, string>): string {
-  let result = "";
-  let copiedLength = 0;
-  visit(parseDocument(text, { schema: "failsafe" }), {
-    Pair(_, { value }) {
-      for (const item of isSeq(value) ? value.items.filter(isScalar) : []) {
-        const replacement = replacements.get(String(item.value));
-        if (replacement === undefined || !item.range) continue;
-        const [start, end] = item.range;
-        result += text.slice(copiedLength, start) + JSON.stringify(replacement);
-        copiedLength = start + text.slice(start, end).trimEnd().length;
-      }
-      return visit.SKIP;
-    },
-  });
-  return result + text.slice(copiedLength);
 }

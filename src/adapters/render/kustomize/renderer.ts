@@ -1,4 +1,5 @@
 import { basename, posix } from "node:path";
+import type { SelectedFile } from "../../../core/manifests/files/selection.ts";
 import { folderOf } from "../../../core/manifests/files/source-tree.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { Builder } from "../build/builder.ts";
@@ -21,24 +22,33 @@ interface Tools extends Remotes {
 export function kustomizeRenderer(tools: Tools): Renderer {
   return {
     markers: KUSTOMIZATION_NAMES,
-    prepare: async ({ path }, context) => prepare(path, context, tools),
+    prepare: async (file, context) => prepare(file, context, tools),
   };
 }
 
-async function prepare(where: string, context: RenderContext, tools: Tools): Promise<RenderJob> {
+async function prepare(
+  { path: where, overlay }: SelectedFile,
+  context: RenderContext,
+  tools: Tools,
+): Promise<RenderJob> {
   const { builder } = tools;
   const tree = Tree.of(await context.entries(), context.source);
   const inputs = new BuildInputs(where);
   const root = { tree, mount: REPOSITORY_FOLDER, path: folderOf(where) };
-  const { hasCharts, hasRemotes } = await new Collector(inputs, tools).collect(root, where);
+  const { hasCharts, hasRemotes, reads } = await new Collector(inputs, tools).collect(
+    root,
+    where,
+    overlay,
+  );
+  const hasExternalInputs = hasRemotes || overlay !== undefined;
   const options = [
     posix.join(REPOSITORY_FOLDER, root.path),
     "--load-restrictor=LoadRestrictionsRootOnly",
     ...(hasCharts ? await helmOptions(context) : []),
   ];
   return {
-    key: inputs.digest(options),
-    reads: inputs.repositoryPaths(),
+    key: inputs.digest([...options, String(hasExternalInputs)]),
+    reads,
     async run() {
       const program = await builder.find(KUSTOMIZE, where);
       const args = [
@@ -47,7 +57,7 @@ async function prepare(where: string, context: RenderContext, tools: Tools): Pro
         ...(hasCharts ? [`--helm-command=${await builder.find(HELM, where)}`] : []),
       ];
       const file = await builder.build({ where, program, args, inputs, hasTemplates: hasCharts });
-      return [hasRemotes ? { ...file, hasExternalInputs: true } : file];
+      return [hasExternalInputs ? { ...file, hasExternalInputs } : file];
     },
   };
 }

@@ -1,3 +1,4 @@
+import { mayBeEncryptedManifest } from "../../../core/manifests/files/ciphertext.ts";
 import { decodeManifest } from "../../../core/manifests/files/text-encoding.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
@@ -5,18 +6,13 @@ import { invariant } from "../../../core/model/base/invariant.ts";
 import type { Renderer } from "../../../ports/renderer.ts";
 import type { Sops } from "../sops/sops.ts";
 
-/**
- * Matches an encrypted file that may be a manifest; SOPS leaves field names readable. Other files,
- * such as the values of another tool, are not decrypted.
- */
-const MAY_BE_MANIFEST = /^kind:|"kind":|^\s*"data": ?"ENC\[/m;
-
 /** Reads a YAML or JSON file as it is, or decrypted. */
 export function plainRenderer({ sops }: { readonly sops: Pick<Sops, "decrypt"> }): Renderer {
   async function read(path: string, bytes: Uint8Array): Promise<RenderedFile> {
     const text = decode(path, bytes);
-    const isCandidate = text.includes("ENC[") && MAY_BE_MANIFEST.test(text);
-    const decrypted = isCandidate ? await sops.decrypt(path, Buffer.from(text)) : undefined;
+    const decrypted = mayBeEncryptedManifest(text)
+      ? await sops.decrypt(path, Buffer.from(text))
+      : undefined;
     if (decrypted === undefined) return { path, text };
     const { secrets } = decrypted;
     return {

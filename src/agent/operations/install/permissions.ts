@@ -211,7 +211,8 @@ function isCustomKind(kind: Kind): boolean {
 function objectAccess(manifest: Manifest, stack: StackConfig): readonly AccessRule[] {
   const { id } = manifest;
   const mode = modeInStack(id, modeInManifest(manifest.body), stack);
-  const writes = [...(mode === "off" ? [] : APPLY), ...deleteVerbs(id, { ...stack, mode })];
+  const deletes = manifest.isImplicit === true ? [] : deleteVerbs(id, { ...stack, mode });
+  const writes = [...(mode === "off" ? [] : APPLY), ...deletes];
   const isNamed = ["Namespace", kindKey(CRD)].includes(kindKey(id));
   return [
     ...readAccess(id),

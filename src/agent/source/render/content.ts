@@ -5,6 +5,7 @@ import {
   exclusionWarning,
 } from "../../../core/manifests/files/conventions.ts";
 import { describeFluxRule } from "../../../core/manifests/files/flux-exclusions.ts";
+import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import { findNamedFileProblems } from "../../../core/manifests/files/unread-input.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type {
@@ -17,6 +18,7 @@ import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { type SourceSelection, selectSource } from "./files.ts";
+import { withImplicitNamespace } from "./namespace.ts";
 import { type Outputs, type RenderOptions, renderFiles } from "./outputs.ts";
 import { mayUseVariables, parseRendered } from "./parsing.ts";
 
@@ -26,6 +28,8 @@ export interface ContentOptions extends RenderOptions {
   readonly path: string;
   readonly reportsPath: string;
   readonly conventions?: Conventions | undefined;
+  readonly kustomize?: KustomizeSettings | undefined;
+  readonly createNamespace?: boolean | undefined;
 }
 
 /** The manifests of a commit, with their validation errors and warnings. */
@@ -57,8 +61,12 @@ export async function readContent(
   const skippedInputs = validFiles.flatMap(({ value }) => value.skippedInputs);
   // A broken symlink in a chart is found by both the selection and the renderer.
   const reportedPaths = new Set(rendered.problems.map(({ where }) => where));
+  const objects = parsed.map(objectsOf);
   return {
-    objects: parsed.map(objectsOf),
+    objects:
+      options.createNamespace === true
+        ? withImplicitNamespace(objects, options.defaultNamespace, options.cache)
+        : objects,
     problems: [
       ...sourceSelection.problems.filter(({ where }) => !reportedPaths.has(where)),
       ...rendered.problems,

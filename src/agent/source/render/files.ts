@@ -11,6 +11,7 @@ import {
   findFluxExclusions,
   SOURCE_IGNORE,
 } from "../../../core/manifests/files/flux-exclusions.ts";
+import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import {
   isBuildFile,
   isIgnoreFile,
@@ -33,6 +34,7 @@ import type { SkippedInput, Warning } from "../../../core/manifests/manifest.ts"
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
+import { withOverlay } from "./overlay.ts";
 import { withPublishedChart } from "./published-chart.ts";
 import type { SourceCache } from "./source-cache.ts";
 
@@ -46,6 +48,7 @@ interface SourceOptions {
   readonly reportsPath: string;
   readonly markers: readonly string[];
   readonly helm: HelmSettings;
+  readonly kustomize?: KustomizeSettings | undefined;
   readonly conventions?: Conventions | undefined;
 }
 
@@ -87,11 +90,14 @@ export async function selectSource(
   const builds = await limit.map(selection.builds, async (file) =>
     (await isSkippedBuild(file, options)) ? [] : [file],
   );
-  return {
+  const checked = {
     ...selection,
     builds: builds.flat(),
     unread: [...selection.unread, ...skippedInputs.flat()],
     problems: [...selection.problems, ...overrides.flat()],
+  };
+  return {
+    ...(await withOverlay(checked, options)),
     fluxRules,
     warnings: isFlux ? await warnOfDefaultRules(stackEntries, fluxRules, options) : [],
   };

@@ -61,8 +61,10 @@ async function prepareJobs(
     path: file.path,
     job: await catchRenderError(
       file.path,
-      cache.failures.attempt(failureKeyPrefix + file.path, now, async () =>
-        rendererOf(file.path, renderers).prepare(file, context),
+      cache.failures.attempt(
+        failureKeyPrefix + file.path + JSON.stringify(file.overlay?.settings ?? ""),
+        now,
+        async () => rendererOf(file.path, renderers).prepare(file, context),
       ),
     ),
   }));

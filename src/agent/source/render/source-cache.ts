@@ -1,6 +1,6 @@
 import { LRUCache } from "lru-cache";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
-import type { ParsedFile, SkippedInput } from "../../../core/manifests/manifest.ts";
+import type { ParsedFile, ParsedManifest, SkippedInput } from "../../../core/manifests/manifest.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
@@ -28,6 +28,8 @@ export interface SourceCache {
   readonly inspectedFiles: LRUCache<string, readonly SkippedInput[]>;
   /** Whether a file beside a published chart holds values, by blob id. */
   readonly valuesFiles: LRUCache<string, boolean>;
+  /** The manifest of `createNamespace`, by name, so that it keeps its identity. */
+  readonly namespaces: Map<string, readonly ParsedManifest[]>;
 }
 
 export function openSourceCache(): SourceCache {
@@ -36,6 +38,7 @@ export function openSourceCache(): SourceCache {
     parsed: new WeakMap(),
     failures: new FailureCache(),
     blobs: new VersionCache(({ textLength }) => textLength),
+    namespaces: new Map(),
     builder: new DesiredStateBuilder(),
     // Count with `maxSize`, because `max` would allocate room for all entries in advance, for every
     // stack.

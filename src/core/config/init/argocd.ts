@@ -117,7 +117,7 @@ function describeDifferences(spec: SpecReader, sourceType = "Directory"): string
     .filter((option) => !["ServerSideApply=true", "RespectIgnoreDifferences=true"].includes(option))
     .map(
       (option) =>
-        `sync option ${option}: ${option === "CreateNamespace=true" ? "add the Namespace to Git" : "has no equivalent"}`,
+        `sync option ${option}: ${option === "CreateNamespace=true" ? "set createNamespace: true" : "has no equivalent"}`,
     );
   if ((spec.text("project") ?? "default") !== "default") {
     notes.push("spec.project: restrict the stack with allow and serviceAccount");

@@ -81,7 +81,7 @@ function mapKustomization(object: JsonObject, objects: readonly JsonObject[]): M
   ];
   if (targetNamespace !== undefined) {
     notes.push(
-      "spec.targetNamespace: now only a default; to override other namespaces, set namespace in kustomization.yaml",
+      "spec.targetNamespace: now only a default; to override other namespaces, set kustomize.namespace",
     );
   }
   return { settings, notes };

@@ -35,6 +35,7 @@ import { checkFieldPattern, STRING_CHECKS } from "../values/text.ts";
 import { chartConfig } from "./chart.ts";
 import { boundedList, section, text, wholeNumber } from "./fields.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
+import { kustomizeConfig } from "./kustomize.ts";
 import { receiverConfig } from "./notifications.ts";
 import { substituteConfig } from "./substitution.ts";
 
@@ -305,7 +306,9 @@ const stack = section({
   renamedFrom: z.array(text(STRING_CHECKS.stackName)).default([]),
   source,
   namespace: dnsLabel.default("default"),
+  createNamespace: z.boolean().optional(),
   helm: helm.prefault({}),
+  kustomize: kustomizeConfig.optional(),
   decryption: section({ ageKeyFile: plainString.optional() }).optional(),
   substitute: substituteConfig.optional(),
   serviceAccount: serviceAccountConfig.optional(),

@@ -40,3 +40,11 @@ function findCiphertextPath(value: Json): readonly Step[] | undefined {
   }
   return undefined;
 }
+
+/**
+ * Whether a file is encrypted and may be a manifest; SOPS leaves field names readable. Other files,
+ * such as the values of another tool, are not decrypted.
+ */
+export function mayBeEncryptedManifest(text: string): boolean {
+  return text.includes("ENC[") && /^kind:|"kind":|^\s*"data": ?"ENC\[/m.test(text);
+}

@@ -4,6 +4,7 @@ import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
 import { parseYaml } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
+import type { StackOverlay } from "./overlay.ts";
 import {
   ancestorsOf,
   folderOf,
@@ -41,6 +42,8 @@ interface SelectOptions {
  * resolved.
  */
 export interface Selection {
+  /** The folder that was searched. Absent if the stack's path is one manifest file, or invalid. */
+  readonly folder?: string;
   /** Files to read as manifests. */
   readonly plain: readonly SelectedFile[];
   /** The marker file of each folder that is built on its own. */
@@ -69,6 +72,8 @@ export interface SelectedFile {
     /** A template to render with the chart's own, by its path in the chart. */
     readonly addedTemplate?: { readonly path: string; readonly text: string };
   };
+  /** Set on the kustomization that the stack's `kustomize` settings go into. */
+  readonly overlay?: StackOverlay;
 }
 
 interface WalkedEntry {
@@ -135,6 +140,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   ];
   const buildFolders = new Set(builds.map(({ path }) => folderOf(path)));
   return {
+    folder,
     plain: standaloneFiles.filter(isManifest),
     builds,
     overrides: files.filter(

@@ -64,6 +64,7 @@ export function planStep(
     ...(live === undefined ? NO_MOVES : planOwnershipMoves(item, { ...write, live }, snapshot)),
     after: write.after,
     restartsFor: write.kind === "change" && item.restart.isDue ? item.restart.changedSources : [],
+    ...(item.manifest.isImplicit === true && { isOnlyIfAbsent: true }),
     ...(write.isPartial === true ? { isPartial: true } : {}),
   };
 }

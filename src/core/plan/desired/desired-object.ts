@@ -72,11 +72,10 @@ function stampDesiredObject(
   revision: string,
   hashes: Hashes,
 ): DesiredObject {
-  const body = withRevisionAnnotations(
-    withStackLabels(manifest.body, rules),
-    revision,
-    manifest.digest,
-  );
+  const body =
+    manifest.isImplicit === true
+      ? manifest.body
+      : withRevisionAnnotations(withStackLabels(manifest.body, rules), revision, manifest.digest);
   return { body, created: body, expected: body, ...hashes, revision };
 }
 

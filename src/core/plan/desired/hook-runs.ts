@@ -250,7 +250,7 @@ function contentDigestOf(manifest: Manifest, snapshot: Snapshot): string {
 }
 
 interface Digests {
-  /** The digest of all manifests except hook Jobs and Pods. */
+  /** The digest of the manifests in Git except hook Jobs and Pods. */
   readonly nonTask: string;
   readonly all: string;
 }
@@ -260,7 +260,9 @@ function digestsOf({ desired, digest, memos }: Snapshot): Digests {
 }
 
 function digestManifests(manifests: readonly Manifest[], digest: Digest, memos: Memos): Digests {
-  const others = manifests.filter(({ hook }) => hook?.isTask !== true);
+  const others = manifests.filter(
+    ({ hook, isImplicit }) => hook?.isTask !== true && isImplicit !== true,
+  );
   const tasks = manifests.filter(({ hook }) => hook?.isTask === true);
   const nonTask = digest(others.map((each) => memos.call(digestManifest, each, digest)).join());
   return { nonTask, all: shortDigest({ digest }, nonTask + tasks.map(serializeManifest).join()) };

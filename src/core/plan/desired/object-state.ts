@@ -199,7 +199,8 @@ export function buildObjectState(
     live,
     owner,
     isMember: live !== undefined && snapshot.memos.call(isMember, live, snapshot.rules),
-    isOwnedByOther: owner.kind === "other" && takeOver.kind !== "wanted",
+    isOwnedByOther:
+      owner.kind === "other" && takeOver.kind !== "wanted" && manifest.isImplicit !== true,
     takeOver,
     sharedCrd,
     wanted,
@@ -209,7 +210,8 @@ export function buildObjectState(
     ownsUnmanagedPaths,
     jobOutcome,
     isPending:
-      jobOutcome === undefined && needsApply(wanted, { live, lastApplied, mode, sharedCrd }),
+      jobOutcome === undefined &&
+      needsApply(wanted, { manifest, live, lastApplied, mode, sharedCrd }),
     isRecreated: history.uid !== "" && (live === undefined || uidOf(live) !== history.uid),
     history,
     watchedEdits: findWatchedEdits(key, live, snapshot),
@@ -309,7 +311,8 @@ function ownerOf(
 /** Whether a change from Git or a restart is still to be applied. */
 export function needsApply(
   wanted: DesiredObject,
-  item: Pick<ObjectState, "live" | "mode" | "sharedCrd"> & Pick<DesiredObjects, "lastApplied">,
+  item: Pick<ObjectState, "manifest" | "live" | "mode" | "sharedCrd"> &
+    Pick<DesiredObjects, "lastApplied">,
 ): boolean {
   return (
     item.live === undefined || (!isTreatedAsExternal(item) && !wasApplied(item.lastApplied, wanted))
@@ -318,16 +321,19 @@ export function needsApply(
 
 /**
  * Whether a live object is treated like one outside the stack, because mode `create-only` or `off`
- * never updates it, or it is a shared CRD that is left alone. Gates use its live state, and do not
- * wait for its pending change.
+ * never updates it, or it is a shared CRD that is left alone or the Namespace of `createNamespace`.
+ * Gates use its live state, and do not wait for its pending change.
  */
 export function isTreatedAsExternal({
+  manifest,
   live,
   mode,
   sharedCrd,
-}: Pick<ObjectState, "live" | "mode" | "sharedCrd">): boolean {
+}: Pick<ObjectState, "manifest" | "live" | "mode" | "sharedCrd">): boolean {
   if (sharedCrd?.isLeftAlone === true) return true;
-  return live !== undefined && (mode.mode === "create-only" || mode.mode === "off");
+  const isNeverUpdated =
+    manifest.isImplicit === true || mode.mode === "create-only" || mode.mode === "off";
+  return live !== undefined && isNeverUpdated;
 }
 
 function queryIf(isMissing: boolean, query: Query): readonly Query[] {

@@ -38,6 +38,14 @@ export function withPreconditions(desired: JsonObject, live: JsonObject): JsonOb
 }
 
 /**
+ * Adds a resourceVersion that no object has. The API server ignores it if the apply creates the
+ * object, and answers 409 if the object exists.
+ */
+export function withAbsencePrecondition(desired: JsonObject): JsonObject {
+  return { ...desired, metadata: { ...objectAt(desired, "metadata"), resourceVersion: "1" } };
+}
+
+/**
  * The body with a generated name. A dry-run create of it shows the defaults of a new object while
  * the real one exists. The API server rejects this for kinds whose name follows from the spec, such
  * as CRDs.

@@ -84,6 +84,8 @@ export interface WriteStep {
    * - `record`: writes restart marks outside the pod template.
    */
   readonly why: "create" | "change" | "revert" | "recreate" | "release" | "restart" | "record";
+  /** The create fails with a conflict if someone else has created the object in the meantime. */
+  readonly isOnlyIfAbsent?: true;
   /** The body to apply, without uid and resourceVersion. */
   readonly desired: JsonObject;
   /** The body plus the live values at unmanaged paths. */

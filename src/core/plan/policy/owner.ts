@@ -129,12 +129,17 @@ export function findUnlabelledOwner(
 ): Owner | undefined {
   if (object.history.appliedRevision !== "") return undefined;
   const otherStack = otherStacks.find(({ keys }) => keys?.has(object.key) === true);
-  if (otherStack === undefined) return undefined;
+  if (otherStack === undefined || isImplicitNamespace(object.live)) return undefined;
   const isApplied = [rules.manager, ...rules.renamedFrom].some(
     (name) => ownEntryOf(object.live, name) !== undefined,
   );
   if (!isApplied || wasReleased(object.live)) return undefined;
   return { kind: "other", name: otherStack.name, partOf: otherStack.applySetId };
+}
+
+/** `createNamespace` writes no revision, and the Namespace belongs to no stack. */
+function isImplicitNamespace(live: JsonObject): boolean {
+  return live["kind"] === "Namespace" && annotationOf(live, CONTROL_KEYS.revision) === undefined;
 }
 
 /** Another GitOps tool that has marked the object as its own. */

@@ -16,7 +16,7 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
   rights:
     "RBAC and admission webhooks control access and are excluded by default: set reports.pullRequest.includeRights, or run lockstep adopt --include-rights",
   kustomize:
-    "kustomize builds this object: change the base, the overlay or the patch that sets the value",
+    "kustomize builds this object: change the base, the overlay, the patch or the kustomize setting that sets the value",
   rendered:
     "variables are substituted here, and their values stay out of Git: change the variable or the manifest",
   generated: "the chart generates this field on each render, and its value stays out of Git",

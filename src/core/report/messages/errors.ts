@@ -28,7 +28,7 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   unreachable: "check the address and the network; will retry",
   "timed-out": "check the address and the network; will retry",
   "unknown-kind": "install the CRD of this kind or add it to the repository",
-  "missing-namespace": "add the Namespace to the repository or create it",
+  "missing-namespace": "add the Namespace to the repository, set createNamespace, or create it",
   terminating: "will retry when the deletion completes",
   "webhook-failed": "check the webhook's Service; will retry",
   unauthorized: "renew the credentials, or configure different ones",

@@ -2,6 +2,7 @@ import { diffLines } from "diff";
 import { expect, test } from "vitest";
 import { adoptRenderedDrift } from "../../../../src/agent/adopt/rendered-adoption.ts";
 import type { AdoptableDrift } from "../../../../src/core/drift/adopt/adoption.ts";
+import type { KustomizeSettings } from "../../../../src/core/manifests/files/overlay.ts";
 import type { Json } from "../../../../src/core/model/object/json.ts";
 import { CHART, OVERLAYS } from "../../../support/adopt/overlays-and-chart.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
@@ -36,6 +37,7 @@ function configMapDrift(name: string, path: string, live: Json | undefined): Ado
 interface Case {
   readonly drifts?: readonly AdoptableDrift[];
   readonly files?: Files;
+  readonly kustomize?: Partial<KustomizeSettings>;
   readonly valuesFiles?: readonly string[];
   /** Whether another stack has the same settings. */
   readonly hasIdenticalStack?: boolean;
@@ -52,6 +54,7 @@ async function adopt(
     drifts = [REPLICAS_DRIFT],
     valuesFiles = ["values-prod.yaml"],
     files,
+    kustomize,
     hasIdenticalStack,
     ...otherOptions
   }: Case,
@@ -75,6 +78,7 @@ async function adopt(
     },
     inputs: {
       helm,
+      kustomize: kustomize && { components: [], patches: [], images: [], ...kustomize },
       capabilities: async () => undefined,
       variables: { ok: true, value: { values: { COUNT: "2" }, secretNames: [] } },
     },
@@ -318,4 +322,16 @@ test("polling an unchanged pull request renders nothing", async () => {
   await fixture.stack.pullRequests.settle();
   expect(fixture.forge.pulls[0]?.title).toMatch(/^Adopt 1 change/);
   expect(renders).toBe(0);
+});
+
+test.each([
+  [PROD_KUSTOMIZATION, "shop-web", `${PROD_KUSTOMIZATION} replicas: - name: web count: 3`],
+  ["plain/kustomization.yaml", "web", "plain/web.yaml replicas: 3"],
+])("%s gets no edit that the stack's kustomize settings override", async (file, name, edit) => {
+  const drifts = [REPLICAS_DRIFT, webDrift(`${PROXY_CONTAINER}/image`, "proxy:2.0.0")].map(
+    (drift) => ({ ...drift, id: { ...drift.id, name } }),
+  );
+  const files = { "plain/web.yaml": OVERLAYS["base/web.yaml"] };
+  const kustomize = { images: [{ name: "proxy", newTag: "1.5.0" }] };
+  expect(await adopt(file, { drifts, files, kustomize })).toBe(`kustomize ${edit}`);
 });

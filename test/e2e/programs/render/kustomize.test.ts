@@ -87,10 +87,6 @@ test.each(["helm", "helm3"] as const)(
 
 test.each([
   ["resource: [a.yaml]", /kustomize failed: .*unknown field/],
-  [
-    "configMapGenerator: [{ name: x, files: [../other.txt] }]",
-    /other.txt' is not in or below 'app'/,
-  ],
   ["generators: [exec.yaml]", /external plugins disabled/],
   ["helmCharts: [{ name: words }]", /map.yaml:1\): function "nosuch" not defined$/],
 ])("reports the program's error for %s, the same each time", async (kustomization, error) => {
@@ -101,7 +97,6 @@ test.each([
     "app/exec.yaml": configMap(
       'x\n  annotations: { config.kubernetes.io/function: "exec: { path: ./generate }" }',
     ),
-    "other.txt": "x",
   };
   const { errors } = await renderOnce(files);
   expect(errors).toEqual([expect.stringMatching(error)]);

@@ -19,7 +19,7 @@ test("drift that cannot be adopted is listed with the reason, unless it is gone"
     "| Difference | Reason |",
     "| --- | --- |",
     "| `Secret/shop/keys` `spec.replicas` | values of Secrets are never written into Git (`a\\u007cb.yaml:3`) |",
-    "| `Deployment.apps/shop/built` `spec.replicas` | kustomize builds this object: change the base, the overlay or the patch that sets the value (`shop/kustomization.yaml:1`) |",
+    "| `Deployment.apps/shop/built` `spec.replicas` | kustomize builds this object: change the base, the overlay, the patch or the kustomize setting that sets the value (`shop/kustomization.yaml:1`) |",
   ]);
 });
 

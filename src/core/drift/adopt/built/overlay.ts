@@ -61,6 +61,20 @@ export function* overlayEdits(
   for (const change of newPatchChanges(driftedField, root)) yield* editSource(overlay, change);
 }
 
+/** Candidate edits of manifests that kustomize builds without a kustomization in Git. */
+export function* manifestEdits(
+  driftedField: RenderedField,
+  files: readonly SourceText[],
+): Generator<SourceEdit> {
+  for (const file of files) {
+    for (const [index, { value }] of file.documents.entries()) {
+      for (const change of documentChanges(driftedField, value, driftedField.live)) {
+        yield* editSource(file, change, index);
+      }
+    }
+  }
+}
+
 function rootOf(file: SourceText): Json {
   return file.documents[0]?.value ?? null;
 }

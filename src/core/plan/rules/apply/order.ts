@@ -6,6 +6,7 @@ import { checkEarlierRuns } from "./earlier-runs.ts";
 import { checkFreshReads } from "./fresh-reads.ts";
 import { checkHookName } from "./hook-name.ts";
 import { checkHookSkipped } from "./hook-skipped.ts";
+import { checkImplicitNamespace } from "./implicit-namespace.ts";
 import { checkKindServed } from "./kind-served.ts";
 import { checkManifest } from "./manifest.ts";
 import { checkModeOff } from "./mode-off.ts";
@@ -37,6 +38,7 @@ export const OBJECT_RULES: RuleList<ObjectSubject, ApplyHold> = {
     checkManifest,
     checkKindServed,
     checkReadable,
+    checkImplicitNamespace,
     checkSharedCrd,
     checkOwner,
     checkTerminating,

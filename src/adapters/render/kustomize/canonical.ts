@@ -1,0 +1,106 @@
+// kustomize gets kustomizations and plugin configurations as Lockstep writes them again, so it reads
+// exactly the paths that were checked, even where two YAML parsers would read the original differently.
+
+import { type Document, isAlias, isMap, isScalar, isSeq, type Scalar } from "yaml";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../core/model/object/json.ts";
+import { readMappingDocuments } from "../build/document.ts";
+
+/**
+ * Starts a string that was an unquoted number, boolean or date. It is written unquoted again, so
+ * kustomize decides its type.
+ */
+const UNQUOTED_MARK = "\0";
+const MAY_BE_TYPED = /^(?:[-+]?\.?\d[\w.+-]*|[-+]?\.(?:inf|nan)|y|n|yes|no|on|off|true|false)$/i;
+const STRING_TAG = "tag:yaml.org,2002:str";
+const BINARY_TAG = "tag:yaml.org,2002:binary";
+/** The slash, and the characters that Go's YAML parser rejects or reads as line breaks. */
+const ESCAPED = /[/\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
+/** Longer than a file name can be. */
+const INLINE_LENGTH_MIN = 256;
+
+/** The mappings of a file, with aliases and merge keys resolved. Read their strings with `textOf`. */
+export function readCanonical(path: string, text: string): readonly JsonObject[] {
+  return readMappingDocuments(path, text)
+    .map(({ document }) => valueOf(document.contents, { document, path, depth: 0 }))
+    .filter(isJsonObject);
+}
+
+export function textOf(value: string): string {
+  const rest = value.slice(UNQUOTED_MARK.length);
+  return value.startsWith(UNQUOTED_MARK) && MAY_BE_TYPED.test(rest) ? rest : value;
+}
+
+export function writeCanonical(documents: readonly Json[]): string {
+  return documents.map(write).join("\n---\n");
+}
+
+/**
+ * Writes inline plugin configurations so that they name no file or folder. kustomize tries an entry
+ * as a path if it cannot read it as a configuration.
+ */
+export function writeInline(documents: readonly Json[]): string {
+  return writeCanonical(documents).padEnd(INLINE_LENGTH_MIN);
+}
+
+interface Reading {
+  readonly document: Document;
+  readonly path: string;
+  readonly depth: number;
+}
+
+const DEPTH_MAX = 200;
+
+function valueOf(node: unknown, outer: Reading): Json {
+  const reading = { ...outer, depth: outer.depth + 1 };
+  if (reading.depth > DEPTH_MAX) {
+    const what = `the YAML is nested more than ${DEPTH_MAX} levels deep`;
+    throw new RenderError({
+      where: reading.path,
+      what,
+      expected: "no alias inside its own anchor",
+    });
+  }
+  if (isAlias(node)) return valueOf(node.resolve(reading.document), reading);
+  if (isSeq(node)) return node.items.map((item) => valueOf(item, reading));
+  if (!isMap(node)) return isScalar(node) ? scalarOf(node, reading) : null;
+  return Object.fromEntries(
+    node.items.flatMap(({ key, value }): (readonly [string, Json])[] => {
+      const child = valueOf(value, reading);
+      const name = valueOf(key, reading);
+      // Even a quoted key merges, because kustomize drops the quotes in a plugin's configuration.
+      if (name === "<<") {
+        const merged = isJsonList(child) ? child.toReversed() : [child];
+        return merged.filter(isJsonObject).flatMap((each) => Object.entries(each));
+      }
+      return [[typeof name === "string" ? name : JSON.stringify(name), child]];
+    }),
+  );
+}
+
+function scalarOf({ value, source = "", type, tag }: Scalar, { path }: Reading): Json {
+  if (tag === BINARY_TAG) {
+    throw new RenderError({ where: path, what: "!!binary is not supported", expected: "text" });
+  }
+  if (value === null) return null;
+  const mayBeTyped = tag === undefined ? type === "PLAIN" : tag !== STRING_TAG;
+  return mayBeTyped && MAY_BE_TYPED.test(source) ? UNQUOTED_MARK + source : source;
+}
+
+function write(value: Json): string {
+  if (isJsonList(value)) return `[${value.map(write).join(", ")}]`;
+  if (isJsonObject(value)) {
+    const members = Object.entries(value).map(([key, child]) => `${write(key)}: ${write(child)}`);
+    return `{${members.join(", ")}}`;
+  }
+  if (typeof value === "string" && textOf(value) !== value) return textOf(value);
+  return JSON.stringify(value).replace(
+    ESCAPED,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}

@@ -1,0 +1,98 @@
+import { posix } from "node:path";
+import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
+import { mayBeEncryptedManifest } from "../../../core/manifests/files/ciphertext.ts";
+import type { Conventions } from "../../../core/manifests/files/conventions.ts";
+import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
+import {
+  KUSTOMIZATION_FILE,
+  type SelectedFile,
+  type Selection,
+} from "../../../core/manifests/files/selection.ts";
+import { folderOf, isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
+import { decodeManifest } from "../../../core/manifests/files/text-encoding.ts";
+import type { SkippedInput } from "../../../core/manifests/manifest.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+import { parseFileAsync } from "./parsing.ts";
+import type { SourceCache } from "./source-cache.ts";
+
+interface Options {
+  readonly source: Pick<SourcePort, "readBytes">;
+  readonly cache: SourceCache;
+  readonly path: string;
+  readonly kustomize?: KustomizeSettings | undefined;
+  readonly conventions?: Conventions | undefined;
+}
+
+/**
+ * Makes the stack one kustomize build, if it has `kustomize` settings. They go into the folder's
+ * kustomization, or into one that lists the folder's manifests and kustomizations.
+ */
+export async function withOverlay(selection: Selection, options: Options): Promise<Selection> {
+  const { kustomize: settings } = options;
+  if (settings === undefined) return selection;
+  const { plain, builds } = selection;
+  const chart = builds.find(({ path }) => !KUSTOMIZATION_FILE.test(path));
+  if (chart !== undefined) {
+    const problem = {
+      where: chart.path,
+      what: "the stack's kustomize settings cannot be applied to a chart",
+      expected: "helm.values, or a kustomization that lists the chart in helmCharts",
+    };
+    return { ...selection, plain: [], builds: [], problems: [...selection.problems, problem] };
+  }
+  const stackPath = normalizeFolder(options.path);
+  const folder = selection.folder ?? folderOf(stackPath);
+  // The selection takes a component for unused if only the settings refer to it.
+  const components = settings.components.map((each) => normalizeFolder(posix.join(folder, each)));
+  const unread = selection.unread.filter(
+    ({ where }) => !components.some((each) => isWithin(where, each)),
+  );
+  const own = builds.find(({ path }) => folderOf(path) === folder);
+  if (own !== undefined && builds.length + plain.length === 1) {
+    return { ...selection, unread, builds: [{ ...own, overlay: { settings } }] };
+  }
+  const resources = builds.map(({ path }) => folderOf(path));
+  for (const file of plain) {
+    const skippedInputs = file.path === stackPath ? [] : await inspect(file, options);
+    if (skippedInputs.length === 0) resources.push(file.path);
+    unread.push(...skippedInputs);
+  }
+  const path = posix.join(folder, "kustomization.yaml");
+  const entry = { path, kind: "file", oid: "" } as const;
+  const generated = { path, entry, overlay: { settings, resources: resources.toSorted() } };
+  const isEmpty =
+    resources.length === 0 && (components.length === 0 || selection.folder === undefined);
+  return { ...selection, plain: [], unread, builds: isEmpty ? [] : [generated] };
+}
+
+/** Why a file is left out, as it is without kustomize. Empty if it may hold objects. */
+async function inspect(
+  { path, entry }: SelectedFile,
+  { source, cache, conventions }: Options,
+): Promise<readonly SkippedInput[]> {
+  const key = `${path}\n${entry.oid}\noverlay`;
+  const cached = cache.inspectedFiles.get(key);
+  if (cached !== undefined) return cached;
+  let skippedInputs: readonly SkippedInput[] = [];
+  try {
+    const decoded = decodeManifest(path, await source.readBytes(entry.oid));
+    if (decoded.ok) skippedInputs = await inspectText(path, decoded.value, conventions);
+  } catch (error) {
+    // The build reports it.
+    if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
+  }
+  cache.inspectedFiles.set(key, skippedInputs);
+  return skippedInputs;
+}
+
+async function inspectText(
+  path: string,
+  text: string,
+  conventions: Conventions | undefined,
+): Promise<readonly SkippedInput[]> {
+  if (conventions === "argocd" && text.includes(SKIP_MARKER)) return [{ where: path, fault: null }];
+  if (mayBeEncryptedManifest(text)) return [];
+  const parsed = await parseFileAsync({ path, text });
+  return parsed.ok && parsed.value.manifests.length === 0 ? parsed.value.skippedInputs : [];
+}

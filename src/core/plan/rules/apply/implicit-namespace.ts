@@ -1,0 +1,11 @@
+import { isTerminating } from "../../../model/object/live-object.ts";
+import { findStatusQueries } from "../../context/endpoints.ts";
+import { holdWith, PASS } from "../rule.ts";
+import type { ApplyCheck, ObjectSubject } from "./subject.ts";
+
+/** The Namespace of `createNamespace` is used as it is once it exists, whoever owns it. */
+export function checkImplicitNamespace({ item, context }: ObjectSubject): ApplyCheck {
+  const { manifest, live } = item;
+  if (manifest.isImplicit !== true || live === undefined || isTerminating(live)) return PASS;
+  return holdWith({}, "event", findStatusQueries(context, [manifest.id]));
+}

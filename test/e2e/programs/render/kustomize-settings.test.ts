@@ -1,0 +1,80 @@
+import { expect, test } from "vitest";
+import { OVERLAYS } from "../../../support/adopt/overlays-and-chart.ts";
+import { configMap, type Files, renderOnce } from "../../../support/stack/render-stack.ts";
+
+const WEB = OVERLAYS["base/web.yaml"];
+const COMPONENT = {
+  "app/extra/kustomization.yaml": "kind: Component\nresources: [map.yaml]",
+  "app/extra/map.yaml": configMap("extra"),
+};
+
+function named(...names: readonly string[]): readonly object[] {
+  return names.map((name) => ({ metadata: { name, namespace: "prod" } }));
+}
+
+test("the settings go into the folder's kustomization, as Flux's do", async () => {
+  const kustomize = {
+    namespace: "prod",
+    components: ["extra"],
+    patches: [
+      {
+        target: { kind: "Deployment" },
+        patch: "- { op: replace, path: /spec/replicas, value: 3 }",
+      },
+    ],
+    images: [
+      { name: "proxy", newTag: "1.10" },
+      { name: "registry.example:5000/web", newName: "mirror/web" },
+    ],
+  };
+  const { errors, objects } = await renderOnce(
+    {
+      ...COMPONENT,
+      "app/web.yaml": WEB,
+      "app/kustomization.yaml": `namespace: other
+namePrefix: a-
+resources: [web.yaml]
+patches: [{ target: { name: web }, patch: "- { op: replace, path: /spec/replicas, value: 2 }" }]
+images:
+  - { name: proxy, newName: mirror/proxy, digest: "sha256:1234" }
+  - { name: "registry.example:5000/web", newTag: 2.0.0 }`,
+    },
+    { config: { kustomize } },
+  );
+  expect(errors).toEqual([]);
+  expect(objects).toMatchObject(named("a-web", "a-extra"));
+  const containers = [{ image: "mirror/web:2.0.0" }, { image: "mirror/proxy:1.10" }];
+  expect(objects[0]).toMatchObject({ spec: { replicas: 3, template: { spec: { containers } } } });
+});
+
+const PLAIN: Files = {
+  ...COMPONENT,
+  "app/a.yaml": configMap("a"),
+  "app/deep/b.json": '{ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "b" } }',
+  "app/built/kustomization.yaml": "configMapGenerator: [{ name: c }]",
+  "app/renovate.json": '{ "extends": [] }',
+  "app/ignored.yaml": configMap("ignored"),
+  "app/.lockstepignore": "ignored.yaml",
+};
+
+test.each([
+  ["app", ["a", "b", expect.stringMatching(/^c-/), "extra"]],
+  ["app/a.yaml", ["a", "extra"]],
+])("%s, without a kustomization, is built from its manifests", async (path, names) => {
+  const config = { kustomize: { namespace: "prod", components: ["./extra"] } };
+  const { errors, objects } = await renderOnce(PLAIN, { config, source: { path } });
+  expect(errors).toEqual([]);
+  const sorted = objects.toSorted((a, b) =>
+    JSON.stringify(a["metadata"]).localeCompare(JSON.stringify(b["metadata"])),
+  );
+  expect(sorted).toMatchObject(named(...names));
+});
+
+test.each([
+  [{ components: ["../missing"] }, 'kustomize.components: "../missing" does not exist'],
+  [{ components: ["../../up"] }, "leaves the repository"],
+  [{ patches: [{ patch: configMap("missing") }] }, "no resource matches"],
+])("%j is an error", async (kustomize, error) => {
+  const { errors } = await renderOnce({ "app/a.yaml": configMap("a") }, { config: { kustomize } });
+  expect(errors).toEqual([expect.stringContaining(error)]);
+});
