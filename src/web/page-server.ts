@@ -2,12 +2,13 @@ import { readFile } from "node:fs/promises";
 import type { LiveView } from "../agent/manager/live-view.ts";
 import type { ListenAddress } from "../core/config/agent-config.ts";
 import { isLoopback } from "../core/config/values/network.ts";
-import { openFrameSeries } from "./events/frames.ts";
-import { EventHub, type HubLimits } from "./events/hub.ts";
+import { Channels } from "./events/channels.ts";
+import type { HubLimits } from "./events/hub.ts";
 import type { RunningServer } from "./http/listener.ts";
 import { type HttpResponse, textResponse } from "./http/response.ts";
 import { type Request, type StreamingResponse, startServer } from "./http/server.ts";
 import { renderDocument } from "./views/document.ts";
+import { parseRoute } from "./views/route.ts";
 
 /**
  * Security headers that allow only the page's own files: no inline scripts or styles, no framing
@@ -22,7 +23,7 @@ const PAGE_HEADERS = {
     "connect-src 'self'",
     "frame-ancestors 'none'",
     "base-uri 'none'",
-    "form-action 'none'",
+    "form-action 'self'",
     "require-trusted-types-for 'script'",
     "trusted-types 'none'",
   ].join("; "),
@@ -41,7 +42,7 @@ export interface PageOptions {
 }
 
 /**
- * Serves the status for people (`/`, kept current by `/events`) and programs (`/status.json`) at `agent.page`,
+ * Serves the status for people (the routes, kept current by `/events`) and programs (`/status.json`) at `agent.page`,
  * read-only. Throws `ListenError`.
  */
 export async function startPageServer(
@@ -49,49 +50,49 @@ export async function startPageServer(
   options: PageOptions,
 ): Promise<RunningServer> {
   const { view, now, timing = {} } = options;
-  // A frame is one version of the page. The hub sends each new one to the open browsers.
-  const series = openFrameSeries(() => view.read(), now());
-  const hub = new EventHub({
-    series,
-    watch: (onChange) => view.watch(onChange),
-    now,
-    timing,
-  });
+  const channels = new Channels(view, now, timing);
   try {
     const server = await startServer({
       listen,
       key: "agent.page",
       handle: (request) =>
         isAllowedHost(request.host, listen)
-          ? handlePage(request, hub, options)
+          ? handlePage(request, channels, options)
           : textResponse(421, "Host name not allowed. Open this page by its IP address."),
     });
     return {
       port: server.port,
       async close() {
-        hub.close();
+        channels.close();
         await server.close();
       },
     };
   } catch (error) {
-    hub.close();
+    channels.close();
     throw error;
   }
 }
 
+const NOT_FOUND = textResponse(
+  404,
+  "Not found. Available paths: /, /stacks/<name>, /search, /events and /status.json.",
+);
+
 function handlePage(
   request: Request,
-  hub: EventHub,
+  channels: Channels,
   options: PageOptions,
 ): HttpResponse | StreamingResponse {
+  const route = parseRoute(request.path, request.query);
+  if (route !== undefined) {
+    // A frame is one version of the page. Its hub sends each new one to the open browsers.
+    const frame = channels.open(route).current();
+    const html = renderDocument(frame, options.now());
+    return { ...pageResponse("text/html; charset=utf-8", html), status: frame.isFound ? 200 : 404 };
+  }
   switch (request.path) {
-    case "/": {
-      const frame = hub.current();
-      const html = renderDocument(frame.document, { ...frame, nowMs: options.now() });
-      return pageResponse("text/html; charset=utf-8", html);
-    }
     case "/events":
-      return handleEvents(request, hub);
+      return handleEvents(request, channels);
     case "/status.json": {
       const stacks = options.view.read().stacks.map(({ status }) => status);
       const text = `${JSON.stringify({ stacks }, undefined, 2)}\n`;
@@ -99,18 +100,20 @@ function handlePage(
     }
     default: {
       const asset = options.assets.get(request.path);
-      return asset === undefined
-        ? textResponse(404, "Not found. Available paths: /, /events and /status.json.")
-        : pageResponse(asset.contentType, asset.body);
+      return asset === undefined ? NOT_FOUND : pageResponse(asset.contentType, asset.body);
     }
   }
 }
 
+/** Streams the frames of the route whose path and query are in the parameter `page`. */
 function handleEvents(
   { query, lastEventId }: Request,
-  hub: EventHub,
+  channels: Channels,
 ): HttpResponse | StreamingResponse {
-  if (hub.isFull()) {
+  const [path = "", ...pageQuery] = (query.get("page") ?? "/").split("?");
+  const route = parseRoute(path, new URLSearchParams(pageQuery.join("?")));
+  if (route === undefined) return NOT_FOUND;
+  if (channels.isFull()) {
     return {
       ...textResponse(503, "Too many open connections to this page. Close another tab and retry."),
       headers: { ...PAGE_HEADERS, "Retry-After": "10" },
@@ -121,7 +124,7 @@ function handleEvents(
     contentType: "text/event-stream; charset=utf-8",
     headers: PAGE_HEADERS,
     open(body) {
-      hub.attach(body, clientFrameId);
+      channels.open(route).attach(body, clientFrameId);
     },
   };
 }

@@ -8,7 +8,7 @@ import type { LoadedConfig } from "../context/config.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
-import { renderStatus } from "../status/report.ts";
+import { renderClusterStatus } from "../status/overview.ts";
 
 /**
  * The status of a stack that no agent has synced yet, with any Git error in `refusals`. It checks
@@ -31,6 +31,6 @@ export async function showStatus(
     context,
     async ({ stack }) => (await readStatusWithLiveness(stack)) ?? statusBeforeFirstSync(stack),
   );
-  showDocument(command, { stacks }, context, renderStatus);
+  showDocument(command, { stacks }, context, renderClusterStatus);
   return chooseExitCode({ stacks });
 }

@@ -1,4 +1,5 @@
 import type { SourceRef } from "../config/git/ref.ts";
+import type { ForgeAddress } from "../config/values/forge-address.ts";
 import type { Mode } from "../model/base/mode.ts";
 import type { GraphDocument } from "../rollout/graph/document.ts";
 import type { StackStatus } from "./documents/status-document.ts";
@@ -17,6 +18,8 @@ export interface PageStack {
   readonly status: StackStatus;
   readonly mode: Mode;
   readonly source: SourceRef & { readonly url: string; readonly path: string };
+  /** The configured forge, for links. Without it, the forge is inferred from `source.url`. */
+  readonly forge?: ForgeAddress | undefined;
   /** RFC 3339, when the last pass ended; empty before the first. */
   readonly lastPassAt: string;
   readonly edges: GraphDocument["edges"];

@@ -1,16 +1,13 @@
 import { dequal } from "dequal";
 import type { PageDocument } from "../../core/report/page-document.ts";
 import type { PageChild, PageNode } from "../html/node.ts";
-import { renderPage, summarizePage } from "../views/page.ts";
+import { type Page, renderRoute } from "../views/page.ts";
+import type { Route } from "../views/route.ts";
 
 /** One rendering of the status page, which is sent to browsers as an update. */
-export interface Frame {
+export interface Frame extends Page {
   /** An id that is unique even across restarts of the agent. */
   readonly id: string;
-  readonly title: string;
-  readonly document: PageDocument;
-  /** The rendered `<main>` element. */
-  readonly main: PageNode;
 }
 
 export interface FrameSeries {
@@ -22,18 +19,20 @@ export interface FrameSeries {
   readonly advance: () => Frame | undefined;
 }
 
-/** Creates a series of frames in which each differs from the one before. */
-export function openFrameSeries(read: () => PageDocument, startedAtMs: number): FrameSeries {
+/**
+ * Creates a series of frames of one route, in which each differs from the one before.
+ *
+ * @param seriesId Unique among all series, even across restarts of the agent.
+ */
+export function openFrameSeries(
+  read: () => PageDocument,
+  route: Route,
+  seriesId: string,
+): FrameSeries {
   let renderCount = 0;
   let frame = render();
   function render(): Frame {
-    const document = read();
-    return {
-      id: `${startedAtMs.toString(36)}-${renderCount}`,
-      title: `${summarizePage(document)} – Lockstep`,
-      document,
-      main: renderPage(document),
-    };
+    return { id: `${seriesId}-${renderCount}`, ...renderRoute(read(), route) };
   }
   return {
     frame: () => frame,
@@ -42,7 +41,7 @@ export function openFrameSeries(read: () => PageDocument, startedAtMs: number): 
       renderCount += 1;
       frame = render();
       if (!dequal(before.main, frame.main)) return before;
-      frame = { ...before, document: frame.document };
+      frame = before;
       return undefined;
     },
   };

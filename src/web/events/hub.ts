@@ -3,7 +3,7 @@ import { once } from "../../core/model/base/memoize.ts";
 import type { PageNode } from "../html/node.ts";
 import { diffFrame, type Frame, type FrameSeries } from "./frames.ts";
 
-const DEFAULT_LIMITS = {
+export const DEFAULT_LIMITS = {
   /** Changes within this time are sent as one frame (page update). */
   coalesceMs: 250,
   /** The interval between heartbeats. Clients treat a longer silence as a lost connection. */
@@ -26,10 +26,10 @@ interface HubOptions {
   readonly watch: (onChange: () => void) => () => void;
   /** Returns the time in epoch milliseconds. */
   readonly now: () => number;
-  readonly timing: Partial<HubLimits>;
+  readonly timing: HubLimits;
 }
 
-/** Sends frames to all open pages as server-sent events, and owns their connections. */
+/** Sends the frames of one route to its readers as server-sent events, and owns their connections. */
 export class EventHub {
   readonly #series: FrameSeries;
   readonly #now: () => number;
@@ -46,7 +46,7 @@ export class EventHub {
   constructor({ series, watch, now, timing }: HubOptions) {
     this.#series = series;
     this.#now = now;
-    this.#timing = { ...DEFAULT_LIMITS, ...timing };
+    this.#timing = timing;
     this.#stopWatching = watch(() => {
       this.#isStale = true;
       if (this.#clients.size > 0) this.#refreshSoon();
@@ -59,8 +59,8 @@ export class EventHub {
     return this.#series.frame();
   }
 
-  isFull(): boolean {
-    return this.#clients.size >= this.#timing.readersMax;
+  get readerCount(): number {
+    return this.#clients.size;
   }
 
   /**

@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { shortCommit } from "../../core/model/base/text.ts";
 import { type IconName, icon } from "./icon.ts";
 import { type Content, element, joinWithSpaces, type PageNode } from "./node.ts";
 
@@ -7,11 +6,6 @@ import { type Content, element, joinWithSpaces, type PageNode } from "./node.ts"
 export function elementId(kind: string, ...texts: readonly string[]): string {
   const digest = createHash("sha256").update(JSON.stringify(texts)).digest("base64url");
   return `${kind}-${digest.slice(0, 16)}`;
-}
-
-/** A short commit id, with the full id as its tooltip. */
-export function commitElement(commit: string): PageNode {
-  return element("code", { title: commit === "" ? undefined : commit }, shortCommit(commit));
 }
 
 /**

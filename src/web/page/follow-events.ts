@@ -48,7 +48,8 @@ export function watchEvents({
   function open(): void {
     clearTimeout(retryTimer);
     source?.close();
-    source = new EventSource(`/events?frame=${encodeURIComponent(lastId)}`);
+    const query = new URLSearchParams({ page: location.pathname + location.search, frame: lastId });
+    source = new EventSource(`/events?${query.toString()}`);
     source.addEventListener("frame", (event) => {
       const frame = readMessage(event);
       lastId = event.lastEventId;

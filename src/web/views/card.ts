@@ -9,10 +9,11 @@ import { explainCause, heldSentence } from "../../core/report/messages/blockers.
 import { explainUnmanagedPaths } from "../../core/report/messages/drift.ts";
 import { describeVersion } from "../../core/report/messages/objects.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
-import { commitElement, timeElement } from "../html/elements.ts";
+import { timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { appearanceOf } from "./appearance.ts";
+import { commitLink } from "./forge-links.ts";
 import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts";
 
 /** The most edges of one object that are listed as text, and the most that are drawn as lines. */
@@ -150,7 +151,10 @@ function renderDetails(object: ObjectStatus, context: StackContext): PageNode {
     { class: "more" },
     definition("Object", element("code", {}, id)),
     definition("Phase", appearanceOf(object).label),
-    definition("Applied commit", appliedRevision === "" ? "never" : commitElement(appliedRevision)),
+    definition(
+      "Applied commit",
+      appliedRevision === "" ? "never" : commitLink(context.stack, appliedRevision),
+    ),
     diffDefinition(object),
     edgesDefinition("Depends on", context.targetsOf(id), context),
     edgesDefinition("Required by", context.dependentsOf(id), context),

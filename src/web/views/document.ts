@@ -1,29 +1,25 @@
-import type { PageDocument } from "../../core/report/page-document.ts";
 import { statusLink, utcText } from "../html/elements.ts";
 import { iconSprite } from "../html/icon.ts";
 import { element, type PageNode } from "../html/node.ts";
 import { renderHtml } from "../html/serializer.ts";
-import { summarizePage } from "./page.ts";
+import type { Page } from "./page.ts";
 
 /**
  * Renders a frame (a version of the page) as a whole HTML document. It works without JavaScript;
  * the script only keeps the main element current.
  */
-export function renderDocument(
-  document: PageDocument,
-  frame: { readonly id: string; readonly main: PageNode; readonly nowMs: number },
-): string {
-  const { id, main, nowMs } = frame;
+export function renderDocument(frame: Page & { readonly id: string }, nowMs: number): string {
+  const { id, title, cluster, main } = frame;
   const html = element(
     "html",
     { lang: "en" },
-    renderHead(document),
+    renderHead(title),
     element(
       "body",
       { "data-frame": id, "data-now": String(nowMs) },
       element("a", { class: "skip", href: "#main" }, "Skip to the stacks"),
       iconSprite(),
-      renderBanner(document, nowMs),
+      renderBanner(cluster, nowMs),
       main,
       element(
         "footer",
@@ -36,12 +32,12 @@ export function renderDocument(
   return `<!doctype html>\n${renderHtml(html, nowMs)}\n`;
 }
 
-function renderHead(document: PageDocument): PageNode {
+function renderHead(title: string): PageNode {
   return element(
     "head",
     {},
     element("meta", { charset: "utf-8" }),
-    element("title", {}, `${summarizePage(document)} – Lockstep`),
+    element("title", {}, title),
     element("meta", { name: "viewport", content: "width=device-width, initial-scale=1" }),
     element("meta", { name: "color-scheme", content: "light dark" }),
     element("link", { rel: "icon", type: "image/svg+xml", href: "/assets/icon.svg" }),
@@ -50,7 +46,7 @@ function renderHead(document: PageDocument): PageNode {
   );
 }
 
-function renderBanner({ cluster }: PageDocument, nowMs: number): PageNode {
+function renderBanner(cluster: string, nowMs: number): PageNode {
   return element(
     "header",
     { class: "banner" },

@@ -28,6 +28,7 @@ import {
 } from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";
 import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { linkPullRequest, linkUrl } from "./forge-links.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
 /** The most entries that one list shows. `/status.json` has all of them. */
@@ -64,11 +65,15 @@ export function renderFindings(context: StackContext): readonly PageNode[] {
       entries:
         pullRequest === undefined
           ? []
-          : [entry("alert", "quiet", [explainPullRequest(pullRequest)])],
+          : [entry("alert", "quiet", linkUrl(explainPullRequest(pullRequest), pullRequest.url))],
     }),
     renderList(context, "Declined", {
       entries: declined.map((each) =>
-        entry("alert", "quiet", [explainDeclined(each, context.name)]),
+        entry(
+          "alert",
+          "quiet",
+          linkPullRequest(explainDeclined(each, context.name), context.stack, each.pullRequest),
+        ),
       ),
     }),
     renderList(context, "No longer in Git", {
@@ -86,7 +91,7 @@ function renderPromotion({ promotion }: StackStatus): readonly PageNode[] {
   if (promotion === undefined) return [];
   const iconName = promotion.state === "promoted" ? "ready" : "alert";
   const tone = promotion.state === "failed" ? "bad" : "quiet";
-  return [entry(iconName, tone, [explainPromotion(promotion)])];
+  return [entry(iconName, tone, linkUrl(explainPromotion(promotion), promotion.url))];
 }
 
 /** Shows present and recently reverted drift. Older reverts are collapsed. */

@@ -1,37 +1,91 @@
 import { countText } from "../../core/model/base/text.ts";
-import type { PageDocument } from "../../core/report/page-document.ts";
+import {
+  assessStack,
+  DETAILED_STACKS_MAX,
+  type StackGroup,
+} from "../../core/report/messages/overview.ts";
+import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
 import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { renderGroupPage, renderOverview } from "./overview.ts";
+import type { Route } from "./route.ts";
+import { renderSearch, renderSearchForm } from "./search.ts";
 import { renderStack, stackState, stateLine } from "./stack.ts";
 
-/**
- * Renders the main element, which is the part that live updates replace. Ages are timestamps here,
- * so the result does not depend on the clock.
- */
-export function renderPage(document: PageDocument): PageNode {
-  const { stacks } = document;
-  return element(
+/** A rendered route. */
+export interface Page {
+  readonly title: string;
+  readonly cluster: string;
+  /** False if the route names a stack that does not exist, or not yet. */
+  readonly isFound: boolean;
+  /** The main element, which is the part that live updates replace. */
+  readonly main: PageNode;
+}
+
+/** Renders a route. Ages are timestamps here, so the result does not depend on the clock. */
+export function renderRoute({ cluster, stacks }: PageDocument, route: Route): Page {
+  const { summary, content, isFound = true } = renderContent(stacks, route);
+  const main = element(
     "main",
     { id: "main", tabindex: "-1" },
     // This element is invisible (`unseen`). Screen readers announce its changes.
-    element("p", { class: "unseen", role: "status" }, summarizePage(document)),
-    stacks.length === 0 ? renderNoStacks() : renderOverview(document),
-    stacks.map(renderStack),
+    element("p", { class: "unseen", role: "status" }, summary),
+    route.kind === "home" && stacks.length < 2 ? undefined : renderNavigation(route),
+    content,
+  );
+  return { title: `${summary} – Lockstep`, cluster, isFound, main };
+}
+
+function renderContent(
+  stacks: readonly PageStack[],
+  route: Route,
+): { readonly summary: string; readonly content: Content; readonly isFound?: boolean } {
+  switch (route.kind) {
+    case "home":
+      return { summary: summarizeStacks(stacks), content: renderHome(stacks) };
+    case "group":
+      return { summary: summarizeStacks(stacks), content: renderGroupPage(stacks, route) };
+    case "search":
+      return renderSearch(stacks, route.query);
+    case "stack": {
+      const stack = stacks.find(({ status }) => status.name === route.name);
+      return stack === undefined
+        ? { summary: "No such stack", content: renderMissingStack(route.name), isFound: false }
+        : { summary: summarizeStacks([stack]), content: renderStack(stack) };
+    }
+  }
+}
+
+function renderHome(stacks: readonly PageStack[]): Content {
+  if (stacks.length === 0) return renderNoStacks();
+  if (stacks.length > DETAILED_STACKS_MAX) return renderOverview(stacks);
+  return [renderContents(stacks), stacks.map((stack) => renderStack(stack))];
+}
+
+function renderNavigation(route: Route): PageNode {
+  return element(
+    "div",
+    { id: "navigation", class: "navigation" },
+    route.kind === "home" ? undefined : element("a", { href: "/" }, "All stacks"),
+    renderSearchForm(route.kind === "search" ? route.query : ""),
   );
 }
 
 /** The page's state in a sentence, for its title and for screen readers: `shop: in sync at 1a2b3c4 (9 objects)`. */
-export function summarizePage({ stacks }: PageDocument): string {
+function summarizeStacks(stacks: readonly PageStack[]): string {
   const [firstStack] = stacks;
   if (firstStack === undefined) return "No stacks";
   if (stacks.length === 1) return `${firstStack.status.name}: ${stackState(firstStack).text}`;
-  const inSyncCount = stacks.filter(({ status }) => status.inSync).length;
-  const failingCount = stacks.filter((each) => stackState(each).tone === "bad").length;
+  function countOf(group: StackGroup): number {
+    return stacks.filter(({ status }) => assessStack(status).group === group).length;
+  }
+  const failingCount = countOf("failing");
   const failingText = failingCount === 0 ? "" : `, ${failingCount} failing`;
-  return `${inSyncCount} of ${countText(stacks.length, "stack")} in sync${failingText}`;
+  return `${countOf("in-sync")} of ${countText(stacks.length, "stack")} in sync${failingText}`;
 }
 
-function renderOverview({ stacks }: PageDocument): Content {
+/** Links to the stacks further down the page. */
+function renderContents(stacks: readonly PageStack[]): Content {
   if (stacks.length < 2) return undefined;
   return element(
     "nav",
@@ -51,6 +105,15 @@ function renderOverview({ stacks }: PageDocument): Content {
         ),
       ),
     ),
+  );
+}
+
+function renderMissingStack(name: string): PageNode {
+  return element(
+    "section",
+    { class: "empty" },
+    element("h2", {}, "No such stack"),
+    element("p", {}, "This agent has no stack named ", element("code", {}, name), "."),
   );
 }
 

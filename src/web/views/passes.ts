@@ -1,14 +1,9 @@
 import { countText } from "../../core/model/base/text.ts";
 import type { PassRecord, PassStepRecord } from "../../core/report/page-document.ts";
-import {
-  commitElement,
-  elementId,
-  entryDetails,
-  entryElement,
-  timeElement,
-} from "../html/elements.ts";
+import { elementId, entryDetails, entryElement, timeElement } from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";
 import { type Content, element, type PageNode } from "../html/node.ts";
+import { commitLink } from "./forge-links.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
 /** The most steps that are listed for one pass. */
@@ -49,7 +44,7 @@ function renderPass(pass: PassRecord, context: StackContext): PageNode {
     element("p", {}, countsText(counts, inSync)),
     entryDetails(
       element("span", {}, timeElement(at), " ago"),
-      commitElement(revision),
+      commitLink(context.stack, revision),
       element("span", {}, `took ${elapsedText(durationMs)}`),
       quietPasses === 0
         ? undefined

@@ -1,14 +1,16 @@
 import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
 import { describeState, type StateSummary } from "../../core/report/messages/stack-state.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { commitElement, elementId, timeElement } from "../html/elements.ts";
+import { elementId, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { renderBoard } from "./board.ts";
 import { renderFindings } from "./findings.ts";
+import { commitLink } from "./forge-links.ts";
 import { renderPasses } from "./passes.ts";
 import { createStackContext, objectLink, type StackContext } from "./stack-context.ts";
 
@@ -20,12 +22,13 @@ const ICONS: Readonly<Record<StateSummary["tone"], IconName>> = {
 
 /**
  * The state in a stack's heading and in the overview. Before the first pass, it shows that the
- * stack is loading.
+ * stack is loading, unless it has failed already.
  */
 export function stackState({ status, lastPassAt }: PageStack): StateSummary {
-  return lastPassAt === "" && status.notEnforcing === undefined
+  const state = describeState(status);
+  return lastPassAt === "" && state.tone !== "bad"
     ? { text: "reading the repository and the cluster", tone: "wait" }
-    : describeState(status);
+    : state;
 }
 
 /** The state with its icon. */
@@ -39,7 +42,8 @@ export function stateLine(stack: PageStack): Content {
   );
 }
 
-export function renderStack(stack: PageStack): PageNode {
+/** Renders a stack in full. One that has not changed is not rendered again. */
+export const renderStack: (stack: PageStack) => PageNode = memoize((stack: PageStack) => {
   const { name } = stack.status;
   const headingId = elementId("stack-name", name);
   const context = createStackContext(stack);
@@ -62,29 +66,34 @@ export function renderStack(stack: PageStack): PageNode {
       element("div", { class: "column" }, renderPasses(context)),
     ),
   );
-}
+});
 
-function renderObjects(context: StackContext): PageNode {
-  const { notEnforcing, objects } = context.stack.status;
+function renderObjects(context: StackContext): PageNode | undefined {
+  const { notEnforcing, objects, refusals } = context.stack.status;
   if (notEnforcing !== undefined) {
     return emptyNote(
       "Not enforcing",
       "Lockstep cannot compare the cluster with Git, so the state of the objects is unknown and drift is not reverted. It keeps retrying.",
     );
   }
+  // The errors above explain a stack that failed before its first pass.
+  if (context.stack.lastPassAt === "" && objects.length === 0 && refusals.length > 0) {
+    return undefined;
+  }
   return objects.length === 0 ? renderEmpty(context.stack) : renderBoard(context);
 }
 
-function renderFacts({ status, source, mode, lastPassAt }: PageStack): PageNode {
+function renderFacts(stack: PageStack): PageNode {
+  const { status, source, mode, lastPassAt } = stack;
   // `revision` is the active commit, and `tip` the newest one, which may be invalid.
   const { revision, tip, writes } = status;
   return element(
     "dl",
     { class: "facts" },
-    fact("Commit", commitElement(revision)),
+    fact("Commit", commitLink(stack, revision)),
     tip === revision || tip === ""
       ? undefined
-      : fact("Latest", commitElement(tip), " (not active)"),
+      : fact("Latest", commitLink(stack, tip), " (not active)"),
     fact(
       "Source",
       `${source.url}, ${describeRef(source)}${source.path === "." ? "" : `, ${source.path}`}`,

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import { IS_SOAK, suiteSize } from "../../support/runner/soak.ts";
 import { findViolations } from "../../support/web/accessibility.ts";
+import { clusterPage } from "../../support/web/cluster-page.ts";
 import { emptyPage, newStacksPage } from "../../support/web/empty-pages.ts";
 import { hostilePage } from "../../support/web/hostile-page.ts";
 import { largePage } from "../../support/web/large-page.ts";
@@ -25,6 +26,7 @@ const STATES: readonly (readonly [name: string, document: PageDocument, text: st
   ["empty", emptyPage(), "Add one under stacks: in agent.config.yaml"],
   ["new stacks", newStacksPage(), "Commit 1a2b3c4 has no manifests"],
   ["500 objects", largePage(), "84 ready, not shown"],
+  ["many stacks", clusterPage(30), "30 stacks, 600 objects 3 failing 1 in progress"],
   ["hostile", hostilePage(), '<img src=x onerror="window.hacked=1">'],
 ];
 

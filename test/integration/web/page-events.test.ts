@@ -4,6 +4,7 @@ import type { HubLimits } from "../../../src/web/events/hub.ts";
 import { startPageServer } from "../../../src/web/page-server.ts";
 import { type FakeView, fakeView } from "../../support/agent/fake-view.ts";
 import { NOW_MS, objectStatus, stackStatus } from "../../support/documents/status-builder.ts";
+import { clusterPage } from "../../support/web/cluster-page.ts";
 import { type EventStream, openEventStream } from "../../support/web/event-stream.ts";
 import { httpRequest } from "../../support/web/http-request.ts";
 import { pageOf, pageStack } from "../../support/web/page-builder.ts";
@@ -127,6 +128,59 @@ describe("/events", () => {
     },
   );
 
+  test("a reader gets only the changes of its own page", async () => {
+    const { port, setDocument } = await serve();
+    const { stacks } = clusterPage(2000);
+    function showFailing(name: string): void {
+      const refusals = [{ id: "", code: "unreachable", message: `${name} is down` }];
+      const failing = pageStack(stackStatus({ name, inSync: false, refusals }));
+      setDocument(pageOf(...stacks.map((each) => (each.status.name === name ? failing : each))));
+    }
+    setDocument(pageOf(...stacks));
+    const home = await subscribe(port);
+    const single = await subscribe(port, "/events?page=/stacks/cart-api");
+    await Promise.all([waitForEvents(home, 1), waitForEvents(single, 1)]);
+    showFailing("cart-web");
+    expect(await waitForEvents(home, 2)).toEqual(["whole frame", "delta frame"]);
+    const [whole = "", delta = ""] = home.events.map(({ data }) => data);
+    expect(delta).toContain("cart-web is down");
+    expect(whole.length).toBeLessThan(60_000);
+    expect(delta.length).toBeLessThan(20_000);
+    showFailing("cart-api");
+    await waitForEvents(single, 2);
+    expect(single.events[1]?.data).toContain("cart-api is down");
+    expect(single.events.map(({ data }) => data).join("")).not.toContain("cart-web");
+  });
+
+  test("the page of a stack follows it as it is added and removed", async () => {
+    const { port, setDocument } = await serve();
+    expect((await httpRequest(port, "/stacks/new")).status).toBe(404);
+    const stream = await subscribe(port, "/events?page=/stacks/new");
+    setDocument(pageOf(pageStack(stackStatus({ name: "new" }))));
+    await waitForEvents(stream, 2);
+    expect((await httpRequest(port, "/stacks/new")).status).toBe(200);
+    setDocument(pageOf());
+    await waitForEvents(stream, 3);
+    const isMissing = stream.events.map(({ data }) => data.includes("No such stack"));
+    expect(isMissing).toEqual([true, false, true]);
+  });
+
+  test("pages without readers are forgotten, and those with readers are not", async () => {
+    const { port, setDocument, subscriberCount } = await serve();
+    const stream = await subscribe(port);
+    for (let count = 0; count < 10; count += 1) await httpRequest(port, `/search?q=${count}`);
+    expect(subscriberCount()).toBe(5);
+    setDocument(pageWithConfigMaps("a", "b"));
+    expect(await waitForEvents(stream, 2)).toEqual(["whole frame", "delta frame"]);
+  });
+
+  test("the frame id of another page gets the whole page", async () => {
+    const { port } = await serve();
+    const id = /data-frame="([^"]+)"/.exec((await httpRequest(port, "/")).body)?.[1] ?? "";
+    const stream = await subscribe(port, `/events?page=/stacks/shop&frame=${id}`);
+    expect(await waitForEvents(stream, 1)).toEqual(["whole frame"]);
+  });
+
   test("sends heartbeats repeatedly", async () => {
     const { port } = await serve({ heartbeatMs: 20 });
     const stream = await subscribe(port);
@@ -138,7 +192,7 @@ describe("/events", () => {
 
   test("rejects a reader above the limit, and accepts it once another has left", async () => {
     const { port } = await serve({ readersMax: 2 });
-    const streams = [await subscribe(port), await subscribe(port)];
+    const streams = [await subscribe(port), await subscribe(port, "/events?page=/stacks/shop")];
     const rejectedResponse = await httpRequest(port, "/events");
     expect([
       rejectedResponse.status,

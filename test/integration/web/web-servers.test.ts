@@ -81,6 +81,8 @@ describe("the probes", () => {
 describe("the page", () => {
   test.each([
     ["/", "text/html; charset=utf-8", "ConfigMap/<wbr>shop/<wbr>&lt;b&gt;"],
+    ["/stacks/shop", "text/html; charset=utf-8", "ConfigMap/<wbr>shop/<wbr>&lt;b&gt;"],
+    ["/search?q=%3Cb%3E", "text/html; charset=utf-8", "0 objects match “&lt;b&gt;”"],
     ["/assets/page.css", "text/css; charset=utf-8", "p{}"],
     ["/status.json", "application/json; charset=utf-8", "ConfigMap/shop/<b>"],
   ])("%s serves the status, read-only and without external resources", async (path, type, text) => {
@@ -88,7 +90,7 @@ describe("the page", () => {
     expect([response.status, response.headers["content-type"]]).toEqual([200, type]);
     expect(response.body).toContain(text);
     expect(response.headers["content-security-policy"]).toBe(
-      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
+      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'; require-trusted-types-for 'script'; trusted-types 'none'",
     );
     expect(response.headers["x-content-type-options"]).toBe("nosniff");
     expect(response.headers["access-control-allow-origin"]).toBeUndefined();
@@ -100,12 +102,17 @@ describe("the page", () => {
     "/assets/%2e%2e/package.json",
     "/assets/page.css/",
     "/favicon.ico",
+    "/stacks/%E0%A4%A",
+    "/stacks/shop/more",
+    "/stacks?state=unknown",
+    "/stacks?state=failing&page=0",
+    "/events?page=/nowhere",
     "//evil.example/",
   ])("%s is not found", async (path) => {
     const response = await httpRequest(await startPage(), path);
     expect([response.status, response.body]).toEqual([
       404,
-      "Not found. Available paths: /, /events and /status.json.\n",
+      "Not found. Available paths: /, /stacks/<name>, /search, /events and /status.json.\n",
     ]);
   });
 

@@ -1,6 +1,14 @@
+import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import type { PageChild, PageNode } from "../../../src/web/html/node.ts";
 import { renderHtml } from "../../../src/web/html/serializer.ts";
+import { renderRoute } from "../../../src/web/views/page.ts";
+import { HOME, type Route } from "../../../src/web/views/route.ts";
 import { NOW_MS } from "../documents/status-builder.ts";
+
+/** The main element of a route. */
+export function renderPage(document: PageDocument, route: Route = HOME): PageNode {
+  return renderRoute(document, route).main;
+}
 
 /** Elements that are rendered on their own line. */
 const BLOCK_TAGS: ReadonlySet<string> = new Set([
@@ -33,6 +41,12 @@ function textOf(child: PageChild): string {
   if (child.tag === "time") return renderHtml(child, NOW_MS).replaceAll(/<[^>]*>/g, "");
   const inner = child.children.map(textOf).join("");
   return BLOCK_TAGS.has(child.tag) ? `\n${inner}\n` : inner;
+}
+
+/** The targets of the links, in document order. */
+export function linkTargets(node: PageChild): readonly string[] {
+  if (typeof node === "string" || "kept" in node) return [];
+  return node.tag === "a" ? [node.attributes["href"] ?? ""] : node.children.flatMap(linkTargets);
 }
 
 /** The elements with the CSS class `name`, in document order. */

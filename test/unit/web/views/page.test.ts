@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import type { PageDocument } from "../../../../src/core/report/page-document.ts";
-import { renderPage, summarizePage } from "../../../../src/web/views/page.ts";
+import { renderRoute } from "../../../../src/web/views/page.ts";
+import { HOME } from "../../../../src/web/views/route.ts";
 import {
   ago,
   driftStatus,
@@ -12,7 +13,7 @@ import { emptyPage, newStacksPage } from "../../../support/web/empty-pages.ts";
 import { largePage } from "../../../support/web/large-page.ts";
 import { pageOf, pageStack, passRecord } from "../../../support/web/page-builder.ts";
 import { driftPage, fightPage, heldPage } from "../../../support/web/page-documents.ts";
-import { pageLines, withClass } from "../../../support/web/page-text.ts";
+import { pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
 import { stalledPage } from "../../../support/web/stalled-page.ts";
 
 /** Renders the page, and returns the text of the elements with this CSS class. */
@@ -31,7 +32,7 @@ test.each([
   ["one stack", heldPage(), "elastic: 1a2b3c4 is rolling out, 3 of 8 objects ready, 4 held"],
   ["several stacks", newStacksPage(), "1 of 3 stacks in sync, 1 failing"],
 ])("the summary of %s", (_, document, text) => {
-  expect(summarizePage(document)).toBe(text);
+  expect(renderRoute(document, HOME).title).toBe(`${text} – Lockstep`);
   // The class `unseen` marks text for screen readers only.
   expect(textOfClass(document, "unseen")[0]).toBe(text);
 });

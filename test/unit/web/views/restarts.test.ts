@@ -1,9 +1,8 @@
 import { expect, test } from "vitest";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
-import { renderPage } from "../../../../src/web/views/page.ts";
 import { ago, objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
-import { pageLines, withClass } from "../../../support/web/page-text.ts";
+import { pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
 
 /** The text of the lists on the page of one stack. */
 function entryLines(overrides: Partial<StackStatus>): readonly string[] {

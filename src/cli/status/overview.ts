@@ -1,0 +1,102 @@
+import { countText } from "../../core/model/base/text.ts";
+import type {
+  StackStatus,
+  StatusDocument,
+  WatchStatus,
+} from "../../core/report/documents/status-document.ts";
+import {
+  assessStack,
+  DETAILED_STACKS_MAX,
+  describeSize,
+  GROUP_NAMES,
+  groupStacks,
+  STACK_GROUPS,
+  type StackGroup,
+} from "../../core/report/messages/overview.ts";
+import { padText, widestText } from "../terminal/fit.ts";
+import { type Line, paintSections } from "../terminal/line.ts";
+import type { Tone, View } from "../terminal/palette.ts";
+import { overflowNotice } from "./findings.ts";
+import { renderStatus, statusAgeText } from "./report.ts";
+import { findingLine } from "./summary.ts";
+
+/** The colour of each group, and the most stacks of it that are listed. */
+const GROUPS: Readonly<Record<StackGroup, { readonly tone: Tone; readonly rowsMax: number }>> = {
+  failing: { tone: "bad", rowsMax: 50 },
+  progressing: { tone: "wait", rowsMax: 10 },
+  paused: { tone: "wait", rowsMax: 10 },
+  "in-sync": { tone: "good", rowsMax: 0 },
+};
+
+/** The most stacks that a warning names. */
+const NAMES_MAX = 5;
+
+/**
+ * Renders a few stacks in full. Of many, it gives the totals and one line for each stack that is
+ * not in sync.
+ */
+export function renderClusterStatus(document: StatusDocument, view: View): string {
+  const { stacks } = document;
+  if (stacks.length <= DETAILED_STACKS_MAX) return renderStatus(document, view);
+  const members = groupStacks(stacks, (stack) => stack);
+  const groups = STACK_GROUPS.filter((group) => members[group].length > 0);
+  const totals: Line = groups.flatMap((group, index) => [
+    index === 0 ? ": " : ", ",
+    { text: `${members[group].length} ${GROUP_NAMES[group]}`, tone: GROUPS[group].tone },
+  ]);
+  const sections: readonly (readonly Line[])[] = [
+    [
+      [{ text: describeSize(stacks), tone: "strong" }, ...totals],
+      ...listStale(stacks, "unwatched"),
+      ...listStale(stacks, "unknown"),
+    ],
+    ...groups
+      .filter((group) => GROUPS[group].rowsMax > 0)
+      .map((group) => listGroup(group, members[group], view.nowMs)),
+    [[{ text: "For the details of a stack, run lockstep status <stack>", tone: "faint" }]],
+  ];
+  return paintSections(sections, view.palette);
+}
+
+/** Warns about the stacks whose status no agent keeps current, because the totals include them. */
+function listStale(
+  stacks: readonly StackStatus[],
+  state: Exclude<WatchStatus["state"], "watched">,
+): readonly Line[] {
+  const names = stacks.filter(({ watch }) => watch?.state === state).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
+  const subject = `${countText(names.length, "stack")} (${names.slice(0, NAMES_MAX).join(", ")}${more})`;
+  const text =
+    state === "unwatched"
+      ? `no agent holds the Lease of ${subject}: the status may be stale, and drift is not being reverted; start one with lockstep run`
+      : `cannot read the Lease of ${subject}, so the status may be stale; check your access to Leases`;
+  return [findingLine("unwatched", text, "wait")];
+}
+
+function listGroup(
+  group: StackGroup,
+  stacks: readonly StackStatus[],
+  nowMs: number,
+): readonly Line[] {
+  const { tone, rowsMax } = GROUPS[group];
+  const listed = stacks.slice(0, rowsMax);
+  const columns = widestText(listed.map(({ name }) => name));
+  return [
+    [{ text: GROUP_NAMES[group], tone }],
+    ...listed.map(
+      (stack): Line => [
+        "  ",
+        { text: padText(stack.name, columns), tone: "strong" },
+        `  ${explainStack(stack)}${statusAgeText(stack, nowMs)}`,
+      ],
+    ),
+    ...overflowNotice(stacks.length - rowsMax).map((text) => [`  ${text}`]),
+  ];
+}
+
+function explainStack(stack: StackStatus): string {
+  const { state, cause } = assessStack(stack);
+  if (cause === "") return state;
+  return stack.notEnforcing === undefined ? cause : `not enforcing: ${cause}`;
+}

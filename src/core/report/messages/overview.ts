@@ -1,0 +1,133 @@
+import { memoize } from "../../model/base/memoize.ts";
+import { compareUtf16, countText, truncate } from "../../model/base/text.ts";
+import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
+import {
+  isOpenDrift,
+  isSettled,
+  isStackOff,
+  isTipRejected,
+  withoutReady,
+} from "../documents/status-predicates.ts";
+import { explainCause, explainHeld } from "./blockers.ts";
+import { explainChange } from "./drift.ts";
+import { describeApiError, describeValidationError } from "./errors.ts";
+import { nameObjects, type ObjectNamer, PHASE_NAMES } from "./objects.ts";
+import { explainOrphan } from "./outcomes.ts";
+import { explainPromotion } from "./promotion.ts";
+import { describeState } from "./stack-state.ts";
+
+/** With more stacks than this, the status page and `lockstep status` show an overview. */
+export const DETAILED_STACKS_MAX = 8;
+
+/** The groups of an overview, the most urgent first. Each stack is in exactly one. */
+export const STACK_GROUPS = ["failing", "progressing", "paused", "in-sync"] as const;
+export type StackGroup = (typeof STACK_GROUPS)[number];
+
+export const GROUP_NAMES: Readonly<Record<StackGroup, string>> = {
+  failing: "failing",
+  progressing: "in progress",
+  paused: "suspended or off",
+  "in-sync": "in sync",
+};
+
+/** A stack as an overview shows it. */
+export interface Assessment {
+  readonly group: StackGroup;
+  /** The stack's state in a sentence. */
+  readonly state: string;
+  /** The most severe finding, in one line. Empty if `state` says all that is known. */
+  readonly cause: string;
+}
+
+const CAUSE_LENGTH_MAX = 300;
+
+/** Sorts a stack into a group and finds out why. Only a new status is assessed again. */
+export const assessStack: (stack: StackStatus) => Assessment = memoize((stack: StackStatus) => {
+  const { text: state, tone } = describeState(stack);
+  if (tone === "wait" && (stack.suspended !== undefined || isStackOff(stack))) {
+    return { group: "paused", state, cause: "" };
+  }
+  const name = nameObjects(stack);
+  const fault = findFault(stack, name);
+  if (fault === undefined && tone === "good") return { group: "in-sync", state, cause: "" };
+  // The objects of a stack that is not enforced are as last seen, so they explain nothing.
+  const cause = fault ?? (stack.notEnforcing === undefined ? findDelay(stack, name) : "") ?? "";
+  return {
+    group: fault === undefined && tone === "wait" ? "progressing" : "failing",
+    state,
+    cause: truncate(cause.replaceAll(/\s+/g, " "), CAUSE_LENGTH_MAX),
+  };
+});
+
+/** The stacks of each group, by name. */
+export function groupStacks<Stack>(
+  stacks: readonly Stack[],
+  statusOf: (stack: Stack) => StackStatus,
+): Readonly<Record<StackGroup, readonly Stack[]>> {
+  const groups: Record<StackGroup, Stack[]> = {
+    failing: [],
+    progressing: [],
+    paused: [],
+    "in-sync": [],
+  };
+  for (const stack of stacks.toSorted((a, b) => compareUtf16(statusOf(a).name, statusOf(b).name))) {
+    groups[assessStack(statusOf(stack)).group].push(stack);
+  }
+  return groups;
+}
+
+/** The size of a cluster: `200 stacks, 4000 objects`. */
+export function describeSize(stacks: readonly StackStatus[]): string {
+  const objectCount = stacks.reduce((sum, { objects }) => sum + objects.length, 0);
+  return `${countText(stacks.length, "stack")}, ${countText(objectCount, "object")}`;
+}
+
+/** The most severe finding that waiting does not resolve, in the order of `describeState`. */
+function findFault(stack: StackStatus, name: ObjectNamer): string | undefined {
+  const { refusals, problems, cycles, promotion, notEnforcing } = stack;
+  const outage = refusals.find(({ id }) => id === "");
+  if (outage !== undefined) return describeApiError(outage);
+  const [problem] = problems;
+  if (problem !== undefined && isTipRejected(stack)) return describeValidationError(problem);
+  const [refusal] = refusals;
+  if (refusal !== undefined) return describeApiError(refusal);
+  const objectFault = notEnforcing === undefined ? findObjectFault(stack, name) : undefined;
+  if (objectFault !== undefined) return objectFault;
+  if (problem !== undefined) return describeValidationError(problem);
+  const [cycle] = cycles;
+  if (cycle !== undefined) return [...cycle, ...cycle.slice(0, 1)].map(name).join(" waits for ");
+  return promotion?.state === "failed" ? explainPromotion(promotion) : undefined;
+}
+
+function findObjectFault({ objects }: StackStatus, name: ObjectNamer): string | undefined {
+  const unready = withoutReady(objects);
+  const stalled = unready.filter(({ phase }) => phase === "Stalled");
+  const first = stalled.find(({ cause }) => cause !== undefined) ?? stalled[0];
+  if (first !== undefined) return describeObject(first, name);
+  for (const { id, conditions } of unready) {
+    const action = conditions.find(({ type }) => type === "ActionRequired" || type === "Deadlock");
+    if (action !== undefined) return `${name(id)}: ${action.message}`;
+  }
+  return undefined;
+}
+
+/** What keeps a stack without faults from being in sync. Lower tiers hold higher ones. */
+function findDelay(stack: StackStatus, name: ObjectNamer): string | undefined {
+  const [object] = withoutReady(stack.objects)
+    .filter((each) => !isSettled(each))
+    .toSorted((a, b) => a.tier - b.tier);
+  if (object !== undefined) return describeObject(object, name);
+  const drift = stack.drift.find(isOpenDrift);
+  if (drift !== undefined) return `${name(drift.id)}: ${explainChange(drift)}`;
+  const orphan = stack.orphans.find(({ action }) => action !== "keep") ?? stack.orphans[0];
+  return orphan && `${name(orphan.id)}: ${explainOrphan(orphan)}`;
+}
+
+function describeObject(object: ObjectStatus, name: ObjectNamer): string {
+  const { id, phase, cause, blockers, conditions } = object;
+  if (cause !== undefined) return `${name(id)}: ${explainCause(cause)}`;
+  const [blocker] = blockers;
+  if (blocker !== undefined) return `${name(id)} ${explainHeld(blocker, name)}`;
+  const detail = conditions.find(({ message }) => message !== "")?.message;
+  return `${name(id)}: ${PHASE_NAMES[phase].toLowerCase()}${detail === undefined ? "" : `; ${detail}`}`;
+}

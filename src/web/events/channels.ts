@@ -1,0 +1,65 @@
+import type { LiveView } from "../../agent/manager/live-view.ts";
+import type { Route } from "../views/route.ts";
+import { openFrameSeries } from "./frames.ts";
+import { DEFAULT_LIMITS, EventHub, type HubLimits } from "./hub.ts";
+
+/** The most routes without readers whose last frame is kept, for a page that is about to connect. */
+const IDLE_HUBS_MAX = 4;
+
+/**
+ * Keeps one hub for each route that is being looked at, so that a browser gets the changes of its
+ * own page, and other pages are not rendered at all.
+ */
+export class Channels {
+  readonly #view: LiveView;
+  readonly #now: () => number;
+  readonly #limits: HubLimits;
+  readonly #startedAtMs: number;
+  /** By route, the least recently requested first. */
+  readonly #hubs = new Map<string, EventHub>();
+  #openedCount = 0;
+
+  constructor(view: LiveView, now: () => number, limits: Partial<HubLimits>) {
+    this.#view = view;
+    this.#now = now;
+    this.#limits = { ...DEFAULT_LIMITS, ...limits };
+    this.#startedAtMs = now();
+  }
+
+  /** Returns the route's hub, and closes those that have been idle the longest. */
+  open(route: Route): EventHub {
+    const key = JSON.stringify(route);
+    const hub = this.#hubs.get(key) ?? this.#createHub(route);
+    this.#hubs.delete(key);
+    this.#hubs.set(key, hub);
+    const idleHubs = [...this.#hubs].filter(([, { readerCount }]) => readerCount === 0);
+    for (const [idleKey, idleHub] of idleHubs.slice(0, -IDLE_HUBS_MAX)) {
+      idleHub.close();
+      this.#hubs.delete(idleKey);
+    }
+    return hub;
+  }
+
+  /** Whether all routes together have reached the limit of readers. */
+  isFull(): boolean {
+    const count = [...this.#hubs.values()].reduce((sum, hub) => sum + hub.readerCount, 0);
+    return count >= this.#limits.readersMax;
+  }
+
+  /** Ends all streams. */
+  close(): void {
+    for (const hub of this.#hubs.values()) hub.close();
+    this.#hubs.clear();
+  }
+
+  #createHub(route: Route): EventHub {
+    this.#openedCount += 1;
+    const id = `${this.#startedAtMs.toString(36)}-${this.#openedCount}`;
+    return new EventHub({
+      series: openFrameSeries(() => this.#view.read(), route, id),
+      watch: (onChange) => this.#view.watch(onChange),
+      now: this.#now,
+      timing: this.#limits,
+    });
+  }
+}

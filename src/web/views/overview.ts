@@ -1,0 +1,140 @@
+import { explainPullRequest } from "../../core/report/messages/adoption.ts";
+import {
+  describeSize,
+  GROUP_NAMES,
+  groupStacks,
+  STACK_GROUPS,
+  type StackGroup,
+} from "../../core/report/messages/overview.ts";
+import { explainPromotion } from "../../core/report/messages/promotion.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { entryElement, statusLink } from "../html/elements.ts";
+import { icon } from "../html/icon.ts";
+import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { linkUrl } from "./forge-links.ts";
+import { groupPath, stackPath } from "./route.ts";
+import { GROUP_LOOKS, renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";
+
+/** The most stacks of each group on one page. */
+const PAGE_SIZES: Readonly<Record<StackGroup, number>> = {
+  failing: 50,
+  progressing: 25,
+  paused: 25,
+  "in-sync": 200,
+};
+
+const PULL_REQUESTS_MAX = 20;
+
+type Groups = Readonly<Record<StackGroup, readonly PageStack[]>>;
+
+/** The totals, and the first page of each group, the most urgent first. */
+export function renderOverview(stacks: readonly PageStack[]): Content {
+  const groups = groupStacks(stacks, ({ status }) => status);
+  return [
+    renderTotals(stacks, groups, undefined),
+    STACK_GROUPS.map((group) => [
+      group === "in-sync" ? renderPullRequests(stacks) : undefined,
+      groups[group].length === 0 ? undefined : renderGroup(group, groups[group], 1),
+    ]),
+  ];
+}
+
+/** The totals, and one page of one group. */
+export function renderGroupPage(
+  stacks: readonly PageStack[],
+  { group, page }: { readonly group: StackGroup; readonly page: number },
+): Content {
+  const groups = groupStacks(stacks, ({ status }) => status);
+  return [renderTotals(stacks, groups, group), renderGroup(group, groups[group], page)];
+}
+
+function renderTotals(
+  stacks: readonly PageStack[],
+  groups: Groups,
+  currentGroup: StackGroup | undefined,
+): PageNode {
+  return element(
+    "section",
+    { id: "totals", class: "totals" },
+    element("h2", {}, describeSize(stacks.map(({ status }) => status))),
+    element(
+      "ul",
+      {},
+      STACK_GROUPS.map((group) => {
+        const count = groups[group].length;
+        const { tone, icon: iconName } = GROUP_LOOKS[group];
+        return element(
+          "li",
+          { "data-tone": count === 0 ? "quiet" : tone },
+          element(
+            "a",
+            { href: groupPath(group), "aria-current": group === currentGroup ? "page" : undefined },
+            joinWithSpaces(
+              element("b", {}, String(count)),
+              element("span", {}, icon(iconName), GROUP_NAMES[group]),
+            ),
+          ),
+        );
+      }),
+    ),
+  );
+}
+
+function renderGroup(group: StackGroup, stacks: readonly PageStack[], wanted: number): PageNode {
+  const size = PAGE_SIZES[group];
+  const pageCount = Math.max(1, Math.ceil(stacks.length / size));
+  // A group can shrink while one of its last pages is open.
+  const page = Math.min(wanted, pageCount);
+  const listed = stacks.slice((page - 1) * size, page * size);
+  const renderList = group === "in-sync" ? renderStackNames : renderStackRows;
+  const name = GROUP_NAMES[group];
+  const title = name.charAt(0).toUpperCase() + name.slice(1);
+  return renderListing(
+    { id: `group-${group}`, title, count: stacks.length },
+    listed.length === 0
+      ? element("p", { class: "hint" }, `No stack is ${name}.`)
+      : renderList(listed),
+    pageCount === 1
+      ? undefined
+      : element(
+          "nav",
+          { class: "pager", "aria-label": `Pages of stacks that are ${name}` },
+          joinWithSpaces(
+            element("span", {}, `Page ${page} of ${pageCount}`),
+            page === 1 ? undefined : element("a", { href: groupPath(group, page - 1) }, "Previous"),
+            page === pageCount
+              ? undefined
+              : element("a", { href: groupPath(group, page + 1) }, "Next"),
+          ),
+        ),
+  );
+}
+
+/** The pull requests that Lockstep opened. They wait for a person even if their stack is in sync. */
+function renderPullRequests(stacks: readonly PageStack[]): PageNode | undefined {
+  // Stacks that are promoted together share a pull request.
+  const byUrl = new Map<string, { readonly name: string; readonly text: string }>();
+  for (const { status } of stacks) {
+    const { name, pullRequest, promotion } = status;
+    if (pullRequest !== undefined) {
+      byUrl.set(pullRequest.url, { name, text: explainPullRequest(pullRequest) });
+    }
+    if (promotion?.state === "proposed" && promotion.url !== undefined) {
+      byUrl.set(promotion.url, { name, text: explainPromotion(promotion) });
+    }
+  }
+  if (byUrl.size === 0) return undefined;
+  const entries = [...byUrl].slice(0, PULL_REQUESTS_MAX).map(([url, { name, text }]) => {
+    const stackLink = element("a", { href: stackPath(name) }, name);
+    const sentence = element("p", {}, stackLink, ": ", linkUrl(text, url));
+    return entryElement({ iconName: "drift", tone: "drift" }, sentence);
+  });
+  const omittedCount = byUrl.size - entries.length;
+  return renderListing(
+    { id: "pull-requests", title: "Open pull requests", count: byUrl.size },
+    element("ul", { class: "entries" }, entries),
+    omittedCount === 0
+      ? undefined
+      : element("p", { class: "hint" }, `${omittedCount} more in `, statusLink()),
+  );
+}

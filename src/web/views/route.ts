@@ -1,0 +1,44 @@
+import { STACK_GROUPS, type StackGroup } from "../../core/report/messages/overview.ts";
+
+/** What a browser looks at. */
+export type Route =
+  | { readonly kind: "home" }
+  | { readonly kind: "stack"; readonly name: string }
+  /** One page of a group's stacks, counted from 1. */
+  | { readonly kind: "group"; readonly group: StackGroup; readonly page: number }
+  | { readonly kind: "search"; readonly query: string };
+
+export const HOME: Route = { kind: "home" };
+
+/** A longer search is cut off. */
+export const QUERY_LENGTH_MAX = 200;
+
+/** The route of a URL; `undefined` if it has none. */
+export function parseRoute(path: string, query: URLSearchParams): Route | undefined {
+  if (path === "/") return HOME;
+  if (path === "/search") {
+    return { kind: "search", query: (query.get("q") ?? "").trim().slice(0, QUERY_LENGTH_MAX) };
+  }
+  if (path === "/stacks") {
+    const group = STACK_GROUPS.find((each) => each === query.get("state"));
+    const page = query.get("page") ?? "1";
+    const isPage = /^[1-9]\d{0,5}$/.test(page);
+    return group !== undefined && isPage ? { kind: "group", group, page: Number(page) } : undefined;
+  }
+  const [, name] = /^\/stacks\/([^/]+)$/.exec(path) ?? [];
+  if (name === undefined) return undefined;
+  try {
+    return { kind: "stack", name: decodeURIComponent(name) };
+  } catch {
+    return undefined;
+  }
+}
+
+export function stackPath(name: string): string {
+  // `encodeURIComponent` throws on a lone surrogate.
+  return `/stacks/${encodeURIComponent(name.replaceAll(/\p{Cs}/gu, "\uFFFD"))}`;
+}
+
+export function groupPath(group: StackGroup, page = 1): string {
+  return `/stacks?state=${group}${page === 1 ? "" : `&page=${page}`}`;
+}

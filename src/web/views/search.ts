@@ -1,0 +1,177 @@
+import { memoize } from "../../core/model/base/memoize.ts";
+import { countText } from "../../core/model/base/text.ts";
+import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
+import { describeVersion, nameObjects } from "../../core/report/messages/objects.ts";
+import {
+  assessStack,
+  GROUP_NAMES,
+  groupStacks,
+  STACK_GROUPS,
+} from "../../core/report/messages/overview.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { elementId } from "../html/elements.ts";
+import { icon } from "../html/icon.ts";
+import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { type Appearance, appearanceOf } from "./appearance.ts";
+import { QUERY_LENGTH_MAX, stackPath } from "./route.ts";
+import { renderListing, renderStackRows } from "./stack-list.ts";
+
+/** The most results that are listed. */
+const STACKS_MAX = 25;
+const OBJECTS_MAX = 100;
+
+/** The search box. It is a plain form, so it needs no script. */
+export function renderSearchForm(query: string): PageNode {
+  return element(
+    "form",
+    { id: "search", class: "search", role: "search", action: "/search" },
+    element("input", {
+      type: "search",
+      name: "q",
+      value: query,
+      maxlength: String(QUERY_LENGTH_MAX),
+      "aria-label": "Search stacks and objects",
+      placeholder: "Stack, object, phase or version",
+      autocomplete: "off",
+      spellcheck: "false",
+    }),
+    element("button", { type: "submit" }, "Search"),
+  );
+}
+
+/** The stacks and objects that match every word of the query, problems first. */
+export function renderSearch(
+  stacks: readonly PageStack[],
+  query: string,
+): { readonly summary: string; readonly content: Content } {
+  const words = [...new Set(query.toLowerCase().split(/\s+/))].filter((word) => word !== "");
+  const foundStacks = words.length === 0 ? [] : findStacks(stacks, words);
+  const foundObjects = words.length === 0 ? [] : findObjects(stacks, words);
+  const counts = `${countText(foundStacks.length, "stack")} and ${countText(foundObjects.length, "object")}`;
+  const summary = words.length === 0 ? "Search" : `${counts} match “${query}”`;
+  const hint =
+    "Every word must occur in a stack's name, path, commit or state, or in an object's kind, namespace, name, phase or version.";
+  return {
+    summary,
+    content: [
+      element("h2", { class: "title" }, summary),
+      foundStacks.length + foundObjects.length === 0
+        ? element("p", { class: "hint" }, hint)
+        : undefined,
+      renderResults(
+        { id: "found-stacks", title: "Stacks", count: foundStacks.length },
+        renderStackRows(foundStacks.slice(0, STACKS_MAX)),
+      ),
+      renderResults(
+        { id: "found-objects", title: "Objects", count: foundObjects.length },
+        element("ul", { class: "rows" }, foundObjects.slice(0, OBJECTS_MAX).map(renderObjectRow)),
+      ),
+    ],
+  };
+}
+
+function renderResults(heading: Parameters<typeof renderListing>[0], list: PageNode): Content {
+  if (heading.count === 0) return undefined;
+  const omittedCount = heading.count - list.children.length;
+  return renderListing(
+    heading,
+    list,
+    omittedCount === 0
+      ? undefined
+      : element("p", { class: "hint" }, `${omittedCount} more; add a word to narrow the search`),
+  );
+}
+
+/** A stack with exactly the name that was searched for comes first. */
+function findStacks(stacks: readonly PageStack[], words: readonly string[]): readonly PageStack[] {
+  const matches = stacks.filter((stack) => hasWords(stackText(stack), words));
+  const groups = groupStacks(matches, ({ status }) => status);
+  return STACK_GROUPS.flatMap((group) => groups[group]).toSorted(
+    (a, b) => Number(words.includes(b.status.name)) - Number(words.includes(a.status.name)),
+  );
+}
+
+const stackText = memoize(({ status, source }: PageStack): string => {
+  const { group, state, cause } = assessStack(status);
+  const { name, revision, tip } = status;
+  return [name, source.path, revision, tip, GROUP_NAMES[group], state, cause]
+    .join(" ")
+    .toLowerCase();
+});
+
+interface FoundObject {
+  readonly status: StackStatus;
+  readonly object: ObjectStatus;
+}
+
+/** A word may also name the object's stack, which narrows a search to it. */
+function findObjects(
+  stacks: readonly PageStack[],
+  words: readonly string[],
+): readonly FoundObject[] {
+  const found: Record<Appearance["group"], FoundObject[]> = {
+    stalled: [],
+    held: [],
+    moving: [],
+    ready: [],
+  };
+  for (const { status } of stacks) {
+    const otherWords = words.filter((word) => word !== status.name);
+    const objectWords = otherWords.length === 0 ? words : otherWords;
+    for (const object of status.objects) {
+      const text = status.notEnforcing === undefined ? objectText(object) : object.id.toLowerCase();
+      if (!hasWords(text, objectWords)) continue;
+      found[appearanceIn(status, object).group].push({ status, object });
+    }
+  }
+  return [...found.stalled, ...found.held, ...found.moving, ...found.ready];
+}
+
+const objectText = memoize((object: ObjectStatus): string => {
+  const { id, phase, version } = object;
+  // Messages name an object without its API group.
+  const shortId = id.replace(/^([^./]+)[^/]*/, "$1");
+  const { label } = appearanceOf(object);
+  return [id, shortId, label, phase, version.declared, ...version.running].join(" ").toLowerCase();
+});
+
+function hasWords(text: string, words: readonly string[]): boolean {
+  return words.every((word) => text.includes(word));
+}
+
+const UNKNOWN: Appearance = { label: "Unknown", icon: "dash", group: "held" };
+
+/** The objects of a stack that is not enforced are as last seen, so their phase is unknown. */
+function appearanceIn({ notEnforcing }: StackStatus, object: ObjectStatus): Appearance {
+  return notEnforcing === undefined ? appearanceOf(object) : UNKNOWN;
+}
+
+function renderObjectRow({ status, object }: FoundObject): PageNode {
+  const appearance = appearanceIn(status, object);
+  const path = stackPath(status.name);
+  const href = `${path}#${elementId("object", status.name, object.id)}`;
+  return element(
+    "li",
+    { id: elementId("found", status.name, object.id), "data-group": appearance.group },
+    icon(appearance.icon),
+    element("p", { class: "row-name" }, element("a", { href }, nameObjects(status)(object.id))),
+    element(
+      "p",
+      { class: "row-text" },
+      joinWithSpaces(
+        element("span", { class: "tag" }, appearance.label),
+        appearance === UNKNOWN ? undefined : explainObject(status, object),
+      ),
+    ),
+    element("p", { class: "row-facts" }, "stack ", element("a", { href: path }, status.name)),
+  );
+}
+
+function explainObject(status: StackStatus, { cause, blockers, version }: ObjectStatus): string {
+  if (cause !== undefined) return explainCause(cause);
+  const [blocker] = blockers;
+  return blocker === undefined
+    ? describeVersion(version)
+    : explainHeld(blocker, nameObjects(status));
+}

@@ -1,0 +1,82 @@
+import { memoize } from "../../core/model/base/memoize.ts";
+import { assessStack, type StackGroup } from "../../core/report/messages/overview.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { elementId } from "../html/elements.ts";
+import { type IconName, icon } from "../html/icon.ts";
+import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { commitLink } from "./forge-links.ts";
+import { stackPath } from "./route.ts";
+import { stackState } from "./stack.ts";
+
+/** The icon and colour of each group of stacks. */
+export const GROUP_LOOKS: Readonly<
+  Record<StackGroup, { readonly icon: IconName; readonly tone: string }>
+> = {
+  failing: { icon: "alert", tone: "bad" },
+  progressing: { icon: "rolling", tone: "moving" },
+  paused: { icon: "pause", tone: "held" },
+  "in-sync": { icon: "ready", tone: "good" },
+};
+
+/** A list with a row for each stack: its name, its cause and state, and its commit. */
+export function renderStackRows(stacks: readonly PageStack[]): PageNode {
+  return element(
+    "ul",
+    { class: "rows" },
+    stacks.map((stack) => renderRow(stack)),
+  );
+}
+
+const renderRow = memoize((stack: PageStack): PageNode => {
+  const { name, revision, tip } = stack.status;
+  const { group, cause } = assessStack(stack.status);
+  const state = stackState(stack).text;
+  const isTipOther = tip !== revision && tip !== "";
+  return element(
+    "li",
+    { id: elementId("row", name), "data-tone": GROUP_LOOKS[group].tone },
+    icon(GROUP_LOOKS[group].icon),
+    element("p", { class: "row-name" }, element("a", { href: stackPath(name) }, name)),
+    element(
+      "div",
+      { class: "row-text" },
+      cause === "" ? undefined : element("p", {}, cause),
+      element("p", { class: cause === "" ? undefined : "hint" }, state),
+    ),
+    element(
+      "p",
+      { class: "row-facts" },
+      joinWithSpaces(
+        revision === "" ? undefined : commitLink(stack, revision),
+        isTipOther ? element("span", {}, "latest ", commitLink(stack, tip)) : undefined,
+      ),
+    ),
+  );
+});
+
+/** A list of names, for stacks about which there is nothing else to say. */
+export function renderStackNames(stacks: readonly PageStack[]): PageNode {
+  return element(
+    "ul",
+    { class: "names" },
+    stacks.map((stack) => renderName(stack)),
+  );
+}
+
+const renderName = memoize(
+  ({ status: { name } }: PageStack): PageNode =>
+    element("li", { id: elementId("name", name) }, element("a", { href: stackPath(name) }, name)),
+);
+
+/** A titled part of the overview or of the search results. */
+export function renderListing(
+  { id, title, count }: { readonly id: string; readonly title: string; readonly count: number },
+  ...content: readonly Content[]
+): PageNode {
+  return element(
+    "section",
+    { id, class: "listing" },
+    element("h3", {}, joinWithSpaces(title, element("span", { class: "count" }, String(count)))),
+    content,
+  );
+}

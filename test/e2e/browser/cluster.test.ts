@@ -1,0 +1,45 @@
+import type { Browser } from "playwright-core";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { findViolations } from "../../support/web/accessibility.ts";
+import { clusterPage } from "../../support/web/cluster-page.ts";
+import { launchChromium, openPage, PHONE } from "../../support/web/page-browser.ts";
+import { pageOf } from "../../support/web/page-builder.ts";
+
+describe("the status page of many stacks", () => {
+  let browser: Browser;
+  beforeAll(async () => {
+    browser = await launchChromium();
+  });
+  afterAll(async () => {
+    await browser.close();
+  });
+
+  test("without scripts, the keyboard searches for an object and opens its card", async () => {
+    const tab = await openPage(browser, clusterPage(30), { javaScriptEnabled: false });
+    const { page } = tab;
+    await page.keyboard.press("Tab");
+    await page.keyboard.press("Tab");
+    await page.keyboard.type("cart-web deployment");
+    await page.keyboard.press("Enter");
+    await page.getByRole("link", { name: "Deployment/cart-web/server" }).press("Enter");
+    expect(await page.locator(".card:target").innerText()).toContain("Deployment in cart-web");
+    expect(await page.locator(".stack h2").allInnerTexts()).toEqual(["cart-web"]);
+    await tab.close();
+  });
+
+  test("search results are accessible, and follow the stacks while the user types", async () => {
+    const cluster = clusterPage(30);
+    const tab = await openPage(browser, cluster);
+    const { page } = tab;
+    await page.setViewportSize(PHONE);
+    await page.goto(`${tab.url}search?q=stalled`);
+    await page.waitForSelector('[data-connection="live"]');
+    expect(await findViolations(page)).toEqual([]);
+    await page.getByRole("searchbox").fill("half a wor");
+    tab.show(pageOf(...cluster.stacks.filter(({ status }) => status.name !== "payments-api")));
+    await page.getByRole("heading", { name: "0 stacks and 0 objects match “stalled”" }).waitFor();
+    expect(await page.evaluate("document.activeElement.value")).toBe("half a wor");
+    expect(tab.consoleErrors).toEqual([]);
+    await tab.close();
+  });
+});

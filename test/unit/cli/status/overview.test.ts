@@ -1,0 +1,58 @@
+import { expect, test } from "vitest";
+import { renderClusterStatus } from "../../../../src/cli/status/overview.ts";
+import { renderStatus } from "../../../../src/cli/status/report.ts";
+import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import { ago, NOW_MS } from "../../../support/documents/status-builder.ts";
+import { clusterPage } from "../../../support/web/cluster-page.ts";
+
+const VIEW = { nowMs: NOW_MS, palette: PLAIN };
+
+function statuses(count: number): readonly StackStatus[] {
+  return clusterPage(count).stacks.map(({ status }) => status);
+}
+
+function lines(stacks: readonly StackStatus[]): readonly string[] {
+  return renderClusterStatus({ stacks }, VIEW).trimEnd().split("\n");
+}
+
+test("eight stacks are shown in full, and nine as an overview", () => {
+  const few = { stacks: statuses(8) };
+  expect(renderClusterStatus(few, VIEW)).toBe(renderStatus(few, VIEW));
+  expect(lines(statuses(9))[0]).toBe("9 stacks, 180 objects: 1 failing, 8 in sync");
+});
+
+test("many stacks are totals, and one line for each that is not in sync", () => {
+  expect(lines(statuses(200))).toEqual([
+    "200 stacks, 4000 objects: 3 failing, 1 in progress, 1 suspended or off, 195 in sync",
+    "",
+    "failing",
+    "  mail-worker   Deployment.apps/mail-worker/server: exceeded quota: compute (quota); raise the quota or reduce usage; will retry",
+    '  payments-api  Deployment/payments-api/server: pod server-7d4b9-x2x8q: ImagePullBackOff: Back-off pulling image "registry.example/payments:1.5.0": not found',
+    "  search-web    apps/search-web/server.yaml:9:3: kind is missing; expected a kind such as Deployment",
+    "",
+    "in progress",
+    "  orders-web  Deployment/orders-web/server: rolling out",
+    "",
+    "suspended or off",
+    "  billing-worker  suspended until resumed at revision 1a2b3c4, no changes are applied: year-end freeze",
+    "",
+    "For the details of a stack, run lockstep status <stack>",
+  ]);
+});
+
+test.each([
+  ["unwatched", "no agent holds the Lease of 9 stacks (cart-api, "],
+  ["unknown", "cannot read the Lease of 9 stacks (cart-api, "],
+] as const)("the totals carry a warning if the agent is %s", (state, text) => {
+  const watch = { state, asOf: ago(7200), holder: "" };
+  const output = lines(statuses(9).map((each) => ({ ...each, watch })));
+  expect(output[1]).toContain(text);
+  expect(output[4]).toMatch(/payments-api .*, as of 2h ago$/);
+});
+
+test("a long list is cut off with a count", () => {
+  const output = lines(statuses(60).map((each) => ({ ...each, notEnforcing: { lastSeenAt: "" } })));
+  expect(output.filter((line) => line.includes("not enforcing"))).toHaveLength(50);
+  expect(output).toContain("  and 10 more (use --output json to see all)");
+});

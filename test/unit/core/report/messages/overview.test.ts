@@ -1,0 +1,88 @@
+import { expect, test } from "vitest";
+import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
+import { assessStack, type StackGroup } from "../../../../../src/core/report/messages/overview.ts";
+import {
+  blockerStatus,
+  driftStatus,
+  objectStatus,
+  stackStatus,
+} from "../../../../support/documents/status-builder.ts";
+
+const DB = "StatefulSet.apps/shop/db";
+const WEB = "Deployment.apps/shop/web";
+const held = objectStatus(WEB, {
+  tier: 1,
+  phase: "DelayingChanges",
+  blockers: [blockerStatus(DB)],
+});
+const rolling = objectStatus(DB, { phase: "ApplyingChanges" });
+const cause = { pod: "db-0", reason: "CrashLoopBackOff", message: "exit\ncode 1" };
+const stalled = objectStatus(DB, { phase: "Stalled", cause });
+const action = { type: "ActionRequired", since: "", message: "delete pod db-0" } as const;
+const outage = { id: "", code: "unreachable", message: "no route" };
+const suspended = { reason: "", until: "", since: "" };
+const problems = [{ where: "a.yaml:1:1", what: "is broken", expected: "" }];
+
+test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
+  ["in sync", {}, "in-sync", /^$/],
+  ["not started", { revision: "", inSync: false }, "progressing", /^$/],
+  [
+    "rolling out",
+    { objects: [held, rolling] },
+    "progressing",
+    /^StatefulSet\/shop\/db: rolling out$/,
+  ],
+  ["held", { objects: [held] }, "progressing", /^Deployment\/shop\/web waits for StatefulSet/],
+  [
+    "stalled",
+    { objects: [held, stalled] },
+    "failing",
+    /db: pod db-0: CrashLoopBackOff: exit code 1$/,
+  ],
+  [
+    "waiting for a person",
+    { objects: [{ ...rolling, conditions: [action] }] },
+    "failing",
+    /db: delete pod db-0$/,
+  ],
+  [
+    "in a cycle",
+    { objects: [held], cycles: [[WEB, DB]] },
+    "failing",
+    /web waits for .*db waits for .*web$/,
+  ],
+  [
+    "behind an invalid commit",
+    { objects: [stalled], tip: "fff", problems },
+    "failing",
+    /^a.yaml:1:1/,
+  ],
+  ["cut off", { objects: [stalled], refusals: [outage] }, "failing", /^no route \(unreachable\)/],
+  ["not enforced", { objects: [stalled], notEnforcing: { lastSeenAt: "" } }, "failing", /^$/],
+  [
+    "drifted",
+    { inSync: false, drift: [driftStatus(WEB, { action: "open" })] },
+    "failing",
+    /web: .* changed/,
+  ],
+  [
+    "not pruned",
+    { inSync: false, orphans: [{ id: DB, action: "hold", reason: "over the limit" }] },
+    "failing",
+    /db: .*over the limit/,
+  ],
+  [
+    "not promoted",
+    { promotion: { branch: "prod", commit: "abc", state: "failed", reason: "no" } },
+    "failing",
+    /could not be promoted/,
+  ],
+  ["suspended", { objects: [stalled], suspended }, "paused", /^$/],
+  ["suspended and cut off", { suspended, refusals: [outage] }, "failing", /^no route/],
+  ["off", { objects: [objectStatus(WEB, { phase: "Skipped", mode: "off" })] }, "paused", /^$/],
+  ["verbose", { refusals: [{ ...outage, message: "x".repeat(999) }] }, "failing", /^x{299}…$/],
+])("the group and cause of a stack that is %s", (...[, status, group, pattern]) => {
+  const assessment = assessStack(stackStatus(status));
+  expect(assessment.group).toBe(group);
+  expect(assessment.cause).toMatch(pattern);
+});
