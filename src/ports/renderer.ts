@@ -54,6 +54,8 @@ export interface RenderJob {
   readonly key: string;
   /** The paths that the job reads. A chart among them is part of this job and is not rendered on its own. */
   readonly reads?: ReadonlySet<string>;
+  /** The files and folders of the commit that the job depends on, including missing ones. */
+  readonly accessedPaths?: ReadonlySet<string>;
   /** Set for a chart. It identifies the chart and its values, but nothing from the cluster. */
   readonly chartKey?: string;
   /** @param release For a chart. The default is an install in an empty cluster. */

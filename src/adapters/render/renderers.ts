@@ -63,8 +63,11 @@ export function openRenderers(
     sops,
     builder: new Builder(host, sops),
     downloads,
+    // A child's chart is chosen by a committer, so its host must be in `source.allowHosts`.
     downloadsFrom: (repository: string) =>
-      openRemotes(withRepositoryHost(stack.remotes, repository)).downloads,
+      stack.parent === undefined
+        ? openRemotes(withRepositoryHost(stack.remotes, repository)).downloads
+        : downloads,
     repositories: new Repositories({ source: stack.source, sourceOptions: options, access, cache }),
   };
   return RENDERERS.map((open) => open(tools));

@@ -59,10 +59,11 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
   }
   options.signal.addEventListener("abort", stopRun, { once: true });
   const stopFunctions = [
-    setup.ports.source.watch(() => source.fetchTrigger.fire()),
+    stack.followsParent ? undefined : setup.ports.source.watch(() => source.fetchTrigger.fire()),
     options.schedule.repeat(setup.config.schedule, () => {
       source.chart.check();
-      wake();
+      if (stack.followsParent) source.recheckLookups();
+      else wake();
     }),
   ];
   requests.enable();
@@ -89,7 +90,7 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
   } finally {
     stopRun();
     options.signal.removeEventListener("abort", stopRun);
-    for (const stop of stopFunctions) stop();
+    for (const stop of stopFunctions) stop?.();
     await requests.disable();
     if (elector.isLeader) await flushStatus(stack);
     if (lease !== undefined && options.keepsLease !== true) await elector.release(lease);

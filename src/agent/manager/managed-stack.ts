@@ -130,7 +130,9 @@ export class ManagedStack {
     const { balancer, lease, onStatus, schedule, webhooks } = this.#parts;
     this.#reconciler = stack;
     const stopPreviews = previews?.start(schedule);
-    const removeRoute = webhooks.add(stack, () => previews?.refresh());
+    const removeRoute = stack.followsParent
+      ? undefined
+      : webhooks.add(stack, () => previews?.refresh());
     try {
       await runStack(stack, {
         signal: this.#abortController.signal,
@@ -144,7 +146,7 @@ export class ManagedStack {
         },
       });
     } finally {
-      removeRoute();
+      removeRoute?.();
       this.#mayHoldLease = stack.elector.isLeader;
       // Release first: the publishers may take longer than a shutdown is given.
       await this.#releaseLease();

@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
@@ -19,6 +20,9 @@ interface ManagerOptions
   extends ManagerPorts,
     Pick<ManagedStackParts, "onStartError" | "onStatus"> {
   readonly clusterName: string;
+  readonly agentNamespace: string;
+  /** Called when stacks are about to start or stop, after an edit or a commit. */
+  readonly onChanges?: (changes: StackChanges) => void;
   /** Stops all stacks. */
   readonly signal: AbortSignal;
   /** Opens a stack whose setup reads `stacks`. @throws {AgentError} */
@@ -51,6 +55,11 @@ export class StackManager {
   readonly #failure = new AbortController();
   readonly #signal: AbortSignal;
   #wasReady = false;
+  #declared: { readonly configs: readonly StackConfig[]; readonly selected: ReadonlySet<string> } =
+    {
+      configs: [],
+      selected: new Set(),
+    };
 
   constructor(options: ManagerOptions) {
     this.#options = options;
@@ -64,11 +73,14 @@ export class StackManager {
           ({ errors, source }) => source.desired !== undefined && !errors.has("source"),
         ).length,
       onPeerWebhook: () => {
-        for (const { source } of this.#reconcilers) source.fetchTrigger.fire();
+        for (const { source, followsParent } of this.#reconcilers) {
+          if (!followsParent) source.fetchTrigger.fire();
+        }
         this.webhooks.refreshPreviews();
       },
       onInternalError: (error) => this.#failure.abort(error),
     });
+    options.registry.children.onChange = () => this.#update();
     this.webhooks.onAccepted = () => this.#replica.relayWebhook();
     this.#parts = {
       ...options,
@@ -127,16 +139,25 @@ export class StackManager {
    * planned without it is sent. Only the stacks that differ start or stop, in the background.
    * Stopping a stack deletes nothing.
    *
-   * @param selected The stacks that this process runs. The others are only taken into account.
+   * @param selected The stacks that this process runs, with their children. The others are only taken into account.
    */
-  setStacks(configs: readonly StackConfig[], selected = configs): StackChanges {
+  setStacks(configs: readonly StackConfig[], selected = configs): void {
+    this.#declared = { configs, selected: new Set(selected.map(({ name }) => name)) };
+    this.#update();
+  }
+
+  /** Runs the configured stacks, and the children that they declare now. */
+  #update(): void {
+    const { agentNamespace, onChanges, registry } = this.#options;
+    const { configs, selected } = this.#declared;
     const previous = this.#configured.current;
     this.#wasReady = this.isReady;
-    this.#configured.replace(configs);
+    this.#configured.replace(registry.children.expand(configs, agentNamespace));
     const { current } = this.#configured;
-    if (this.#signal.aborted) return { added: [], changed: [], removed: [] };
-    const wanted = selected.flatMap(({ name }) => current.get(name) ?? []);
+    if (this.#signal.aborted) return;
+    const wanted = current.all.filter((each) => selected.has(rootNameOf(each)));
     const changes = this.#compare(wanted);
+    onChanges?.(changes);
     for (const { name } of changes.removed) this.#stop(name, { hasSuccessor: false });
     for (const { name } of changes.changed) this.#stop(name, { hasSuccessor: true });
     if (current !== previous) {
@@ -147,7 +168,6 @@ export class StackManager {
     this.#liveView.setStacks(wanted);
     for (const config of changes.changed) this.#start(config, { hasPredecessor: true });
     for (const config of changes.added) this.#start(config, { hasPredecessor: false });
-    return changes;
   }
 
   /** Waits for the signal, and then stops all stacks. An internal error stops them too, and is thrown. */

@@ -1,3 +1,4 @@
+import { declaresChildren } from "../../core/config/children/tree.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { Plan, PlannedDrift } from "../../core/plan/model/plan.ts";
@@ -110,6 +111,7 @@ export class Reconciler {
   constructor(setup: StackSetup, registry: StackRegistry, overrides: Overrides = {}) {
     const { clock, log } = setup.ports;
     const { queue } = this;
+    const { children } = registry;
     this.setup = setup;
     this.errors = new StackErrors(setup);
     this.watchdog = new Watchdog(clock);
@@ -123,6 +125,11 @@ export class Reconciler {
       secrets: { known: registry.secrets.knownSecrets, stack: setup.config.name },
       checkOut: overrides.checkOut ?? checkOut,
       readManifests: overrides.readManifests ?? readManifests,
+      findTip: async () => children.findTip(setup.config, setup.ports.source),
+      onActivated: async () => {
+        if (!declaresChildren(setup.config)) return;
+        await children.familyOf(setup.config.name).follow(this, setup.ports.source);
+      },
     });
     this.cache = new ClusterCache(setup, this.state, queue);
     this.otherStacks = new OtherStacks(setup, registry, planReadOnly);
@@ -183,7 +190,7 @@ export class Reconciler {
       state,
     });
     this.#status = new StatusTracker(
-      { setup, cache, errors, planning, promoter, pullRequests, source, state },
+      { setup, cache, children, errors, planning, promoter, pullRequests, source, state },
       overrides.summarizer,
     );
     this.#registry = registry;
@@ -192,6 +199,15 @@ export class Reconciler {
 
   get status(): StackStatus {
     return this.#status.current;
+  }
+
+  get ownStatus(): StackStatus {
+    return this.#status.own;
+  }
+
+  /** Whether the stack gets its commits from its parent, and so does not poll Git. */
+  get followsParent(): boolean {
+    return this.#registry.children.isFollower(this.setup.config);
   }
 
   /**
@@ -271,6 +287,7 @@ export class Reconciler {
     });
     this.promoter.onPassEnded();
     this.#registry.onPassEnded(stack, waits);
+    this.#registry.children.onStatus(this.setup.config);
     return { ...result, status, startedAtMs, durationMs };
   }
 
@@ -283,6 +300,7 @@ export class Reconciler {
     this.source.recheckReservedNames(hasLostStack);
     const isConcerned =
       this.#isInPass ||
+      declaresChildren(this.setup.config) ||
       status.orphans.length > 0 ||
       this.#dependencies.awaitedStacks.length > 0 ||
       withoutReady(status.objects).some(({ blockers }) =>

@@ -7,12 +7,14 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { describeFights } from "../../core/report/entries/drift.ts";
 import { explainListForbidden } from "../../core/report/messages/errors.ts";
 import { markTenant } from "../../core/report/messages/permissions.ts";
+import { withChildren } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { type PassSummary, StatusSummarizer } from "../../core/report/status/summary.ts";
 import { withSuspension } from "../../core/report/status/suspension.ts";
 import { findUnenforcedFights } from "../../core/report/status/waits.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
+import type { ChildStacks } from "../children/child-stacks.ts";
 import { isOutdatedHold, type Promoter } from "../publish/promoter.ts";
 import type { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import type { StackErrors } from "../runtime/errors.ts";
@@ -31,6 +33,7 @@ interface Parts {
   readonly planning: Pick<PlannerState, "history" | "hasSlowObjects">;
   readonly promoter: Pick<Promoter, "status">;
   readonly pullRequests: Pick<PullRequestPublisher, "pullRequestState">;
+  readonly children: Pick<ChildStacks, "summarize">;
 }
 
 /**
@@ -41,6 +44,8 @@ export class StatusTracker {
   readonly #parts: Parts;
   readonly #summarizer: Pick<StatusSummarizer, "summarize">;
   #current: StackStatus;
+  /** `#current` with the stack's parent and children, and the status that it was made from. */
+  #related: { readonly own: StackStatus; readonly status: StackStatus } | undefined;
   /** When the objects were last compared with Git. RFC 3339, or empty. */
   #lastSeenAt = "";
 
@@ -54,12 +59,29 @@ export class StatusTracker {
   }
 
   get current(): StackStatus {
+    return this.#related?.own === this.#current ? this.#related.status : this.#relate();
+  }
+
+  /** The status of the stack's own objects, without its children. */
+  get own(): StackStatus {
     return this.#current;
+  }
+
+  #relate(): StackStatus {
+    const { children, setup } = this.#parts;
+    const own = this.#current;
+    const { parent } = setup.config;
+    const summary = children.summarize(setup.config);
+    const named = parent === undefined ? own : { ...own, parent: parent.name };
+    const status = summary === undefined ? named : withChildren(named, summary);
+    const previous = this.#related?.status;
+    this.#related = { own, status: status === own ? own : reuseIfEqual(previous ?? own, status) };
+    return this.#related.status;
   }
 
   /** Restores a stored status, so that each condition keeps its start time. */
   restore(status: StackStatus): void {
-    const { rollout: _, ...storedFields } = status;
+    const { rollout: _, children: __, parent: ___, ...storedFields } = status;
     const { setup, state } = this.#parts;
     this.#lastSeenAt =
       status.notEnforcing?.lastSeenAt ?? lastWriteOf(state.current?.live, setup.rules.manager);
@@ -166,6 +188,7 @@ export class StatusTracker {
         !planning.hasSlowObjects &&
         source.isCurrent(plan.revision),
     });
+    this.#relate();
     return summary;
   }
 

@@ -1,4 +1,6 @@
 import type { AccessPolicy } from "../../core/config/access/policy.ts";
+import type { Declarations } from "../../core/config/children/declarations.ts";
+import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import type { Digests } from "../../core/manifests/inputs/render-digest.ts";
 import { describeGenerated, withoutKindsAndNames } from "../../core/manifests/inputs/rendering.ts";
 import { SecretValues } from "../../core/manifests/inputs/secret-values.ts";
@@ -39,6 +41,8 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
   readonly digests?: (needsKey: boolean) => Promise<Digests>;
   /** Receives the secret values that went into the manifests. */
   readonly onSecrets?: (secrets: readonly string[]) => void;
+  /** The errors in a child stack's declaration, which make every commit invalid. */
+  readonly declarationProblems?: readonly Problem[] | undefined;
 }
 
 export interface Checkout {
@@ -48,6 +52,10 @@ export interface Checkout {
   readonly skippedInputs: readonly SkippedInput[];
   /** Kinds whose scope is unknown. They were assumed to be namespaced. */
   readonly unknownKinds: readonly GroupKind[];
+  /** The child stacks that the commit declares. */
+  readonly declarations?: Declarations;
+  /** If absent, every commit may change the checkout. */
+  readonly footprint?: Footprint;
 }
 
 export type CheckOutResult =
@@ -70,6 +78,9 @@ type GroupKind = Pick<ObjectId, "group" | "kind">;
  * @throws {SourceError} if the commit cannot be read.
  */
 export async function checkOut(commit: string, options: CheckOutOptions): Promise<CheckOutResult> {
+  if (options.declarationProblems !== undefined) {
+    return { ok: false, problems: options.declarationProblems, skippedInputs: [] };
+  }
   if (options.variables?.ok === false) return { ...options.variables, skippedInputs: [] };
   const variables = options.variables?.value;
   const { builder } = options.cache;
@@ -104,10 +115,13 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   ]);
   const unknownKinds = kindsOf(samples).filter((kind) => scopeOf(kind) === undefined);
   const desired = { revision: commit, manifests, graph: maskGraph(graph, secretValues), skipped };
-  return {
-    ok: true,
-    value: { ...secretValues.maskMessages({ warnings, skippedInputs }), unknownKinds, desired },
+  const declarations = {
+    children: options.cache.declarations.read(content.children, options, secretValues),
+    isComplete: skippedInputs.every(({ fault }) => fault === null),
   };
+  const messages = secretValues.maskMessages({ warnings, skippedInputs });
+  const { footprint } = content;
+  return { ok: true, value: { ...messages, unknownKinds, desired, declarations, footprint } };
 }
 
 /**
@@ -179,6 +193,10 @@ export function buildCheckOutOptions(
     helm: config.helm,
     kustomize: config.kustomize,
     createNamespace: config.createNamespace,
+    children: config.children,
+    allow: config.allow,
+    isChartOnly: config.parent?.isChartOnly,
+    declarationProblems: config.parent?.invalid?.problems,
     capabilities: async () => cluster.readCapabilities(false),
     now: () => dependencies.clock.now(),
     path: config.source.path,

@@ -44,6 +44,9 @@ interface Parts {
   readonly secrets: StackSecrets;
   readonly checkOut: typeof checkOut;
   readonly readManifests: typeof readManifests;
+  readonly findTip: SourcePort["findTip"];
+  /** Called after each activation, before the next one begins. */
+  readonly onActivated: () => Promise<void>;
 }
 
 export interface ActiveRevision extends Checkout {
@@ -116,7 +119,13 @@ export class SourceTracker {
     this.#renderer = new ReleaseRenderer(setup, {
       inputs: this.inputs,
       readState: async () => (await parts.state.read()).content,
-      checkOut: async (commit, inputs) => parts.checkOut(commit, this.#optionsOf(inputs)),
+      checkOut: async (commit, inputs) =>
+        parts.checkOut(commit, {
+          ...this.#optionsOf(inputs),
+          // A child whose declaration became invalid still enforces the revision that it applied.
+          ...(setup.config.parent?.invalid?.hasLastGood === true &&
+            commit !== this.#tip && { declarationProblems: undefined }),
+        }),
       readManifests: async (commit, inputs) => parts.readManifests(commit, this.#optionsOf(inputs)),
     });
   }
@@ -199,18 +208,22 @@ export class SourceTracker {
    */
   async fetch(): Promise<boolean> {
     const epoch = this.#epoch;
-    if (this.#renderer.readsForeignObjects) {
-      this.#areLookupsDue = true;
-      this.#parts.queue.requestPass();
-    }
+    this.recheckLookups();
     try {
-      const tip = await this.#setup.ports.source.findTip();
+      const tip = await this.#parts.findTip();
       return epoch === this.#epoch && this.observeTip(tip);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       this.#parts.errors.set("source", error);
       return false;
     }
+  }
+
+  /** Requests a render if the charts look up objects that others may have changed. */
+  recheckLookups(): void {
+    if (!this.#renderer.readsForeignObjects) return;
+    this.#areLookupsDue = true;
+    this.#parts.queue.requestPass();
   }
 
   get fetchedAtMs(): number | undefined {
@@ -235,7 +248,10 @@ export class SourceTracker {
    * cluster records. Calls are serialized, because other stacks call it too.
    */
   async activate(): Promise<void> {
-    this.#activation = this.#activation.catch(() => undefined).then(async () => this.#activate());
+    this.#activation = this.#activation
+      .catch(() => undefined)
+      .then(async () => this.#activate())
+      .then(this.#parts.onActivated);
     await this.#activation;
   }
 
@@ -320,6 +336,9 @@ export class SourceTracker {
     commit: string,
   ): Promise<SourceError | undefined> {
     if (recordedRevision === "" || recordedRevision === commit) return undefined;
+    const { parent, source } = this.#setup.config;
+    // The parent warns of a rewrite. Each child would have to fetch its own old commit.
+    if (parent?.sharesCommit === true && source.mirror !== true) return undefined;
     const lastError = this.#historyError;
     // Searching for a missing commit is too costly to repeat in each pass.
     if (

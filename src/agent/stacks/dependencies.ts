@@ -4,6 +4,7 @@ import { AgentError } from "../../core/model/base/errors.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import type { DesiredState, StackWait } from "../../core/plan/model/snapshot.ts";
 import { checkDependency, waitForStack } from "../../core/plan/stacks/rollout.ts";
+import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
@@ -79,7 +80,11 @@ export class StackDependencies {
     // Include indirect dependencies: a direct one that a commit does not change counts as rolled
     // out at once.
     this.#stacks = stacks.current.withDependencies([config]).slice(1);
-    if (this.#stacks.length === 0) return this.#waits;
+    const invalidWaits = findInvalidWaits(config, this.#stacks, stacks.current);
+    if (this.#stacks.length === 0 || invalidWaits.length > 0) {
+      this.#waits = invalidWaits;
+      return invalidWaits;
+    }
     this.#passAtMs = this.#parts.setup.ports.clock.now();
     const result = this.#result;
     const isValid =
@@ -155,4 +160,21 @@ export class StackDependencies {
       );
     }
   }
+}
+
+/** The waits that never end by themselves. Only children have any: the configuration is validated. */
+function findInvalidWaits(
+  stack: StackConfig,
+  dependencies: readonly StackConfig[],
+  all: StackSet,
+): readonly StackWait[] {
+  const [first] = stack.dependsOn ?? [];
+  if (first === undefined) return [];
+  if (all.isInCycle(stack)) {
+    return [waitForStack(first, "Cycle", "dependsOn forms a cycle; remove one of its entries")];
+  }
+  const names = new Set([stack, ...dependencies].flatMap(({ dependsOn = [] }) => dependsOn));
+  return [...names]
+    .filter((name) => all.get(name) === undefined)
+    .map((name) => waitForStack(name, "TargetNotFound", "no stack has this name"));
 }

@@ -4,6 +4,7 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { kindKey, type ObjectKey } from "../../core/model/object/object-id.ts";
 import { keysOf, type OtherStack } from "../../core/plan/model/snapshot.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
+import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isAtRest } from "../../core/report/status/at-rest.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
@@ -118,8 +119,15 @@ export class OtherStacks {
       return { status: emptyStatus(stack.name), hasAgent: true };
     }
     const localStack = this.#registry.get(stack.name);
-    if (localStack !== undefined && localStack.elector.otherHolder === undefined) {
-      return { status: localStack.status, hasAgent: !localStack.requests.hasLoopStopped };
+    // Each replica may have a child at another commit, so the stored one cannot be compared with ours.
+    const isAncestor = descendsFrom(this.#setup.config, stack.name);
+    const prefersLocal = isAncestor || stack.parent !== undefined;
+    if (
+      localStack !== undefined &&
+      (prefersLocal || localStack.elector.otherHolder === undefined)
+    ) {
+      const status = isAncestor ? localStack.ownStatus : localStack.status;
+      return { status, hasAgent: !localStack.requests.hasLoopStopped };
     }
     const { status: storedStatus, isInherited } = await readStoredStatus(this.#setup, stack.name);
     if (storedStatus.watch?.state === "watched") {
@@ -146,7 +154,7 @@ export class OtherStacks {
     const nowMs = this.#setup.ports.clock.now();
     const cached = this.#tips.get(stack);
     if (cached?.key === key && nowMs < cached.untilMs) return cached.tip;
-    const tip = await this.#sourceOf(stack).findTip();
+    const tip = await this.#registry.children.findTip(stack, this.#sourceOf(stack));
     this.#tips.set(stack, { tip, key, untilMs: nowMs + TIP_TTL_MS });
     const localSource = this.#registry.get(stack.name)?.source;
     if (localSource?.tip !== tip) localSource?.fetchTrigger.fire();

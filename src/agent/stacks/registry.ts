@@ -5,6 +5,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { isAtRest } from "../../core/report/status/at-rest.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
+import { ChildStacks } from "../children/child-stacks.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
@@ -18,7 +19,16 @@ import { SecretCollector } from "./secrets.ts";
 export interface RegisteredStack {
   readonly source: Pick<
     SourceTracker,
-    "tip" | "active" | "fetch" | "fetchTrigger" | "activate" | "inputs" | "isCurrent" | "chart"
+    | "tip"
+    | "active"
+    | "isTipRejected"
+    | "observeTip"
+    | "fetch"
+    | "fetchTrigger"
+    | "activate"
+    | "inputs"
+    | "isCurrent"
+    | "chart"
   >;
   readonly cache: Pick<ClusterCache, "rollouts" | "referringKeys" | "version" | "watches">;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
@@ -27,6 +37,8 @@ export interface RegisteredStack {
   readonly errors: Pick<StackErrors, "has">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly status: StackStatus;
+  /** The status without the stack's children. */
+  readonly ownStatus: StackStatus;
   readonly hasFinished: boolean;
   readonly isIdle: boolean;
 }
@@ -48,6 +60,7 @@ export class StackRegistry {
   /** Caches values that every stack needs about the others, such as their object keys. */
   readonly memos = new Memos();
   readonly secrets = new SecretCollector();
+  readonly children = new ChildStacks((name) => this.get(name));
   readonly #stacks = new Map<string, RegisteredStack>();
   readonly #waits = new Map<string, StackWaits>();
   /** By stack: the progress of each awaited stack at the last requeue. */

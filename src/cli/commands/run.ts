@@ -54,7 +54,6 @@ async function runAgent(
   context: CommandContext,
   options: AgentOptions,
 ): Promise<void> {
-  const { log } = context;
   const { config } = watcher.current;
   const restart = new AbortController();
   const signal = AbortSignal.any([context.signal, restart.signal]);
@@ -69,11 +68,7 @@ async function runAgent(
   function apply(): void {
     const { config: next, stacks } = watcher.current;
     if (!isDeepStrictEqual({ ...next, stacks: [] }, { ...config, stacks: [] })) restart.abort();
-    const { added, changed, removed } = manager.setStacks(next.stacks, stacks);
-    for (const { name } of removed) {
-      log.info("stopping the stack; its objects stay in the cluster", { stack: name });
-    }
-    for (const stack of [...changed, ...added]) logSource(stack, context);
+    manager.setStacks(next.stacks, stacks);
   }
   try {
     watcher.onChange = apply;
@@ -118,7 +113,14 @@ async function openManager(
   return new StackManager({
     ...(await context.openManagerPorts(config)),
     clusterName: config.cluster.name,
+    agentNamespace: config.agent.namespace,
     signal: context.signal,
+    onChanges({ added, changed, removed }) {
+      for (const { name } of removed.filter(({ parent }) => parent === undefined)) {
+        context.log.info("stopping the stack; its objects stay in the cluster", { stack: name });
+      }
+      for (const stack of [...changed, ...added]) logSource(stack, context);
+    },
     async open(stack, stacks) {
       // Only `run` creates the example repository. If a read-only command recreated it, a running
       // agent would see a rewritten history.

@@ -5,6 +5,7 @@ import type { FightRules } from "../drift/fights/fight.ts";
 import type { AllowRule } from "../drift/ownership/rules/allow-rules.ts";
 import { compilePattern } from "../drift/ownership/rules/field-managers.ts";
 import type { HelmSettings, RemoteHost, RemoteSettings } from "../manifests/render/settings.ts";
+import type { Problem } from "../model/base/problem.ts";
 import type { Association } from "../rollout/graph/associations/association-index.ts";
 import type { RestartSettings } from "../rollout/restart/rules.ts";
 import type { SourceRef } from "./git/ref.ts";
@@ -41,6 +42,8 @@ export interface StackConfig
 
 /** The keys of a stack whose shape differs from the file's. */
 interface NormalisedStackKeys {
+  /** Set for a child stack. */
+  readonly parent?: Parentage;
   readonly source: SourceConfig;
   /** `source.allowHosts` and `source.credentials`. */
   readonly remotes: RemoteSettings;
@@ -73,6 +76,28 @@ interface NormalisedStackKeys {
   readonly previews?: (PullRequestConfig & { readonly commitStatus: boolean }) | undefined;
   readonly secrets: RestartSettings;
   readonly reports: ReportsConfig;
+}
+
+export type ChildrenConfig = NonNullable<StackConfig["children"]>;
+
+/** Where a child stack comes from. It names no commit, so that a commit does not restart the child. */
+export interface Parentage {
+  /** The parent's name. */
+  readonly name: string;
+  /** The names of all ancestors, from the configured stack to the parent. */
+  readonly lineage: readonly string[];
+  /** The file or folder that declares the child. */
+  readonly file: string;
+  /** Whether it is at its parent's commit. Otherwise it follows another repository or ref. */
+  readonly sharesCommit: boolean;
+  /** Set for a published chart without `source.path`. Only its values files are read from Git. */
+  readonly isChartOnly?: true;
+  /** Set while the declaration is invalid. No new commit is applied, and nothing is pruned. */
+  readonly invalid?: {
+    readonly problems: readonly Problem[];
+    /** Whether the other settings are those of the last valid declaration. If not, nothing is rendered. */
+    readonly hasLastGood: boolean;
+  };
 }
 
 export interface SourceConfig

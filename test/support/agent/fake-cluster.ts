@@ -149,9 +149,13 @@ export class FakeCluster implements ClusterPort {
     if (ref.id.namespace !== "" && !this.namespaces.has(ref.id.namespace)) {
       throw new ClusterError("missing-namespace", `${key}: its namespace is missing`);
     }
-    const object = applyObject(live, body);
+    const isNamespace = ref.id.kind === "Namespace";
+    const object = {
+      ...applyObject(live, body),
+      ...(isNamespace && { status: { phase: "Active" } }),
+    };
     if (!isDryRun) {
-      if (ref.id.kind === "Namespace") this.namespaces.add(ref.id.name);
+      if (isNamespace) this.namespaces.add(ref.id.name);
       this.put(object);
     }
     return { object, isCreated: live === undefined };

@@ -83,6 +83,7 @@ export function runFakeManager() {
     log: ports.stack.setup.ports.log,
     schedule: { repeat: () => () => undefined },
     clusterName: "demo",
+    agentNamespace: "agents",
     signal: abortController.signal,
     async open(config, stacks) {
       await hooks.onOpen?.(config.name);

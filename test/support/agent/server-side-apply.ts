@@ -203,7 +203,7 @@ export function applyJsonPatch(live: JsonObject, patch: readonly Operation[]): J
 export function isOutdated(live: JsonObject | undefined, body: JsonObject): boolean {
   const uid = uidOf(body);
   const version = resourceVersionOf(body);
-  if (live === undefined) return uid !== "" || version !== "";
+  if (live === undefined) return uid !== "";
   return (
     (uid !== "" && uid !== uidOf(live)) || (version !== "" && version !== resourceVersionOf(live))
   );

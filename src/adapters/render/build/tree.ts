@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import { folderOf, type TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { memoize } from "../../../core/model/base/memoize.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 
 /** The most symlinks that one path may go through, as on Linux. */
@@ -32,33 +33,42 @@ interface Lookup {
 
 type Blobs = Pick<SourcePort, "readBytes">;
 
+interface Index {
+  readonly entries: ReadonlyMap<string, TreeEntry>;
+  readonly folders: ReadonlyMap<string, ReadonlySet<string>>;
+}
+
+function indexEntries(entries: readonly TreeEntry[]): Index {
+  const folders = new Map<string, Set<string>>();
+  for (const entry of entries) {
+    for (let path = entry.path; path !== "."; path = folderOf(path)) {
+      const names = folders.get(folderOf(path));
+      folders.set(folderOf(path), (names ?? new Set<string>()).add(posix.basename(path)));
+      if (names !== undefined) break;
+    }
+  }
+  return { entries: new Map(entries.map((entry) => [entry.path, entry])), folders };
+}
+
 /** One commit as a read-only file system that no path or symlink can leave. */
 export class Tree {
-  static readonly #cache = new WeakMap<readonly TreeEntry[], Tree>();
+  /** All renders of a commit share one index. */
+  static readonly #indexOf = memoize(indexEntries);
+  /** The files that were found or missed, and the folders that were listed. */
+  readonly accessedPaths = new Set<string>();
   readonly #blobs: Blobs;
-  readonly #entries: ReadonlyMap<string, TreeEntry>;
-  readonly #folders = new Map<string, Set<string>>();
+  readonly #entries: Index["entries"];
+  readonly #folders: Index["folders"];
 
-  /** The tree for these entries. It is cached, so all renders of a checkout share one index. */
-  static of(entries: readonly TreeEntry[], blobs: Blobs): Tree {
-    const tree = Tree.#cache.get(entries) ?? new Tree(entries, blobs);
-    Tree.#cache.set(entries, tree);
-    return tree;
-  }
-
-  private constructor(entries: readonly TreeEntry[], blobs: Blobs) {
+  constructor(entries: readonly TreeEntry[], blobs: Blobs) {
+    const index = Tree.#indexOf(entries);
     this.#blobs = blobs;
-    this.#entries = new Map(entries.map((entry) => [entry.path, entry]));
-    for (const entry of entries) {
-      for (let path = entry.path; path !== "."; path = folderOf(path)) {
-        const names = this.#folders.get(folderOf(path));
-        this.#folders.set(folderOf(path), (names ?? new Set<string>()).add(posix.basename(path)));
-        if (names !== undefined) break;
-      }
-    }
+    this.#entries = index.entries;
+    this.#folders = index.folders;
   }
 
   namesIn(folder: string): readonly string[] {
+    this.accessedPaths.add(folder);
     return [...(this.#folders.get(folder) ?? [])];
   }
 
@@ -112,6 +122,7 @@ export class Tree {
       path = posix.join(path, name);
       if (path === "..") throw invalidPathError(lookup, "leaves the repository");
       const entry = this.#entries.get(path);
+      if (!this.#folders.has(path)) this.accessedPaths.add(path);
       if (entry === undefined && !this.#folders.has(path)) return undefined;
       if (entry?.kind === "submodule") {
         throw invalidPathError(lookup, "is in a Git submodule, which is not fetched");

@@ -47,7 +47,7 @@ async function prepare(
       expected: "helm.releaseName, set to the name of the installed release",
     });
   }
-  const tree = Tree.of(await context.entries(), context.source);
+  const tree = new Tree(await context.entries(), context.source);
   const inputs = new BuildInputs(where);
   const folder = folderOf(chartPath);
   const chartBuildPath = posix.join(REPOSITORY_FOLDER, folder);
@@ -115,6 +115,7 @@ async function prepare(
     // Omit Chart.yaml: two Helm releases may share it through a symlink, and neither is part of the
     // other.
     reads: new Set([...inputs.repositoryPaths()].filter((path) => path !== chartFile)),
+    accessedPaths: tree.accessedPaths,
     run: async (release = { revision: 1 }) => new TemplateRun(build, release, tools).render(),
   };
 }

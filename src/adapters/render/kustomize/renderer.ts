@@ -32,7 +32,7 @@ async function prepare(
   tools: Tools,
 ): Promise<RenderJob> {
   const { builder } = tools;
-  const tree = Tree.of(await context.entries(), context.source);
+  const tree = new Tree(await context.entries(), context.source);
   const inputs = new BuildInputs(where);
   const root = { tree, mount: REPOSITORY_FOLDER, path: folderOf(where) };
   const { hasCharts, hasRemotes, reads } = await new Collector(inputs, tools).collect(
@@ -49,6 +49,7 @@ async function prepare(
   return {
     key: inputs.digest([...options, String(hasExternalInputs)]),
     reads,
+    accessedPaths: tree.accessedPaths,
     async run() {
       const program = await builder.find(KUSTOMIZE, where);
       const args = [

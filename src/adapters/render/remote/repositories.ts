@@ -57,7 +57,7 @@ export class Repositories {
       const source = this.#openSources.get(key) ?? this.#connect(revision, server, cloneOptions);
       this.#openSources.set(key, source);
       const commit = String(await cache.get(key, async () => Buffer.from(await source.findTip())));
-      return { tree: Tree.of(await source.readRepositoryTree(commit), source), commit };
+      return { tree: new Tree(await source.readRepositoryTree(commit), source), commit };
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       if (error.retry === "after-wait") {

@@ -5,7 +5,9 @@ import {
   exclusionWarning,
 } from "../../../core/manifests/files/conventions.ts";
 import { describeFluxRule } from "../../../core/manifests/files/flux-exclusions.ts";
+import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
+import { isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { findNamedFileProblems } from "../../../core/manifests/files/unread-input.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type {
@@ -17,12 +19,19 @@ import type {
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
+import {
+  type ChildContent,
+  type ChildOptions,
+  findChildFolders,
+  findDeclaredPaths,
+  rejectUnexpected,
+} from "./declarations.ts";
 import { type SourceSelection, selectSource } from "./files.ts";
 import { withImplicitNamespace } from "./namespace.ts";
 import { type Outputs, type RenderOptions, renderFiles } from "./outputs.ts";
 import { mayUseVariables, parseRendered } from "./parsing.ts";
 
-export interface ContentOptions extends RenderOptions {
+export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "children" | "allow"> {
   readonly source: SourcePort;
   /** The stack's folder; `.` for the repository's root. */
   readonly path: string;
@@ -30,6 +39,7 @@ export interface ContentOptions extends RenderOptions {
   readonly conventions?: Conventions | undefined;
   readonly kustomize?: KustomizeSettings | undefined;
   readonly createNamespace?: boolean | undefined;
+  readonly isChartOnly?: boolean | undefined;
 }
 
 /** The manifests of a commit, with their validation errors and warnings. */
@@ -41,6 +51,8 @@ export interface Content {
   readonly skippedInputs: readonly SkippedInput[];
   readonly decryptedValues: readonly string[];
   readonly retryAtMs: number | undefined;
+  readonly children: ChildContent;
+  readonly footprint: Footprint;
 }
 
 /** Selects, renders and parses the files of a commit. */
@@ -49,8 +61,8 @@ export async function readContent(
   options: ContentOptions,
   variables: Variables | undefined,
 ): Promise<Content> {
-  const markers = options.renderers.flatMap((renderer) => renderer.markers);
-  const sourceSelection = await selectSource(commit, { ...options, markers });
+  const folders = await findChildFolders(commit, options);
+  const sourceSelection = await selectOwnFiles(commit, folders, options, variables);
   const { parsed, rendered, warnings } = await parseSelection(
     commit,
     sourceSelection,
@@ -61,8 +73,12 @@ export async function readContent(
   const skippedInputs = validFiles.flatMap(({ value }) => value.skippedInputs);
   // A broken symlink in a chart is found by both the selection and the renderer.
   const reportedPaths = new Set(rendered.problems.map(({ where }) => where));
-  const objects = parsed.map(objectsOf);
+  const files = parsed.map((each) => options.cache.declarations.split(objectsOf(each)));
+  const objects = files.map((each) => each.objects);
+  const documents = files.flatMap((each) => each.documents);
   return {
+    children: { folders, documents },
+    footprint: footprintOf(options, rendered, sourceSelection),
     objects:
       options.createNamespace === true
         ? withImplicitNamespace(objects, options.defaultNamespace, options.cache)
@@ -72,6 +88,7 @@ export async function readContent(
       ...rendered.problems,
       ...parsed.filter((each) => !each.ok).flatMap(({ problems }) => problems),
       ...findNamedFileProblems(options.path, skippedInputs),
+      ...rejectUnexpected(documents, options),
     ],
     warnings: [
       ...sourceSelection.warnings,
@@ -82,6 +99,39 @@ export async function readContent(
     decryptedValues: rendered.files.flatMap(({ secrets = [] }) => secrets),
     retryAtMs: rendered.retryAtMs,
   };
+}
+
+function footprintOf(
+  { path, isChartOnly }: ContentOptions,
+  { accessedPaths }: Outputs,
+  { hasLinks }: SourceSelection,
+): Footprint {
+  if (isChartOnly === true) return accessedPaths;
+  // A symlink may lead anywhere.
+  return hasLinks ? ["."] : [path, ...accessedPaths.filter((each) => !isWithin(each, path))];
+}
+
+/** Selects the stack's files, without those of its children. */
+async function selectOwnFiles(
+  commit: string,
+  childFolders: readonly string[],
+  options: ContentOptions,
+  variables: Variables | undefined,
+): Promise<SourceSelection> {
+  const markers = options.renderers.flatMap((renderer) => renderer.markers);
+  async function selectWithout(paths: readonly string[]): Promise<SourceSelection> {
+    const childPaths = new Set(paths.filter((each) => !isWithin(options.path, each)));
+    return selectSource(commit, { ...options, markers, childPaths });
+  }
+  const selection = await selectWithout(childFolders);
+  if ((options.children?.from.length ?? 0) === 0) return selection;
+  // Builds are left out, because they may be a child's and need its values.
+  const { parsed } = await parseSelection(commit, { ...selection, builds: [] }, options, variables);
+  const documents = parsed.flatMap(
+    (each) => options.cache.declarations.split(objectsOf(each)).documents,
+  );
+  const paths = findDeclaredPaths(documents, options.path);
+  return paths.length === 0 ? selection : selectWithout([...childFolders, ...paths]);
 }
 
 /**

@@ -13,6 +13,7 @@ import {
 } from "../../../core/manifests/files/flux-exclusions.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import {
+  EMPTY_SELECTION,
   isBuildFile,
   isIgnoreFile,
   isManifest,
@@ -50,12 +51,15 @@ interface SourceOptions {
   readonly helm: HelmSettings;
   readonly kustomize?: KustomizeSettings | undefined;
   readonly conventions?: Conventions | undefined;
+  readonly childPaths?: ReadonlySet<string> | undefined;
+  readonly isChartOnly?: boolean | undefined;
 }
 
 export interface SourceSelection extends Selection {
   /** The files that Flux would exclude. In a stack that follows Flux, they are not selected. */
   readonly fluxRules: ReadonlyMap<string, FluxRule>;
   readonly warnings: readonly Warning[];
+  readonly hasLinks: boolean;
 }
 
 /**
@@ -68,7 +72,7 @@ export async function selectSource(
 ): Promise<SourceSelection> {
   const { source } = options;
   const isFlux = options.conventions === "flux";
-  const stackEntries = await listStackEntries(commit, options);
+  const stackEntries = options.isChartOnly === true ? [] : await listStackEntries(commit, options);
   const fluxRules = await readFluxRules(commit, stackEntries, options);
   const hasLinks = stackEntries.some(({ kind }) => kind === "symlink");
   const allEntries = hasLinks ? await source.readRepositoryTree(commit) : stackEntries;
@@ -77,7 +81,9 @@ export async function selectSource(
     : allEntries;
   const texts = await readTexts(entries.filter(isTextNeeded), source);
   const selection = await withPublishedChart(
-    selectFiles(entries, { ...options, textOf: (path) => texts.get(path) }),
+    options.isChartOnly === true
+      ? EMPTY_SELECTION
+      : selectFiles(entries, { ...options, textOf: (path) => texts.get(path) }),
     options,
   );
   const limit = pLimit(READS_MAX);
@@ -99,6 +105,7 @@ export async function selectSource(
   return {
     ...(await withOverlay(checked, options)),
     fluxRules,
+    hasLinks,
     warnings: isFlux ? await warnOfDefaultRules(stackEntries, fluxRules, options) : [],
   };
 }

@@ -33,6 +33,8 @@ export interface RenderOptions
 export interface Outputs {
   readonly files: readonly RenderedFile[];
   readonly problems: readonly Problem[];
+  /** The files and folders that the builds depend on. */
+  readonly accessedPaths: readonly string[];
   /** When to try again, if a problem may go away without a new commit. */
   readonly retryAtMs: number | undefined;
 }
@@ -98,6 +100,9 @@ export async function renderFiles(
   const errors = results.filter((each) => each instanceof RenderError);
   return {
     files: results.flatMap((each) => (each instanceof RenderError ? [] : each)),
+    accessedPaths: jobs.flatMap(({ job }) =>
+      "accessedPaths" in job ? [...job.accessedPaths] : [],
+    ),
     // Overlays that share a broken base report it once.
     problems: uniqueBy(errors, ({ message }) => message).map(({ problem }) => problem),
     retryAtMs: cache.failures.retryAtMs(errors.filter(({ isTransient }) => isTransient)),

@@ -5,6 +5,7 @@ import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
+import { DeclarationCache } from "./declarations.ts";
 import { DesiredStateBuilder } from "./desired-state.ts";
 
 const FILES_MAX = 60_000;
@@ -23,6 +24,7 @@ export interface SourceCache {
     readonly hasSkipMarker: boolean;
   }>;
   readonly builder: DesiredStateBuilder;
+  readonly declarations: DeclarationCache;
   readonly failures: FailureCache;
   /** The results of inspecting files that no renderer reads, by path and blob id. */
   readonly inspectedFiles: LRUCache<string, readonly SkippedInput[]>;
@@ -40,6 +42,7 @@ export function openSourceCache(): SourceCache {
     blobs: new VersionCache(({ textLength }) => textLength),
     namespaces: new Map(),
     builder: new DesiredStateBuilder(),
+    declarations: new DeclarationCache(),
     // Count with `maxSize`, because `max` would allocate room for all entries in advance, for every
     // stack.
     inspectedFiles: new LRUCache({ maxSize: FILES_MAX, sizeCalculation: () => 1 }),

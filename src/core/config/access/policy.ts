@@ -83,7 +83,13 @@ export class AccessPolicy {
   #isAgentSecret(id: ObjectId): boolean {
     const { namespace } = this.#config.agent;
     if (kindKey(id) !== "Secret" || id.namespace !== namespace) return false;
-    return this.#stack.namespace !== namespace || this.#hasAgentPrefix(id.name);
+    // A child's namespace is chosen by a committer.
+    const isChosenByAdministrator = this.#stack.parent === undefined;
+    return (
+      this.#stack.namespace !== namespace ||
+      !isChosenByAdministrator ||
+      this.#hasAgentPrefix(id.name)
+    );
   }
 
   #hasAgentPrefix(name: string): boolean {

@@ -70,7 +70,7 @@ function normalise(input: ConfigFile): AgentConfig {
   };
 }
 
-function normaliseStack(input: ConfigFileStack, cluster: string): StackConfig {
+export function normaliseStack(input: ConfigFileStack, cluster: string): StackConfig {
   const { progressDeadline, ...gates } = input.gates;
   const { poll, ...external } = input.external;
   const { strict, ...ownership } = input.ownership;

@@ -33,6 +33,7 @@ import {
 import { checkSchedule } from "../values/schedule.ts";
 import { checkFieldPattern, STRING_CHECKS } from "../values/text.ts";
 import { chartConfig } from "./chart.ts";
+import { childrenConfig } from "./children.ts";
 import { boundedList, section, text, wholeNumber } from "./fields.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
 import { kustomizeConfig } from "./kustomize.ts";
@@ -326,6 +327,7 @@ const stack = section({
     unknownVersion,
   }).prefault({}),
   dependsOn: z.array(text(STRING_CHECKS.stackName)).optional(),
+  children: childrenConfig.optional(),
   promote: promote.optional(),
   associations: z.array(association).default([]),
   health: z.array(health).default([]),

@@ -31,6 +31,8 @@ interface SelectOptions {
   readonly path: string;
   /** The folder for drift reports, which is never read as manifests. */
   readonly reportsPath: string;
+  /** The folders and files of child stacks, which are not read either. */
+  readonly childPaths?: ReadonlySet<string> | undefined;
   /**
    * The content of an entry for which `isTextNeeded` is true. For a symlink, that is its target.
    */
@@ -81,7 +83,7 @@ interface WalkedEntry {
   readonly target: ResolvedPath;
 }
 
-const EMPTY_SELECTION: Selection = {
+export const EMPTY_SELECTION: Selection = {
   plain: [],
   builds: [],
   unrecognized: [],
@@ -202,6 +204,7 @@ function walk(start: string, tree: SourceTree, options: SelectOptions): readonly
     const listedEntries = tree
       .list(folder)
       .filter(({ path }) => reportsFolder === "." || !isWithin(path, reportsFolder))
+      .filter(({ path }) => !belongsToChild(path, options))
       .map((entry) => ({
         path: entry.path,
         kind: entry.kind,
@@ -234,6 +237,11 @@ function walk(start: string, tree: SourceTree, options: SelectOptions): readonly
     }
   }
   return found;
+}
+
+function belongsToChild(path: string, { childPaths }: SelectOptions): boolean {
+  if (childPaths === undefined || childPaths.size === 0) return false;
+  return [path, ...ancestorsOf(path)].some((each) => childPaths.has(each));
 }
 
 function describeUnreadEntry({ path, target }: WalkedEntry): readonly SkippedInput[] {

@@ -100,6 +100,8 @@ const SOURCE_RETRY = {
   "lost-commit": "after-change",
   /** The tip may be older than the commit that the cluster records: a mirror lags, or the branch was force-pushed. */
   "behind-cluster": "after-wait",
+  /** A child stack has no commit to apply, because its parent has no valid one. */
+  "held-by-parent": "after-change",
   /** Every push attempt lost to a concurrent push. */
   "lost-race": "after-wait",
   /** A hook or a protection rule refused the push. */

@@ -3,6 +3,7 @@ import { describeRef } from "../../config/git/ref.ts";
 import { repositoryOrFolderKey } from "../../config/values/git.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { once } from "../../model/base/memoize.ts";
+import { findComponents } from "../../rollout/graph/order/components.ts";
 
 /** An immutable set of stacks, indexed so that no stack has to scan it to find those related to it. */
 export class StackSet {
@@ -10,6 +11,8 @@ export class StackSet {
   readonly all: readonly StackConfig[];
   readonly #indexes = once(() => new Map(this.all.map(({ name }, index) => [name, index])));
   readonly #promotions = once(() => groupBy(this.all, promotionKey));
+
+  readonly #namesInCycles = once(() => findNamesInCycles(this.all));
 
   constructor(all: readonly StackConfig[]) {
     this.all = all;
@@ -32,6 +35,11 @@ export class StackSet {
     return [...found];
   }
 
+  /** Whether the stack is part of a cycle of `dependsOn`. The configuration has none, but children may. */
+  isInCycle({ name }: StackConfig): boolean {
+    return this.#namesInCycles().has(name);
+  }
+
   /**
    * The stacks that are promoted together with this one. A branch holds the whole repository, so
    * stacks with the same source and promotion branch move at once.
@@ -40,6 +48,30 @@ export class StackSet {
     if (stack.promote === undefined) return [];
     return this.#promotions().get(promotionKey(stack)) ?? [];
   }
+}
+
+/** Whether `stack` was declared by `other`, directly or not. It then depends only on its own objects. */
+export function descendsFrom(stack: StackConfig, other: string): boolean {
+  return stack.parent?.lineage.includes(other) === true;
+}
+
+/** The node `name/*` stands for a stack together with its children. */
+function findNamesInCycles(stacks: readonly StackConfig[]): ReadonlySet<string> {
+  const childrenOf = groupBy(stacks, ({ parent }) => parent?.name);
+  const graph = new Map<string, readonly string[]>();
+  for (const stack of stacks) {
+    const { name, dependsOn = [] } = stack;
+    graph.set(
+      name,
+      dependsOn.map((each) => (descendsFrom(stack, each) ? each : `${each}/*`)),
+    );
+    graph.set(`${name}/*`, [name, ...(childrenOf.get(name) ?? []).map((each) => `${each.name}/*`)]);
+  }
+  return new Set(
+    findComponents(graph)
+      .filter(({ length }) => length > 1)
+      .flat(),
+  );
 }
 
 /** Whether two stacks follow the same ref of the same repository. */

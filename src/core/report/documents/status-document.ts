@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { MODES } from "../../model/base/mode.ts";
 import type { Json } from "../../model/object/json.ts";
+import { childrenSchema } from "./children-status.ts";
 import { type Published, redactedValueSchema, unadoptedReason } from "./published-schemas.ts";
 
 /** How many reverted drifts `StackStatus.drift` keeps. */
@@ -404,6 +405,10 @@ export type WatchStatus = Published<typeof watch>;
 
 export const stackSchema = z.object({
   name: z.string(),
+  /** For a child stack, its parent's name. Its `revision` is the last commit that touched it. */
+  parent: z.string().exactOptional(),
+  /** For a parent. Its `inSync` and `rollout` include the children. */
+  children: childrenSchema.exactOptional(),
   /** The active commit; empty before the first one. */
   revision: z.string(),
   /**

@@ -51,6 +51,7 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   unsupported: "",
   "lost-commit": "push that commit again or sync a newer one",
   "behind-cluster": "",
+  "held-by-parent": "see the status of the parent",
   "lost-race": "will retry",
   "push-refused": "",
   "no-signature": "",

@@ -1,0 +1,103 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import {
+  buildStackTree,
+  declaresChildren,
+  type StackTree,
+} from "../../core/config/children/tree.ts";
+import { Memos } from "../../core/model/base/memoize.ts";
+import type { ChildrenStatus } from "../../core/report/documents/children-status.ts";
+import {
+  type ChildState,
+  childStateOf,
+  summarizeChildren,
+} from "../../core/report/status/children.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import { Family } from "./family.ts";
+import type { Relative } from "./relative.ts";
+
+/** The child stacks that the parents in this process declare, and the link between each child and its parent. */
+export class ChildStacks {
+  /** Called when the declarations have changed. It must call `expand` before it returns. */
+  onChange: (() => void) | undefined;
+  readonly #running: (name: string) => Relative | undefined;
+  readonly #families = new Map<string, Family>();
+  readonly #memos = new Memos();
+  #tree: StackTree = { stacks: [], children: new Map(), byName: new Map(), lastGood: new Map() };
+  /** Each child's state when its parent was last requeued for it. */
+  readonly #reportedStates = new Map<string, string>();
+
+  constructor(running: (name: string) => Relative | undefined) {
+    this.#running = running;
+  }
+
+  /** The result of the last `expand`. */
+  get tree(): StackTree {
+    return this.#tree;
+  }
+
+  /** The configured stacks, followed by all children that are known so far. */
+  expand(configured: readonly StackConfig[], agentNamespace: string): readonly StackConfig[] {
+    this.#tree = buildStackTree({
+      configured,
+      agentNamespace,
+      memos: this.#memos,
+      declarationsOf: ({ name }) => this.#families.get(name)?.declarations,
+      previous: this.#tree,
+    });
+    for (const map of [this.#families, this.#reportedStates]) {
+      for (const name of map.keys()) if (!this.#tree.byName.has(name)) map.delete(name);
+    }
+    return this.#tree.stacks;
+  }
+
+  familyOf(parent: string): Family {
+    const family =
+      this.#families.get(parent) ??
+      new Family(parent, {
+        running: this.#running,
+        followers: () =>
+          this.#tree.children.get(parent)?.stacks.filter((each) => each.parent.sharesCommit) ?? [],
+        familyOf: (name) => this.#families.get(name),
+        onDeclarationsChanged: () => this.onChange?.(),
+      });
+    this.#families.set(parent, family);
+    return family;
+  }
+
+  /** Whether the stack gets its commits from a parent in this process, and not from Git. */
+  isFollower({ parent }: StackConfig): boolean {
+    return parent?.sharesCommit === true && this.#families.has(parent.name);
+  }
+
+  /** @throws {SourceError} */
+  async findTip(stack: StackConfig, source: SourcePort): Promise<string> {
+    if (stack.parent === undefined || !this.isFollower(stack)) return source.findTip();
+    return this.familyOf(stack.parent.name).findTip(stack.name);
+  }
+
+  /** `undefined` for a stack without children, and in a process that does not run them. */
+  summarize(parent: StackConfig): ChildrenStatus | undefined {
+    if (!declaresChildren(parent) || this.onChange === undefined) return undefined;
+    const { stacks = [], rejected = [] } = this.#tree.children.get(parent.name) ?? {};
+    return summarizeChildren(
+      stacks.map((each) => this.#stateOf(each)),
+      rejected,
+    );
+  }
+
+  /** Requeues the parent if its summary of this child has changed. */
+  onStatus(child: StackConfig): void {
+    if (child.parent === undefined) return;
+    const state = JSON.stringify(this.#stateOf(child));
+    if (this.#reportedStates.get(child.name) === state) return;
+    this.#reportedStates.set(child.name, state);
+    this.#running(child.parent.name)?.queue.requestPass();
+  }
+
+  #stateOf({ name }: StackConfig): ChildState {
+    const child = this.#running(name);
+    // A pass that began before the child got its commit has not assessed it.
+    const isCurrent = child !== undefined && child.status.tip === child.source.tip;
+    return childStateOf(name, isCurrent ? child.status : undefined);
+  }
+}

@@ -1,0 +1,32 @@
+import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import type { Declarations } from "../../core/config/children/declarations.ts";
+import {
+  buildStackTree,
+  declaresChildren,
+  type StackTree,
+} from "../../core/config/children/tree.ts";
+import { Memos } from "../../core/model/base/memoize.ts";
+
+/**
+ * Finds all children once, level by level, for work outside a running agent.
+ *
+ * @param read Checks out a parent. It returns `undefined` if that fails.
+ */
+export async function discoverChildren(
+  { agent, stacks }: Pick<AgentConfig, "agent" | "stacks">,
+  read: (parent: StackConfig) => Promise<Declarations | undefined>,
+): Promise<StackTree> {
+  const known = new Map<string, Declarations | undefined>();
+  const memos = new Memos();
+  for (;;) {
+    const tree = buildStackTree({
+      configured: stacks,
+      agentNamespace: agent.namespace,
+      memos,
+      declarationsOf: ({ name }) => known.get(name),
+    });
+    const unread = tree.stacks.filter((each) => declaresChildren(each) && !known.has(each.name));
+    if (unread.length === 0) return tree;
+    for (const parent of unread) known.set(parent.name, await read(parent));
+  }
+}

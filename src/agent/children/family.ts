@@ -1,0 +1,201 @@
+import pLimit from "p-limit";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { Declarations } from "../../core/config/children/declarations.ts";
+import { TreeChanges } from "../../core/manifests/files/footprint.ts";
+import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import type { Relative } from "./relative.ts";
+
+/** A commit message with a trailer of Lockstep's, which may address a child that no file touches. */
+const HAS_TRAILER = /^Lockstep-[\w-]+[ \t]*:/im;
+
+interface FamilyParts {
+  /** `undefined` unless the stack runs in this process with its current settings. */
+  readonly running: (name: string) => Relative | undefined;
+  /** The children that are at the parent's commit. */
+  readonly followers: () => readonly StackConfig[];
+  /** `undefined` for a stack that has not declared children. */
+  readonly familyOf: (name: string) => Family | undefined;
+  /** Starts, restarts and stops children. It returns when the outdated ones no longer count as running. */
+  readonly onDeclarationsChanged: () => void;
+}
+
+/** What one commit changes for the children. */
+interface Step {
+  readonly commit: string;
+  /** `undefined` if the commits cannot be compared. */
+  readonly changes: TreeChanges | undefined;
+  readonly hasTrailer: boolean;
+}
+
+/**
+ * Passes a parent's commits on to its children, together with the declarations of the same commit.
+ * A child stays at the last commit that touched it, so the others cost it no work and no write.
+ */
+export class Family {
+  readonly #name: string;
+  readonly #parts: FamilyParts;
+  #declarations: Declarations | undefined;
+  /** The newest valid tip. It is never a revision that the parent fell back to, which a child may be ahead of. */
+  #commit = "";
+  /** The commit of each child that has asked for one. */
+  readonly #tips = new Map<string, string>();
+  /** The children that were refused a commit, and are woken when there is one. */
+  readonly #held = new Set<string>();
+  /** The invalid tip whose children were last told about it. */
+  #rejectedTip = "";
+  readonly #refreshQueue = pLimit(1);
+  #queuedRefresh: Promise<void> | undefined;
+
+  constructor(name: string, parts: FamilyParts) {
+    this.#name = name;
+    this.#parts = parts;
+  }
+
+  /** Those of the parent's active revision. They outlast a restart of the parent. */
+  get declarations(): Declarations | undefined {
+    return this.#declarations;
+  }
+
+  /** Whether the declarations and the children's commits are those of the parent's tip. */
+  get isAtTip(): boolean {
+    const parent = this.#parts.running(this.#name);
+    return parent !== undefined && isTipActive(parent) && parent.source.tip === this.#commit;
+  }
+
+  /** The commit that a child should be at. `undefined` until it has asked for one. */
+  tipOf(child: string): string | undefined {
+    return this.#tips.get(child);
+  }
+
+  /** Call it whenever the parent may have activated or rejected a commit. Calls must not overlap. */
+  async follow(parent: Relative, source: SourcePort): Promise<void> {
+    const { active, tip, isTipRejected } = parent.source;
+    const isValid = isTipActive(parent);
+    const isNew = tip !== "" && tip !== this.#commit && tip !== this.#rejectedTip;
+    const step =
+      (isValid && tip !== this.#commit) || (isTipRejected && isNew)
+        ? await this.#readStep(tip, source)
+        : undefined;
+    if (this.#parts.running(this.#name) !== parent || parent.source.active !== active) return;
+    // After a restart of the parent, the revision that it falls back to may be older than ours.
+    if (active !== undefined && (isValid || this.#declarations === undefined)) {
+      if (isValid) this.#commit = tip;
+      this.#declare(active.declarations);
+    }
+    if (step !== undefined) this.#passOn(step, isValid);
+    if (this.isAtTip) this.#wakeHeld();
+  }
+
+  /**
+   * The commit for a child, after the parent has fetched. A new leader relies on that to be no older
+   * than what its predecessor applied.
+   *
+   * @throws {SourceError} while the parent has no valid tip.
+   */
+  async findTip(child: string): Promise<string> {
+    await this.refresh();
+    if (!this.isAtTip) {
+      this.#held.add(child);
+      throw this.#explainHold();
+    }
+    this.#held.delete(child);
+    // A child without a tip has just started or become the leader, and may have missed commits.
+    const isFollowing = (this.#parts.running(child)?.source.tip ?? "") !== "";
+    const tip = (isFollowing ? this.#tips.get(child) : undefined) ?? this.#commit;
+    this.#tips.set(child, tip);
+    return tip;
+  }
+
+  /** Makes the parent fetch and activate its tip. Callers share the next run, never one that has begun. */
+  async refresh(): Promise<void> {
+    this.#queuedRefresh ??= this.#refreshQueue(async () => {
+      this.#queuedRefresh = undefined;
+      const parent = this.#parts.running(this.#name);
+      await parent?.source.fetch();
+      if (this.#parts.running(this.#name) !== parent) return;
+      await parent?.source.activate().catch((error: unknown) => {
+        // The parent's own pass reports it.
+        if (!(error instanceof ClusterError)) throw error;
+      });
+    });
+    return this.#queuedRefresh;
+  }
+
+  async #readStep(commit: string, source: SourcePort): Promise<Step> {
+    try {
+      const hasTrailer = HAS_TRAILER.test((await source.readCommit(commit)).message);
+      if (this.#commit === "") return { commit, changes: undefined, hasTrailer };
+      const before = await source.readRepositoryTree(this.#commit);
+      const changes = new TreeChanges(before, await source.readRepositoryTree(commit));
+      return { commit, changes, hasTrailer };
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      return { commit, changes: undefined, hasTrailer: true };
+    }
+  }
+
+  #declare(declarations: Declarations | undefined): void {
+    const previous = this.#declarations;
+    const isSame =
+      previous?.isComplete === declarations?.isComplete &&
+      previous?.children.length === declarations?.children.length &&
+      declarations?.children.every((each, index) => each === previous?.children[index]) !== false;
+    if (isSame) return;
+    this.#declarations = declarations;
+    this.#parts.onDeclarationsChanged();
+  }
+
+  /** Gives a valid commit to the children that it touches. An invalid one makes them report that they are held. */
+  #passOn(step: Step, isValid: boolean): void {
+    this.#rejectedTip = isValid ? "" : step.commit;
+    const followers = new Map(this.#parts.followers().map((each) => [each.name, each]));
+    for (const name of this.#tips.keys()) {
+      const config = followers.get(name);
+      const child = this.#parts.running(name);
+      if (config === undefined || child === undefined) this.#tips.delete(name);
+      else if (!this.#isTouched(config, step)) continue;
+      else if (isValid) {
+        this.#tips.set(name, step.commit);
+        child.source.observeTip(step.commit);
+      } else child.source.fetchTrigger.fire();
+    }
+  }
+
+  /** Whether a commit concerns a child, or a stack below it, which gets its commits through the child. */
+  #isTouched({ name, children }: StackConfig, step: Step): boolean {
+    const child = this.#parts.running(name);
+    const active = child?.source.active;
+    // Until the child has rendered its tip, it is unknown which files that reads.
+    if (child === undefined || active === undefined) return true;
+    if (active.desired.revision !== this.#tips.get(name)) return true;
+    if (step.changes?.touches(active.footprint ?? ["."]) !== false) return true;
+    // A confirmation names the parent's tip.
+    const { orphans, inSync } = child.status;
+    if (orphans.some(({ action }) => action !== "keep") || (step.hasTrailer && !inSync))
+      return true;
+    if ((children?.folders.length ?? 0) > 0) return true;
+    const family = this.#parts.familyOf(name);
+    if (family === undefined) return false;
+    return family.#parts.followers().some((each) => family.#isTouched(each, step));
+  }
+
+  #wakeHeld(): void {
+    for (const name of this.#held) this.#parts.running(name)?.source.fetchTrigger.fire();
+    this.#held.clear();
+  }
+
+  #explainHold(): SourceError {
+    const parent = this.#parts.running(this.#name);
+    const tip = shortCommit(parent?.source.tip ?? "");
+    let cause = "has not read its newest commit yet";
+    if (parent?.errors.has("source") === true) cause = "cannot read its repository";
+    else if (tip !== "" && parent?.source.isTipRejected === true) cause = `rejects commit ${tip}`;
+    return new SourceError("held-by-parent", `its parent, stack ${this.#name}, ${cause}`);
+  }
+}
+
+function isTipActive({ source, errors }: Relative): boolean {
+  return source.isCurrent(source.tip) && !source.isTipRejected && !errors.has("source");
+}

@@ -1,0 +1,103 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import {
+  type Declaration,
+  type Declarations,
+  declaredPathOf,
+  isDeclaration,
+  readDeclaration,
+} from "../../../core/config/children/declarations.ts";
+import { declareFolder, matchFolders } from "../../../core/config/children/folders.ts";
+import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
+import type { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
+import { formatLocation, type ParsedManifest } from "../../../core/manifests/manifest.ts";
+import { memoize } from "../../../core/model/base/memoize.ts";
+import type { Problem } from "../../../core/model/base/problem.ts";
+import { objectAt } from "../../../core/model/object/json.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+
+export interface ChildOptions extends Partial<Pick<StackConfig, "children" | "allow">> {
+  readonly source: Pick<SourcePort, "readRepositoryTree">;
+  readonly path: string;
+}
+
+/** What a commit says about child stacks, before it is read as declarations. */
+export interface ChildContent {
+  readonly folders: readonly string[];
+  readonly documents: readonly ParsedManifest[];
+}
+
+export async function findChildFolders(
+  commit: string,
+  { children, source, path }: ChildOptions,
+): Promise<readonly string[]> {
+  if (children === undefined || children.folders.length === 0) return [];
+  return matchFolders(children.folders, path, await source.readRepositoryTree(commit));
+}
+
+/** The paths that declarations name below the stack's own. Their files belong to those children. */
+export function findDeclaredPaths(
+  documents: readonly ParsedManifest[],
+  stackPath: string,
+): readonly string[] {
+  return documents.flatMap(({ body, location }) => {
+    const written = declaredPathOf({ spec: objectAt(body, "spec") ?? {} });
+    const path = written === undefined ? stackPath : normalizeFolder(written);
+    return isWithin(path, stackPath) && !isWithin(location.file, path) && path !== stackPath
+      ? [path]
+      : [];
+  });
+}
+
+export function rejectUnexpected(
+  documents: readonly ParsedManifest[],
+  { children }: ChildOptions,
+): readonly Problem[] {
+  if (children?.from.includes("lockstep") === true) return [];
+  return documents.map(({ location }) => ({
+    where: formatLocation(location),
+    what: "the document declares a child stack, but this stack has none",
+    expected: "children.from: [lockstep] in the stack's settings",
+  }));
+}
+
+/** An unchanged document or folder gives the same declaration as for the previous commit. */
+export class DeclarationCache {
+  readonly #documents = new WeakMap<ParsedManifest, Declaration>();
+  #folders = new Map<string, Declaration>();
+
+  /** Separates a file's declarations from its objects. An unchanged file gives the same arrays. */
+  readonly split = memoize((objects: readonly ParsedManifest[]) => {
+    const documents = objects.filter(isDeclaration);
+    return {
+      documents,
+      objects: documents.length === 0 ? objects : objects.filter((each) => !isDeclaration(each)),
+    };
+  });
+
+  read(
+    { folders, documents }: ChildContent,
+    { allow }: ChildOptions,
+    secrets: SecretValues,
+  ): Declarations["children"] {
+    const declared = documents.map((document) => {
+      const declaration =
+        this.#documents.get(document) ??
+        readDeclaration(document, (value) => secrets.occursIn(value));
+      this.#documents.set(document, declaration);
+      return declaration;
+    });
+    const { kinds = [] } = allow ?? {};
+    const mayCreateNamespace = kinds.length === 0 || kinds.includes("Namespace");
+    this.#folders = new Map(
+      folders.map((each) => [
+        each,
+        this.#folders.get(each) ?? declareFolder(each, mayCreateNamespace),
+      ]),
+    );
+    // A document replaces the default settings of the folder that it names.
+    const paths = new Set(
+      declared.flatMap((each) => declaredPathOf(each) ?? []).map(normalizeFolder),
+    );
+    return [...declared, ...[...this.#folders.values()].filter(({ file }) => !paths.has(file))];
+  }
+}

@@ -1,0 +1,63 @@
+import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { isJsonObject, type JsonObject, textAt } from "../../model/object/json.ts";
+
+const GROUP = "lockstep.dev";
+const API_VERSION = `${GROUP}/v1`;
+
+/** A request in Git for a child stack. Nothing in it is trusted, or validated yet. */
+export interface Declaration {
+  readonly name: string;
+  /** The keys of a stack, as in the configuration file. */
+  readonly spec: JsonObject;
+  readonly file: string;
+  /** The location for errors. */
+  readonly where: string;
+  /** Errors that were found before `spec` was read. */
+  readonly problems: readonly Problem[];
+}
+
+/** The child stacks that one commit of a parent declares. */
+export interface Declarations {
+  readonly children: readonly Declaration[];
+  /** False if a file could not be read. A child that is missing may then still be declared. */
+  readonly isComplete: boolean;
+}
+
+/**
+ * Whether a document declares a child stack. Every kind of the group counts, so that a misspelled
+ * declaration is an invalid child and not a removed one.
+ */
+export function isDeclaration({ id }: ParsedManifest): boolean {
+  return id.group === GROUP;
+}
+
+/** @param hasSecret Whether a value contains a decrypted value, or a variable from a Secret. */
+export function readDeclaration(
+  { id, apiVersion, body, location, rendering }: ParsedManifest,
+  hasSecret: (value: JsonObject) => boolean,
+): Declaration {
+  const where = formatLocation(location);
+  const { spec } = body;
+  const problems: Problem[] = [];
+  if (id.kind !== "Stack" || apiVersion !== API_VERSION) {
+    const expected = `apiVersion: ${API_VERSION} and kind: Stack`;
+    problems.push({ where, what: `${apiVersion} has no kind ${id.kind}`, expected });
+  } else if (!isJsonObject(spec)) {
+    problems.push({ where, what: "spec is missing", expected: "the keys of a stack" });
+  } else if (rendering?.isSensitive === true && hasSecret(spec)) {
+    // A child's settings are shown and stored without masking.
+    const expected = "the secret in a file of the child, such as an encrypted values file";
+    problems.push({ where, what: "spec contains a secret value", expected });
+  } else if (rendering !== undefined && rendering.generated.length > 0) {
+    const expected = "no random value or time in a declaration";
+    problems.push({ where, what: "the declaration differs in each render", expected });
+  }
+  const isUsable = problems.length === 0 && isJsonObject(spec);
+  return { name: id.name, spec: isUsable ? spec : {}, file: location.file, where, problems };
+}
+
+/** The path that a declaration names in its parent's repository, if any. */
+export function declaredPathOf({ spec }: Pick<Declaration, "spec">): string | undefined {
+  return textAt(spec, "source", "url") === undefined ? textAt(spec, "source", "path") : undefined;
+}

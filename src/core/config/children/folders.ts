@@ -1,0 +1,51 @@
+import { normalizeFolder, type TreeEntry } from "../../manifests/files/source-tree.ts";
+import type { Declaration } from "./declarations.ts";
+
+/**
+ * The folders of a commit that `children.folders` matches, sorted. A symlink or submodule counts,
+ * so that replacing a folder with one never looks like its removal.
+ *
+ * @param base The folder that patterns without a leading slash are relative to.
+ */
+export function matchFolders(
+  patterns: readonly string[],
+  base: string,
+  entries: readonly TreeEntry[],
+): readonly string[] {
+  const found = new Set<string>();
+  for (const pattern of patterns) {
+    const expression = compileFolderPattern(pattern.replace(/^!/, ""), base);
+    for (const { path, kind } of entries) {
+      const folder = expression.exec(kind === "file" ? path : `${path}/`)?.[0];
+      if (folder === undefined) continue;
+      if (pattern.startsWith("!")) found.delete(folder);
+      else found.add(folder);
+    }
+  }
+  return [...found].toSorted();
+}
+
+/** Matches the folder at the start of a path. As in a shell, `*` skips names that begin with a dot. */
+function compileFolderPattern(pattern: string, base: string): RegExp {
+  const prefix = pattern.startsWith("/") || base === "." ? "" : `${escape(base)}/`;
+  const names = normalizeFolder(pattern)
+    .split("/")
+    .map((name) => (name.startsWith("*") ? "(?!\\.)" : "") + wildcards(name, "[^/]*"));
+  return new RegExp(`^${prefix}${names.join("/")}(?=/)`);
+}
+
+/** The source of a regular expression in which each `*` of the pattern stands for `any`. */
+export function wildcards(pattern: string, any: string): string {
+  return pattern.split(/\*+/).map(escape).join(any);
+}
+
+function escape(text: string): string {
+  return text.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
+}
+
+/** The child for a folder: it has the folder's name, and a namespace of that name. */
+export function declareFolder(folder: string, mayCreateNamespace: boolean): Declaration {
+  const name = folder.slice(folder.lastIndexOf("/") + 1);
+  const spec = { namespace: name, createNamespace: mayCreateNamespace, source: { path: folder } };
+  return { name, spec, file: folder, where: folder, problems: [] };
+}

@@ -1,0 +1,187 @@
+import { dequal } from "dequal";
+import { folderOf } from "../../manifests/files/source-tree.ts";
+import type { RemoteHost } from "../../manifests/render/settings.ts";
+import { uniqueBy } from "../../model/base/collections.ts";
+import type { Mode } from "../../model/base/mode.ts";
+import { valueAt } from "../../model/object/json.ts";
+import type { Parentage, SourceConfig, StackConfig } from "../agent-config.ts";
+import { parseSshAddress } from "../git/address.ts";
+import { describeRef } from "../git/ref.ts";
+import { repositoryOrFolderKey } from "../values/git.ts";
+import { checkExternalHost } from "../values/network.ts";
+import type { Declaration } from "./declarations.ts";
+
+/** A validated declaration. */
+export interface DeclaredStack {
+  readonly declaration: Declaration;
+  /** Its settings, with defaults for the keys that it does not set. */
+  readonly own: StackConfig;
+}
+
+export type ChildConfig = StackConfig & { readonly parent: Parentage };
+
+/** Whether the declaration sets a key. */
+export function sets({ declaration }: DeclaredStack, ...path: readonly string[]): boolean {
+  return valueAt(declaration.spec, ...path) !== undefined;
+}
+
+/**
+ * The settings of a child: its parent's, with those of its declaration on top. `helm` and
+ * `kustomize` describe the parent's own files, and are not inherited. `permissions.ts` decides
+ * whether the result is allowed.
+ */
+export function inherit(parent: StackConfig, declared: DeclaredStack): ChildConfig {
+  const { own, declaration } = declared;
+  function choose<Key extends keyof StackConfig>(key: Key): StackConfig[Key] {
+    return sets(declared, key) ? own[key] : parent[key];
+  }
+  const namespace = choose("namespace");
+  const sharesCommit = followsParent(parent.source, declared);
+  const isChartOnly = own.helm.chart !== undefined && !sets(declared, "source", "path");
+  const source = sharesCommit ? parent.source : otherSource(parent, own.source);
+  return {
+    ...parent,
+    name: own.name,
+    parent: {
+      name: parent.name,
+      lineage: [...(parent.parent?.lineage ?? []), parent.name],
+      file: declaration.file,
+      sharesCommit,
+      ...(isChartOnly && { isChartOnly }),
+    },
+    renamedFrom: [],
+    source: {
+      ...source,
+      path: isChartOnly && sharesCommit ? folderOf(declaration.file) : own.source.path,
+      conventions: own.source.conventions ?? source.conventions,
+    },
+    namespace,
+    createNamespace: choose("createNamespace"),
+    helm: own.helm,
+    takesOverCrds: own.takesOverCrds,
+    kustomize: own.kustomize,
+    substitute: mergeVariables(parent, own),
+    serviceAccount: sets(declared, "serviceAccount")
+      ? accountOf(declared, namespace)
+      : parent.serviceAccount,
+    allow: narrowAllow(parent.allow, own.allow),
+    ...limitModes(parent, own.mode),
+    dependsOn: mergeLists(parent.dependsOn, own.dependsOn),
+    gates: {
+      ...own.gates,
+      progressDeadlineMs: (sets(declared, "gates", "progressDeadline") ? own : parent).gates
+        .progressDeadlineMs,
+      unknownVersion: parent.gates.unknownVersion,
+    },
+    prune: { ...parent.prune, isEnabled: parent.prune.isEnabled && own.prune.isEnabled },
+    associations: [...parent.associations, ...own.associations],
+    health: uniqueBy([...own.health, ...parent.health], ({ kind }) => kind),
+    ignore: [...parent.ignore, ...own.ignore],
+    children: parent.children && {
+      ...parent.children,
+      folders: own.children?.folders ?? [],
+      from: own.children?.from ?? [],
+    },
+    // The configured stack does these for all stacks below it.
+    promote: undefined,
+    previews: undefined,
+  };
+}
+
+/** Whether the declaration names no other repository or ref than its parent's. */
+function followsParent(source: SourceConfig, declared: DeclaredStack): boolean {
+  const own = declared.own.source;
+  const setsRef = ["branch", "tag", "semver", "commit"].some((key) =>
+    sets(declared, "source", key),
+  );
+  return (
+    repositoryOrFolderKey(own.url) === repositoryOrFolderKey(source.url) &&
+    (!setsRef || describeRef(own) === describeRef(source))
+  );
+}
+
+/** Another repository or ref. The parent's token goes only to the parent's own server. */
+function otherSource({ source, remotes }: StackConfig, own: SourceConfig): SourceConfig {
+  const { url, branch, tag, semver, commit, path } = own;
+  const location = { url, branch, tag, semver, commit, path };
+  if (url === source.url) return { ...source, ...location };
+  const trust = { verify: source.verify };
+  if (parseSshAddress(url) !== undefined) {
+    const { sshKeyFile, knownHostsFile } = source;
+    return { ...location, ...trust, sshKeyFile, knownHostsFile };
+  }
+  const server = serverOf(url);
+  if (server === undefined) return { ...location, ...trust };
+  const configured = remotes.credentials.find(
+    ({ host }) => host.host === server.host && (host.port ?? server.port) === server.port,
+  );
+  const isParentServer = dequal(server, serverOf(source.url));
+  const { username, tokenFile, tokenEnv, caFile } = configured ?? (isParentServer ? source : {});
+  return { ...location, ...trust, username, tokenFile, tokenEnv, caFile };
+}
+
+function serverOf(url: string): (RemoteHost & { readonly scheme: string }) | undefined {
+  const [, scheme = "", authority = ""] = /^(https?):\/\/([^/]+)\//.exec(url.toLowerCase()) ?? [];
+  const checked = checkExternalHost(authority);
+  if (!checked.ok) return undefined;
+  const { host, port = scheme === "https" ? 443 : 80 } = checked.value;
+  return { scheme, host, port };
+}
+
+/** An account without a namespace is in the child's, which may be inherited. */
+function accountOf(
+  { declaration, own }: DeclaredStack,
+  namespace: string,
+): StackConfig["serviceAccount"] {
+  const written = valueAt(declaration.spec, "serviceAccount");
+  const hasNamespace = typeof written === "string" && written.includes("/");
+  return own.serviceAccount && { ...own.serviceAccount, ...(!hasNamespace && { namespace }) };
+}
+
+/** The parent's variables come first, and keep their namespace. */
+function mergeVariables(parent: StackConfig, own: StackConfig): StackConfig["substitute"] {
+  if (parent.substitute === undefined) return own.substitute;
+  const inherited = parent.substitute.from.map((each) => ({
+    ...each,
+    namespace: each.namespace ?? parent.namespace,
+  }));
+  return {
+    vars: { ...parent.substitute.vars, ...own.substitute?.vars },
+    from: [...inherited, ...(own.substitute?.from ?? [])],
+  };
+}
+
+/** An empty list allows everything, so it never replaces the parent's. */
+function narrowAllow(
+  parent: StackConfig["allow"],
+  own: StackConfig["allow"],
+): StackConfig["allow"] {
+  if (parent === undefined || own === undefined) return own ?? parent;
+  return {
+    namespaces: own.namespaces.length > 0 ? own.namespaces : parent.namespaces,
+    kinds: own.kinds.length > 0 ? own.kinds : parent.kinds,
+  };
+}
+
+/** From the mode that writes least to the one that writes most. */
+const MODE_ORDER: readonly Mode[] = ["off", "observe", "create-only", "enforce"];
+
+/** No kind of a child has a stronger mode than the child, and no child a stronger one than its parent. */
+function limitModes(parent: StackConfig, wanted: Mode): Pick<StackConfig, "mode" | "modes"> {
+  const mode = weakerOf(parent.mode, wanted);
+  return {
+    mode,
+    modes: parent.modes.map((each) => ({ ...each, mode: weakerOf(each.mode, mode) })),
+  };
+}
+
+function weakerOf(a: Mode, b: Mode): Mode {
+  return MODE_ORDER.indexOf(a) < MODE_ORDER.indexOf(b) ? a : b;
+}
+
+function mergeLists(
+  parent: readonly string[] | undefined,
+  own: readonly string[] | undefined,
+): readonly string[] | undefined {
+  return own === undefined ? parent : [...new Set([...(parent ?? []), ...own])];
+}

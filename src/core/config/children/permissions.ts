@@ -1,0 +1,132 @@
+import { isWithin } from "../../manifests/files/source-tree.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import type { StackConfig } from "../agent-config.ts";
+import { wildcards } from "./folders.ts";
+import { type ChildConfig, type DeclaredStack, sets } from "./inheritance.ts";
+
+interface Request {
+  readonly parent: StackConfig;
+  readonly child: ChildConfig;
+  readonly declared: DeclaredStack;
+  readonly agentNamespace: string;
+}
+
+type Refusal = Omit<Problem, "where">;
+
+const CHECKS: readonly ((request: Request) => Refusal | undefined)[] = [
+  checkRepository,
+  checkPath,
+  checkServiceAccount,
+  checkNamespaces,
+  checkKinds,
+  checkVariableSources,
+  checkIgnore,
+];
+
+/** What a declaration asks for that its parent does not have, or may not pass on. */
+export function findRefusals(request: Request): readonly Problem[] {
+  const { where } = request.declared.declaration;
+  return CHECKS.flatMap((check) => check(request) ?? []).map((each) => ({ where, ...each }));
+}
+
+/** Another ref counts too, because it may not be reviewed as the parent's branch is. */
+function checkRepository({ parent, child }: Request): Refusal | undefined {
+  if (child.parent.sharesCommit) return undefined;
+  const url = withoutGitSuffix(child.source.url);
+  const isAllowed =
+    !url.split(/[/:]/).includes("..") &&
+    parent.children?.allow.repositories.some((each) => matchesUrl(each, url)) === true;
+  if (isAllowed) return undefined;
+  return {
+    what: "spec.source names another repository or ref than the parent's",
+    expected: "its URL in children.allow.repositories, in the agent's configuration",
+  };
+}
+
+/** A `*` matches within one name of the host or path, and no character that could end the host. */
+function matchesUrl(pattern: string, url: string): boolean {
+  return new RegExp(`^${wildcards(withoutGitSuffix(pattern), String.raw`[\w.-]*`)}$`).test(url);
+}
+
+function withoutGitSuffix(url: string): string {
+  return url.replace(/\/$/, "").replace(/\.git$/, "");
+}
+
+function checkPath({ child, declared }: Request): Refusal | undefined {
+  const { sharesCommit, isChartOnly, file } = child.parent;
+  if (!sharesCommit || isChartOnly === true) return undefined;
+  if (!sets(declared, "source", "path")) {
+    return { what: "spec.source.path is missing", expected: "the child's folder, or helm.chart" };
+  }
+  const isFolderChild = declared.declaration.where === child.source.path;
+  if (isFolderChild || !isWithin(file, child.source.path)) return undefined;
+  return {
+    what: "spec.source.path contains the declaration itself",
+    expected: "a folder that holds only the child's files",
+  };
+}
+
+function checkServiceAccount({ parent, child }: Request): Refusal | undefined {
+  const [inherited, wanted] = [parent, child].map(
+    ({ serviceAccount }) => serviceAccount && `${serviceAccount.namespace}/${serviceAccount.name}`,
+  );
+  if (wanted === undefined || wanted === inherited) return undefined;
+  // A tenant must not become another tenant, so only a stack with the agent's identity chooses.
+  const mayChoose = parent.parent === undefined || inherited === undefined;
+  const isListed = parent.children?.allow.serviceAccounts.some((each) =>
+    new RegExp(`^${wildcards(each, "[^/]*")}$`).test(wanted),
+  );
+  if (mayChoose && isListed === true) return undefined;
+  return {
+    what: `the service account ${wanted} is not allowed`,
+    expected: mayChoose
+      ? "its name in children.allow.serviceAccounts, in the agent's configuration"
+      : `the parent's account, ${inherited}`,
+  };
+}
+
+function checkNamespaces({ parent, child }: Request): Refusal | undefined {
+  const allowed = parent.allow?.namespaces ?? [];
+  const added = child.allow?.namespaces.find((each) => !allowed.includes(each));
+  if (allowed.length === 0 || added === undefined) return undefined;
+  return {
+    what: `spec.allow.namespaces adds ${added}`,
+    expected: "only namespaces of the parent's allow.namespaces",
+  };
+}
+
+/** With only `allow.namespaces`, cluster-scoped kinds are denied, and listing one would allow it. */
+function checkKinds({ parent, child }: Request): Refusal | undefined {
+  const { namespaces = [], kinds = [] } = parent.allow ?? {};
+  const added = child.allow?.kinds.find((each) => !kinds.includes(each));
+  if (namespaces.length + kinds.length === 0 || added === undefined) return undefined;
+  return {
+    what: `spec.allow.kinds adds ${added}`,
+    expected: "only kinds of the parent's allow.kinds",
+  };
+}
+
+/** Sources of variables are exempt from `allow`, because an administrator normally lists them. */
+function checkVariableSources({ child, declared, agentNamespace }: Request): Refusal | undefined {
+  const { namespaces = [], kinds = [] } = child.allow ?? {};
+  const refused = declared.own.substitute?.from.find(
+    ({ kind, namespace = child.namespace }) =>
+      namespace === agentNamespace ||
+      (namespaces.length > 0 && !namespaces.includes(namespace)) ||
+      (kinds.length > 0 && !kinds.includes(kind)),
+  );
+  return (
+    refused && {
+      what: `spec.substitute.from may not read the ${refused.kind} ${refused.name}`,
+      expected: "an object that the stack's allow permits, outside the agent's namespace",
+    }
+  );
+}
+
+function checkIgnore({ parent, declared }: Request): Refusal | undefined {
+  if (parent.allowSkip || declared.own.ignore.length === 0) return undefined;
+  return {
+    what: "spec.ignore is not allowed, because the parent has allowSkip: false",
+    expected: "the rule in the parent's ignore, in the agent's configuration",
+  };
+}

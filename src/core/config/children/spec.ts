@@ -1,0 +1,97 @@
+import { didYouMean, type Parsed, type Problem } from "../../model/base/problem.ts";
+import { suggestKey } from "../../model/base/spelling.ts";
+import { isJsonObject, type JsonObject, objectAt, valueAt } from "../../model/object/json.ts";
+import type { StackConfig } from "../agent-config.ts";
+import { findConflicts } from "../parsing/conflicts.ts";
+import { describeIssue } from "../parsing/issues.ts";
+import type { LocatedYaml } from "../parsing/locations.ts";
+import { normaliseStack } from "../parsing/parser.ts";
+import { configFileSchema } from "../schema/schema.ts";
+import type { Declaration } from "./declarations.ts";
+
+/**
+ * The keys that a declaration may set: all of a section, or only those listed. A key that is added
+ * to the schema is refused until it is listed here and in `inheritance.ts`.
+ */
+const CHILD_KEYS: ReadonlyMap<string, readonly string[] | "all"> = new Map<
+  string,
+  readonly string[] | "all"
+>([
+  ["source", ["url", "branch", "tag", "semver", "commit", "path", "conventions"]],
+  ["namespace", "all"],
+  ["createNamespace", "all"],
+  ["helm", "all"],
+  ["kustomize", "all"],
+  ["substitute", "all"],
+  ["serviceAccount", "all"],
+  ["allow", "all"],
+  ["mode", "all"],
+  ["dependsOn", "all"],
+  ["gates", ["progressDeadline"]],
+  ["prune", ["enabled"]],
+  ["associations", "all"],
+  ["health", "all"],
+  ["ignore", "all"],
+  ["children", ["folders", "from"]],
+]);
+
+const KEY_PREFIX = "spec.";
+
+/**
+ * Validates a declaration as a stack of the configuration file. In the result, the keys that it does
+ * not set have their defaults.
+ */
+export function parseSpec(
+  { name, spec, where }: Declaration,
+  parentUrl: string,
+): Parsed<StackConfig> {
+  const refusals = findRefusedKeys(spec, where);
+  if (refusals.length > 0) return { ok: false, problems: refusals };
+  const stack: JsonObject = {
+    ...spec,
+    name,
+    source: { url: parentUrl, ...objectAt(spec, "source") },
+    // Manifests are YAML 1.1, in which `off` is false.
+    ...(spec["mode"] === false && { mode: "off" }),
+  };
+  const input = configFileSchema.shape.stacks.element.safeParse(stack);
+  const problems = [
+    ...(input.error?.issues ?? []).flatMap((issue) =>
+      describeIssue({ ...issue, path: ["stacks", 0, ...issue.path] }, at(stack, where), KEY_PREFIX),
+    ),
+    // The names in `dependsOn` are checked while the child runs, because they may be declared later.
+    ...findConflicts(at({ ...stack, dependsOn: [] }, where), KEY_PREFIX),
+  ];
+  if (!input.success || problems.length > 0) return { ok: false, problems };
+  return { ok: true, value: normaliseStack(input.data, "") };
+}
+
+function findRefusedKeys(spec: JsonObject, where: string): readonly Problem[] {
+  function refuse(prefix: string, key: string, allowed: readonly string[]): readonly Problem[] {
+    if (allowed.includes(key)) return [];
+    const what = `a child stack cannot set ${JSON.stringify(prefix + key.slice(0, 60))}`;
+    const suggestion = suggestKey(key, allowed);
+    const expected = `one of ${allowed.join(", ")}; all other settings come from the parent`;
+    return [{ where, what, ...(suggestion === undefined ? { expected } : didYouMean(suggestion)) }];
+  }
+  return Object.entries(spec).flatMap(([key, value]) => {
+    const allowed = CHILD_KEYS.get(key);
+    if (allowed === undefined) return refuse(KEY_PREFIX, key, [...CHILD_KEYS.keys()]);
+    if (allowed === "all") return [];
+    if (isJsonObject(value)) {
+      return Object.keys(value).flatMap((each) => refuse(`${KEY_PREFIX}${key}.`, each, allowed));
+    }
+    return [{ where, what: `${KEY_PREFIX}${key} has the wrong type`, expected: "a mapping" }];
+  });
+}
+
+/** A file with this one stack, in which every key is at the declaration's location. */
+function at(stack: JsonObject, where: string): LocatedYaml {
+  const json = { stacks: [stack] };
+  return {
+    json,
+    has: (path) => valueAt(json, ...path) !== undefined,
+    keyLocation: () => where,
+    valueLocation: () => where,
+  };
+}

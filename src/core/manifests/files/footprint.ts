@@ -1,0 +1,35 @@
+import { ancestorsOf, type TreeEntry } from "./source-tree.ts";
+
+/** The files and folders that a checkout depends on. They need not exist. */
+export type Footprint = readonly string[];
+
+/** Files that decide how others are read, such as `.sourceignore` and `.argocd-source.yaml`. */
+const SETTINGS_FILE = /(?:^|\/)\.(?:\w+ignore|argocd-source[^/]*)$/;
+
+/** The differences between two commits. When in doubt, they touch a footprint. */
+export class TreeChanges {
+  /** The changed paths, and all folders above them. */
+  readonly #paths = new Set<string>();
+  #touchesAll = false;
+
+  constructor(before: readonly TreeEntry[], after: readonly TreeEntry[]) {
+    const remaining = new Map(before.map((entry) => [entry.path, entry]));
+    for (const entry of after) {
+      const earlier = remaining.get(entry.path);
+      remaining.delete(entry.path);
+      if (earlier?.oid === entry.oid && earlier.kind === entry.kind) continue;
+      this.#add(entry);
+      if (earlier !== undefined) this.#add(earlier);
+    }
+    for (const entry of remaining.values()) this.#add(entry);
+  }
+
+  touches(footprint: Footprint): boolean {
+    return this.#touchesAll || footprint.some((path) => this.#paths.has(path));
+  }
+
+  #add({ path, kind }: TreeEntry): void {
+    for (const each of [path, ...ancestorsOf(path)]) this.#paths.add(each);
+    if (kind !== "file" || SETTINGS_FILE.test(path)) this.#touchesAll = true;
+  }
+}

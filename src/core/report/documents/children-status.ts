@@ -1,0 +1,20 @@
+import { z } from "zod";
+
+/** The most children that a parent's status names. */
+export const LISTED_CHILDREN_MAX = 50;
+
+/** A parent's summary of its direct children. Each of them includes its own children. */
+export const childrenSchema = z.object({
+  total: z.int(),
+  inSync: z.int(),
+  /** How many have rolled out their commit. Drift and pending prunes do not count against that. */
+  rolledOut: z.int(),
+  /** How many are not in sync, but still make progress by themselves. */
+  progressing: z.int(),
+  /** The children that are not in sync, those that make no progress first. Bounded. */
+  notInSync: z.array(z.object({ name: z.string(), isProgressing: z.boolean() })),
+  /** Declarations whose name is invalid or in use, or that exceed a limit. Bounded. */
+  rejected: z.array(z.object({ where: z.string(), what: z.string(), expected: z.string() })),
+});
+
+export type ChildrenStatus = Readonly<z.output<typeof childrenSchema>>;

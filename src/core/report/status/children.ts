@@ -1,0 +1,61 @@
+import type { Problem } from "../../model/base/problem.ts";
+import { type ChildrenStatus, LISTED_CHILDREN_MAX } from "../documents/children-status.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+import { isAtRest } from "./at-rest.ts";
+
+/** As much of a child's status as its parent's depends on. */
+export interface ChildState {
+  readonly name: string;
+  readonly isInSync: boolean;
+  readonly isRolledOut: boolean;
+  readonly isProgressing: boolean;
+}
+
+/** @param status `undefined` while the child is starting, or has not assessed its commit. */
+export function childStateOf(name: string, status: StackStatus | undefined): ChildState {
+  if (status === undefined) {
+    return { name, isInSync: false, isRolledOut: false, isProgressing: true };
+  }
+  const { inSync, revision, tip, rollout, problems, refusals } = status;
+  const isAssessed = revision === tip && rollout !== undefined;
+  const isFailing =
+    problems.length > 0 || refusals.some(({ id, code }) => id === "" && code !== "throttled");
+  return {
+    name,
+    isInSync: inSync,
+    isRolledOut: isAssessed && rollout !== "incomplete" && problems.length === 0,
+    isProgressing: !inSync && !isFailing && !(isAssessed && isAtRest(status)),
+  };
+}
+
+export function summarizeChildren(
+  states: readonly ChildState[],
+  rejected: readonly Problem[],
+): ChildrenStatus {
+  const notInSync = states.filter(({ isInSync }) => !isInSync);
+  return {
+    total: states.length,
+    inSync: states.length - notInSync.length,
+    rolledOut: states.filter(({ isRolledOut }) => isRolledOut).length,
+    progressing: notInSync.filter(({ isProgressing }) => isProgressing).length,
+    notInSync: notInSync
+      .toSorted((a, b) => Number(a.isProgressing) - Number(b.isProgressing))
+      .slice(0, LISTED_CHILDREN_MAX)
+      .map(({ name, isProgressing }) => ({ name, isProgressing })),
+    rejected: rejected
+      .slice(0, LISTED_CHILDREN_MAX)
+      .map(({ where, what, expected }) => ({ where, what, expected })),
+  };
+}
+
+/** A parent is in sync, or rolled out, only if its own objects and all its children are. */
+export function withChildren(own: StackStatus, children: ChildrenStatus): StackStatus {
+  const isValid = children.rejected.length === 0;
+  const isRolledOut = isValid && children.rolledOut === children.total;
+  return {
+    ...own,
+    children,
+    inSync: own.inSync && isValid && children.inSync === children.total,
+    ...(own.rollout !== undefined && !isRolledOut && { rollout: "incomplete" }),
+  };
+}

@@ -1,0 +1,190 @@
+import { describe, expect, test } from "vitest";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+type Agent = Awaited<ReturnType<typeof runParent>>;
+
+function liveValue({ cluster }: Agent, id: string): string | undefined {
+  return textAt(cluster.objects.get(keyFrom(`ConfigMap/${id}`)), "data", "x");
+}
+
+const APPS = {
+  "apps/a/a.yaml": configMapText("a", "1"),
+  "apps/b/b.yaml": configMapText("b", "1"),
+};
+
+const DB = {
+  "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" } }),
+  "db/db.yaml": configMapText("db", "1"),
+};
+
+describe("a parent", () => {
+  test("runs a child for each folder and each document, and applies neither itself", async () => {
+    const agent = await runParent({
+      ...APPS,
+      ...DB,
+      "apps/README.md": "",
+      "apps/.git-hooks/x": "",
+    });
+    expect(["a/a", "b/b", "shop/db"].map((id) => liveValue(agent, id))).toEqual(["1", "1", "1"]);
+    expect(agent.statusOf("prod")).toMatchObject({
+      inSync: true,
+      objects: [],
+      children: { total: 3, inSync: 3 },
+    });
+    expect(agent.statusOf("db")).toMatchObject({ parent: "prod", revision: agent.firstCommit });
+  });
+
+  test("costs a child no pass and no request for a commit that does not touch it", async () => {
+    const agent = await runParent({ ...APPS, ...DB });
+    const commit = await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
+    expect(liveValue(agent, "a/a")).toBe("2");
+    expect(new Set(agent.passes)).toEqual(new Set(["prod", "a"]));
+    expect(agent.cluster.requests.filter((line) => /[/-](?:b|db)\b/.test(line))).toEqual([]);
+    expect(agent.statusOf("prod")).toMatchObject({ inSync: true, revision: commit });
+  });
+
+  test("leaves the files of its children out of its own folder", async () => {
+    const agent = await runParent(
+      {
+        "clusters/prod/own.yaml": configMapText("own", "1"),
+        "clusters/prod/apps/a/a.yaml": configMapText("a", "1"),
+        "clusters/prod/db.yaml": stackDocument("db", { source: { path: "clusters/prod/db" } }),
+        "clusters/prod/db/db.yaml": configMapText("db", "1"),
+      },
+      { children: { folders: ["apps/*"], from: ["lockstep"] } },
+    );
+    expect(agent.statusOf("prod")?.objects.map(({ id }) => id)).toEqual(["ConfigMap/shop/own"]);
+    expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 2 } });
+  });
+
+  test("passes a commit on to a grandchild, and spares the children in between otherwise", async () => {
+    const agent = await runParent({
+      ...APPS,
+      "clusters/prod/team.yaml": stackDocument("team", {
+        source: { path: "team" },
+        children: { from: ["lockstep"] },
+      }),
+      "team/db.yaml": DB["clusters/prod/db.yaml"],
+      "db/db.yaml": DB["db/db.yaml"],
+    });
+    await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
+    expect(agent.passes).not.toContain("team");
+    await agent.push({ "db/db.yaml": configMapText("db", "2") });
+    expect(liveValue(agent, "shop/db")).toBe("2");
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  });
+
+  test("never applies a commit with the declaration of an earlier one", async () => {
+    const agent = await runParent(DB);
+    await agent.push({
+      "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" }, mode: "observe" }),
+      "db/db.yaml": configMapText("db", "2"),
+    });
+    expect(liveValue(agent, "shop/db")).toBe("1");
+    expect(agent.statusOf("prod")).toMatchObject({
+      inSync: false,
+      children: { notInSync: [{ name: "db", isProgressing: false }] },
+    });
+  });
+
+  test("holds the children that its invalid commit touches, until it is fixed", async () => {
+    const agent = await runParent(APPS);
+    await agent.push({
+      "clusters/prod/x.yaml": "apiVersion: v1\nkind: Secret\ndata: [",
+      "apps/a/a.yaml": configMapText("a", "2"),
+    });
+    expect(liveValue(agent, "a/a")).toBe("1");
+    expect(agent.statusOf("a")).toMatchObject({
+      inSync: false,
+      refusals: [{ code: "held-by-parent" }],
+    });
+    expect(agent.statusOf("b")?.inSync).toBe(true);
+    await agent.push({ "clusters/prod/x.yaml": null });
+    expect(liveValue(agent, "a/a")).toBe("2");
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  });
+
+  test("writes nothing below it in observe mode", async () => {
+    const agent = await runParent(
+      {
+        ...APPS,
+        ...DB,
+        "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" }, mode: "enforce" }),
+      },
+      { mode: "observe", modes: [{ kind: "ConfigMap", mode: "enforce" }] },
+    );
+    expect([...agent.cluster.objects.keys()].filter((key) => !key.includes("/agents/"))).toEqual(
+      [],
+    );
+    expect(agent.statusOf("prod")?.children).toMatchObject({ total: 3, inSync: 0 });
+  });
+});
+
+describe("a child with an invalid declaration", () => {
+  const BROKEN = { "clusters/prod/db.yaml": stackDocument("db", { sorce: { path: "db" } }) };
+
+  test("holds only itself, and still reverts drift", async () => {
+    const agent = await runParent({ ...APPS, ...DB });
+    await agent.push({
+      ...BROKEN,
+      "db/db.yaml": configMapText("db", "2"),
+      "apps/a/a.yaml": configMapText("a", "2"),
+    });
+    agent.cluster.remove("ConfigMap/shop/db");
+    await agent.clock.advance(10_000);
+    expect([liveValue(agent, "a/a"), liveValue(agent, "shop/db")]).toEqual(["2", "1"]);
+    expect(agent.statusOf("db")?.problems).toMatchObject([
+      { where: "clusters/prod/db.yaml:1:1", expected: 'did you mean "source"?' },
+    ]);
+    expect(agent.statusOf("prod")?.inSync).toBe(false);
+  });
+
+  test("applies nothing if it never had a valid one", async () => {
+    const agent = await runParent({ ...DB, ...BROKEN });
+    expect(agent.statusOf("db")).toMatchObject({ inSync: false, objects: [] });
+    await agent.push(DB);
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  });
+});
+
+describe("dependsOn of a child", () => {
+  function withDependencies(db: readonly string[], web: readonly string[]) {
+    return {
+      ...DB,
+      "clusters/prod/own.yaml": configMapText("own", "1"),
+      "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" }, dependsOn: db }),
+      "clusters/prod/web.yaml": stackDocument("web", { source: { path: "web" }, dependsOn: web }),
+      "web/web.yaml": configMapText("web", "1"),
+    };
+  }
+
+  test("orders siblings, and waits only for the parent's own objects", async () => {
+    const agent = await runParent(withDependencies(["web"], ["prod"]));
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+    await agent.push({
+      "db/db.yaml": configMapText("db", "2"),
+      "web/web.yaml": configMapText("web", "2"),
+    });
+    const writes = agent.cluster.writes().filter((line) => line.includes("/shop/"));
+    expect(writes).toEqual(["apply ConfigMap/shop/web", "apply ConfigMap/shop/db"]);
+  });
+
+  test("does not wait for a sibling that a commit leaves alone", async () => {
+    const agent = await runParent(withDependencies(["web"], []));
+    await agent.push({ "db/db.yaml": configMapText("db", "2") });
+    expect(liveValue(agent, "shop/db")).toBe("2");
+  });
+
+  test.each([
+    ["an unknown stack", ["cache"], [], "TargetNotFound"],
+    ["a cycle", ["web"], ["db"], "Cycle"],
+    ["itself", ["db"], [], "Cycle"],
+  ])("holds it for %s", async (_, db, web, reason) => {
+    const agent = await runParent(withDependencies(db, web));
+    expect(liveValue(agent, "shop/db")).toBeUndefined();
+    expect(agent.statusOf("db")?.objects[0]?.blockers).toMatchObject([{ reason }]);
+  });
+});
