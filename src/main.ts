@@ -41,7 +41,7 @@ import { abortRenders } from "./adapters/render/process/exit-handlers.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
 import { PreviewPublisher, type PublisherPorts } from "./agent/previews/publisher.ts";
-import { PreviewRepositories } from "./agent/previews/shared/repository.ts";
+import { PreviewRepositories } from "./agent/previews/repository/repository.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { createSetup } from "./agent/runtime/setup.ts";
 import { StackRegistry } from "./agent/stacks/registry.ts";

@@ -13,13 +13,13 @@ import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import { MARKER_PREFIX, type Marker, parseMarker, renderMarker } from "./marker.ts";
-import { mergeSource, readChanges } from "./merged-source.ts";
 import { type PreviewedStack, PreviewPlanner, type PreviewPorts } from "./planner.ts";
+import { mergeSource, readChanges } from "./repository/merged-source.ts";
 import type {
   PreviewRepositories,
   PreviewRepository,
   RepositoryAccess,
-} from "./shared/repository.ts";
+} from "./repository/repository.ts";
 
 /** The shortest time between two rounds over the pull requests. */
 const INTERVAL_MS = 1_000;

@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
-import { mergeSource, readChanges } from "../../../../src/agent/previews/merged-source.ts";
+import {
+  mergeSource,
+  readChanges,
+} from "../../../../src/agent/previews/repository/merged-source.ts";
 
 /**
  * Merges three versions of a file. Commas stand for line breaks and `-` for a missing file. Returns

@@ -4,7 +4,7 @@ import { SOPS_PLACEHOLDERS } from "../../../../src/adapters/render/sops/placehol
 import { blameObject } from "../../../../src/agent/operations/blame.ts";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
 import { PreviewPublisher } from "../../../../src/agent/previews/publisher.ts";
-import { PreviewRepositories } from "../../../../src/agent/previews/shared/repository.ts";
+import { PreviewRepositories } from "../../../../src/agent/previews/repository/repository.ts";
 import { RenderError } from "../../../../src/core/manifests/render/error.ts";
 import { ForgeError } from "../../../../src/core/model/base/errors.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { PreviewPublisher } from "../../../../../src/agent/previews/publisher.ts";
-import { PreviewRepositories } from "../../../../../src/agent/previews/shared/repository.ts";
+import { PreviewRepositories } from "../../../../../src/agent/previews/repository/repository.ts";
 import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
 import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import { setLeader } from "../../../../support/agent/leadership.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { MergeBases } from "../../../../../src/agent/previews/shared/merge-bases.ts";
+import { MergeBases } from "../../../../../src/agent/previews/repository/merge-bases.ts";
 
 /** A forge in which a commit's id spells its history: `abc` has the ancestors `a` and `ab`. */
 function openMergeBases({ commitsMax = 100, lost = "" } = {}) {

@@ -1,8 +1,8 @@
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ForgePort } from "../../../ports/forge-port.ts";
 import type { ForgeComment, PreviewForge } from "../../../ports/preview-forge.ts";
-import type { Changes } from "../merged-source.ts";
 import { MergeBases } from "./merge-bases.ts";
+import type { Changes } from "./merged-source.ts";
 import { PullRequestList } from "./pull-request-list.ts";
 import { SharedReads } from "./reads.ts";
 

@@ -3,10 +3,10 @@ import {
   isWithin,
   normalizeFolder,
   type TreeEntry,
-} from "../../core/manifests/files/source-tree.ts";
-import { setOrDelete } from "../../core/model/base/collections.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
-import { type SourcePort } from "../../ports/source-port.ts";
+} from "../../../core/manifests/files/source-tree.ts";
+import { setOrDelete } from "../../../core/model/base/collections.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import { type SourcePort } from "../../../ports/source-port.ts";
 
 /**
  * The maximum number of lines between a file's first and last change. Merging them takes quadratic
