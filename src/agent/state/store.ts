@@ -1,3 +1,4 @@
+import { chooseRecord } from "../../core/config/children/record.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
@@ -111,7 +112,8 @@ export class StateStore {
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt += 1) {
       const current = await this.read();
       const changes = change(current.content);
-      const content = { ...current.content, ...changes };
+      const child = chooseRecord(this.#setup.config, current.content.child);
+      const content = { ...current.content, ...changes, child };
       if (current.live !== undefined && isSameStoredState(content, current.content)) return false;
       // Callers return no changes once they have lost the Lease.
       if (Object.keys(changes).length === 0) return false;

@@ -6,6 +6,7 @@ import type { AllowRule } from "../drift/ownership/rules/allow-rules.ts";
 import { compilePattern } from "../drift/ownership/rules/field-managers.ts";
 import type { HelmSettings, RemoteHost, RemoteSettings } from "../manifests/render/settings.ts";
 import type { Problem } from "../model/base/problem.ts";
+import type { ChildRecord } from "../plan/inventory/child-record.ts";
 import type { Association } from "../rollout/graph/associations/association-index.ts";
 import type { RestartSettings } from "../rollout/restart/rules.ts";
 import type { SourceRef } from "./git/ref.ts";
@@ -92,6 +93,8 @@ export interface Parentage {
   readonly sharesCommit: boolean;
   /** Set for a published chart without `source.path`. Only its values files are read from Git. */
   readonly isChartOnly?: true;
+  /** What the state ConfigMap records about the child. */
+  readonly record?: ChildRecord;
   /** Set while the declaration is invalid. No new commit is applied, and nothing is pruned. */
   readonly invalid?: {
     readonly problems: readonly Problem[];

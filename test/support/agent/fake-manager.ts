@@ -137,6 +137,7 @@ export function runFakeManager() {
     repository,
     stop,
     declare,
+    configOf: (name: string) => registry.children.tree.byName.get(name),
     statusOf: (name: string) => reconcilers.get(name)?.status,
     /** Declares the stacks, lets them settle, and clears the records. */
     async install(stacks: Stacks, selected?: readonly string[]): Promise<void> {

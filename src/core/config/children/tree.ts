@@ -2,11 +2,13 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
+import type { RecordedChild } from "../../plan/inventory/child-record.ts";
 import type { StackConfig } from "../agent-config.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import type { Declaration, Declarations } from "./declarations.ts";
 import { type ChildConfig, inherit } from "./inheritance.ts";
 import { findRefusals } from "./permissions.ts";
+import { declarationOf, recordOf } from "./record.ts";
 import { parseSpec } from "./spec.ts";
 
 /** The children of one parent. */
@@ -178,7 +180,31 @@ function configure(
   const declared = { declaration, own: own.value };
   const child = inherit(parent, declared);
   const problems = findRefusals({ parent, child, declared, agentNamespace });
-  return problems.length > 0 ? { ok: false, problems } : { ok: true, value: child };
+  return problems.length > 0
+    ? { ok: false, problems }
+    : { ok: true, value: withRecord(child, declaration) };
+}
+
+/**
+ * The settings of a child, from its state ConfigMap (`readRecordedChild`) and without Git. They are
+ * enough to read its state and to prune it. If the parent no longer has the rights that the child
+ * had, the result is `invalid`.
+ */
+export function configureRecorded(
+  recorded: RecordedChild,
+  parent: StackConfig,
+  agentNamespace: string,
+): ChildConfig {
+  const declaration = declarationOf(recorded);
+  const result = configure(declaration, parent, agentNamespace);
+  if (result.ok) return result.value;
+  const child = placeholderOf(parent, declaration);
+  const invalid = { problems: result.problems, hasLastGood: false };
+  return { ...child, parent: { ...child.parent, invalid } };
+}
+
+function withRecord(child: ChildConfig, declaration: Pick<Declaration, "spec">): ChildConfig {
+  return { ...child, parent: { ...child.parent, record: recordOf(child, declaration) } };
 }
 
 /** A stack with only its parent's settings, which stands for an invalid declaration in the status. */
@@ -186,5 +212,8 @@ function placeholderOf(parent: StackConfig, invalid: Declaration): ChildConfig {
   const declaration = { ...invalid, spec: {} };
   const own = parseSpec(declaration, parent.source.url);
   invariant(own.ok, "an empty declaration with a valid name is valid");
-  return inherit(parent, { declaration, own: own.value });
+  const child = inherit(parent, { declaration, own: own.value });
+  // Its record must be valid, and must not let anything be pruned with settings that nobody chose.
+  const prune = { ...child.prune, isEnabled: false };
+  return withRecord({ ...child, prune }, { spec: { source: { path: "(unknown)" } } });
 }

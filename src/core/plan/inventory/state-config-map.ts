@@ -6,6 +6,12 @@ import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import type { ObjectId, ObjectRef } from "../../model/object/object-id.ts";
 import { APPLY_SET_KEYS, type ApplySetScope, isWithinScope } from "./apply-set.ts";
+import {
+  CHILD_LABELS,
+  CHILD_SETTINGS_KEY,
+  type ChildRecord,
+  readRecordedChild,
+} from "./child-record.ts";
 import { fitReceipts } from "./receipts.ts";
 import { isSameStatusText } from "./stored-status.ts";
 
@@ -38,6 +44,8 @@ export interface StoredState {
   readonly release: string;
   /** Digests of the objects that need no dry run after the agent restarts (`Receipts`). */
   readonly receipts: string;
+  /** Set for a child stack. */
+  readonly child?: ChildRecord | undefined;
 }
 
 /** The state ConfigMap as read from the server, with its parsed content. */
@@ -93,7 +101,14 @@ export function renderStateConfigMap(
     metadata: {
       name: identity.id.name,
       namespace: identity.id.namespace,
-      labels: { [APPLY_SET_KEYS.id]: identity.applySetId, [STACK_LABEL]: identity.stack },
+      labels: {
+        [APPLY_SET_KEYS.id]: identity.applySetId,
+        [STACK_LABEL]: identity.stack,
+        ...(state.child && {
+          [CHILD_LABELS.parent]: state.child.parent,
+          [CHILD_LABELS.root]: state.child.root,
+        }),
+      },
       annotations: {
         [APPLY_SET_KEYS.tooling]: `lockstep/${identity.version}`,
         [APPLY_SET_KEYS.kinds]: state.scope.kinds.join(","),
@@ -112,6 +127,7 @@ export function renderStateConfigMap(
       ...(state.release === "" ? {} : { release: state.release }),
       ...(state.queue === "" ? {} : { queue: state.queue }),
       ...(state.restarts === "" ? {} : { restarts: state.restarts }),
+      ...(state.child && { [CHILD_SETTINGS_KEY]: state.child.settings }),
     }),
   };
 }
@@ -134,7 +150,9 @@ export function readStoredState(live: JsonObject): StoredState {
   function text(key: string): string {
     return textAt(live, "data", key) ?? "";
   }
+  const child = readRecordedChild(live);
   return {
+    ...(child && { child: { parent: child.parent, root: child.root, settings: child.settings } }),
     scope: {
       kinds: splitList(annotationOf(live, APPLY_SET_KEYS.kinds)),
       namespaces: splitList(annotationOf(live, APPLY_SET_KEYS.namespaces)),
@@ -307,6 +325,7 @@ export function isSameStoredState(a: StoredState, b: StoredState): boolean {
     a.revision === b.revision &&
     a.confirmedPrune === b.confirmedPrune &&
     isSameSuspension(a.suspension, b.suspension) &&
+    dequal(a.child, b.child) &&
     dequal(a.endedJobs, b.endedJobs) &&
     TEXT_FIELDS.every((text) => a[text] === b[text]) &&
     isSameStatusText(a.status, b.status) &&

@@ -1,0 +1,34 @@
+import { stackObjectName } from "../../model/base/stack-object-name.ts";
+import { type JsonObject, textAt } from "../../model/object/json.ts";
+import { idOf, labelOf } from "../../model/object/live-object.ts";
+
+/** The labels on the state ConfigMap of a child stack. A configured stack has neither. */
+export const CHILD_LABELS = { parent: "lockstep.dev/child-of", root: "lockstep.dev/root" } as const;
+
+/** The key of `ChildRecord.settings` in the state ConfigMap. */
+export const CHILD_SETTINGS_KEY = "child.json";
+
+/** What a child's state ConfigMap says about it, so that it can be found and pruned without Git. */
+export interface ChildRecord {
+  readonly parent: string;
+  /** The configured stack at the top of its lineage. */
+  readonly root: string;
+  /** JSON: a declaration with only the keys that pruning needs. It never has Helm values or variables. */
+  readonly settings: string;
+}
+
+/** A child as its state ConfigMap records it. */
+export interface RecordedChild extends ChildRecord {
+  readonly name: string;
+}
+
+/** `undefined` unless the object is the state ConfigMap of a child stack. */
+export function readRecordedChild(state: JsonObject): RecordedChild | undefined {
+  const [parent, root] = [labelOf(state, CHILD_LABELS.parent), labelOf(state, CHILD_LABELS.root)];
+  // A tenant may write a ConfigMap with these labels, but not one with this prefix.
+  const prefix = stackObjectName("");
+  const { name } = idOf(state);
+  if (parent === undefined || root === undefined || !name.startsWith(prefix)) return undefined;
+  const settings = textAt(state, "data", CHILD_SETTINGS_KEY) ?? "";
+  return { name: name.slice(prefix.length), parent, root, settings };
+}
