@@ -34,6 +34,8 @@ interface Options {
    */
   readonly config?: object;
   readonly source?: object;
+  /** Makes it a child stack. */
+  readonly isChild?: boolean;
   readonly variables?: Readonly<Record<string, string>>;
   readonly workDir?: string;
   readonly timeoutMs?: number;
@@ -50,6 +52,7 @@ interface Rendered {
   readonly objects: readonly JsonObject[];
   /** Each error as `location: message`. */
   readonly errors: readonly string[];
+  readonly accessedPaths: readonly string[];
 }
 
 export interface RenderStack {
@@ -87,7 +90,9 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     clock: SYSTEM_CLOCK,
   };
   const variables = { PATH: searchPath, HOME: workDir, ...options.variables };
-  const renderers = openRenderers(stack, environment, variables, options.timeoutMs);
+  const parent = { name: "prod", lineage: ["prod"], file: "shop.yaml", sharesCommit: true };
+  const settings = options.isChild === true ? { ...stack, parent } : stack;
+  const renderers = openRenderers(settings, environment, variables, options.timeoutMs);
   let nowMs = 0;
   const shared = {
     source: new FakeSource(),
@@ -106,12 +111,12 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     nowMs += 3_600_000;
     const commit = shared.source.commit(tree);
     const { plain, builds } = await selectSource(commit, shared);
-    const { files, problems } = await renderFiles(commit, [...plain, ...builds], {
+    const { files, problems, accessedPaths } = await renderFiles(commit, [...plain, ...builds], {
       ...shared,
       capabilities: async () => capabilities,
     });
     const errors = problems.map(({ where, what }) => `${where}: ${what}`);
-    return { files, errors, objects: objectsOf(...files.map(({ text }) => text)) };
+    return { files, errors, accessedPaths, objects: objectsOf(...files.map(({ text }) => text)) };
   }
   return { renderers, workDir, render };
 }

@@ -53,3 +53,17 @@ test("a version that is not published is an error, and Git may not use the chart
     expect.stringMatching(/^helm.chart: .*does not list words 2.x/),
   ]);
 });
+
+test("a child stack's chart needs its host in source.allowHosts", async () => {
+  const repository = await startChartRepository();
+  await repository.publish(chart("chart", "words"), "1.0.0");
+  const config = {
+    helm: { chart: { repository: repository.url, name: "words", version: "1.0.0" } },
+  };
+  async function renderWith(allowHosts: readonly string[]) {
+    const { render } = await openRenderStack({ config, isChild: true, source: { allowHosts } });
+    return (await render(VALUES)).errors;
+  }
+  expect(await renderWith([])).toEqual([expect.stringContaining("are not allowed")]);
+  expect(await renderWith([new URL(repository.url).host])).toEqual([]);
+});

@@ -1,0 +1,44 @@
+import { expect, test } from "vitest";
+import { TreeChanges } from "../../../../src/core/manifests/files/footprint.ts";
+import { FakeSource } from "../../../support/agent/fake-source.ts";
+import { chart, configMap, type Files, renderOnce } from "../../../support/stack/render-stack.ts";
+
+const SHARED: Files = {
+  ...chart("charts/db", "db"),
+  ...chart("charts/other", "other"),
+  "base/kustomization.yaml": "resources: [map.yaml]",
+  "base/map.yaml": configMap("base"),
+  "base/unused.yaml": configMap("unused"),
+  "values/shop.yaml": "greeting: hi",
+  "values/other.yaml": "greeting: ho",
+};
+
+/** Those of the paths at which a new or changed file touches what the render read. */
+async function findTouching(files: Files, config: object, paths: readonly string[]) {
+  const { errors, accessedPaths } = await renderOnce(files, { config });
+  expect(errors).toEqual([]);
+  const source = new FakeSource();
+  const before = await source.readTree(source.commit(files));
+  const trees = await Promise.all(
+    paths.map(async (path) => source.readTree(source.commit({ ...files, [path]: "changed" }))),
+  );
+  return paths.filter((_, index) =>
+    new TreeChanges(before, trees[index] ?? []).touches(accessedPaths),
+  );
+}
+
+test("a kustomization depends on the files of its base, and on a rival kustomization file", async () => {
+  const files = { ...SHARED, "app/kustomization.yaml": "resources: [../base]" };
+  const touching = ["base/kustomization.yaml", "base/map.yaml", "base/kustomization.yml"];
+  const others = ["base/unused.yaml", "values/shop.yaml", "README.md"];
+  expect(await findTouching(files, {}, [...touching, ...others])).toEqual(touching);
+});
+
+test("a chart depends on its values files, and on every file of a local dependency", async () => {
+  const dependencies = [{ name: "db", version: "1.0.0", repository: "file://../charts/db" }];
+  const files = { ...SHARED, ...chart("app", "shop", { dependencies }) };
+  const config = { helm: { valuesFiles: ["/values/shop.yaml"] } };
+  const touching = ["values/shop.yaml", "charts/db/values.yaml", "charts/db/templates/new/a.yaml"];
+  const others = ["values/other.yaml", "values/new.yaml", "charts/other/values.yaml"];
+  expect(await findTouching(files, config, [...touching, ...others])).toEqual(touching);
+});

@@ -1,0 +1,50 @@
+import type { Declaration } from "../../../src/core/config/children/declarations.ts";
+import { buildStackTree, type StackTree } from "../../../src/core/config/children/tree.ts";
+import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
+import { Memos } from "../../../src/core/model/base/memoize.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+
+export const PARENT_URL = "https://git.example/team/platform.git";
+
+export function declare(name: string, spec: JsonObject = {}): Declaration {
+  const file = `prod/${name}.yaml`;
+  const fullSpec = { source: { path: "apps/x" }, ...spec };
+  return { name, spec: fullSpec, file, where: `${file}:1:1`, problems: [] };
+}
+
+/** The tree below the stack `prod`, beside the stack `infra`. `declared` is keyed by parent. */
+export function treeOf(
+  settings: JsonObject,
+  declared: Readonly<Record<string, readonly Declaration[]>>,
+  previous?: StackTree,
+): StackTree {
+  const { source, children, ...keys } = settings;
+  const prod = {
+    name: "prod",
+    source: Object.assign({ url: PARENT_URL, path: "prod" }, source),
+    children: Object.assign({ from: ["lockstep"] }, children),
+    ...keys,
+  };
+  const infra = {
+    name: "infra",
+    renamedFrom: ["base"],
+    source: { url: PARENT_URL, path: "infra" },
+  };
+  const config = { cluster: { name: "demo", connect: "kubeconfig" }, stacks: [prod, infra] };
+  const parsed = parseConfig(JSON.stringify(config), "agent.config.yaml");
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
+  return buildStackTree({
+    configured: parsed.value.config.stacks,
+    agentNamespace: "lockstep-system",
+    memos: new Memos(),
+    declarationsOf: ({ name }) => ({ children: declared[name] ?? [], isComplete: true }),
+    previous,
+  });
+}
+
+/** The child that the declaration gives, and the texts of its errors. */
+export function childOf(parent: JsonObject, spec: JsonObject) {
+  const child = treeOf(parent, { prod: [declare("db", spec)] }).byName.get("db");
+  if (child === undefined) throw new Error("the child was rejected");
+  return { child, errors: child.parent?.invalid?.problems.map(({ what }) => what) ?? [] };
+}

@@ -1,0 +1,132 @@
+import { describe, expect, test } from "vitest";
+import { matchFolders } from "../../../../../src/core/config/children/folders.ts";
+import type { StackTree } from "../../../../../src/core/config/children/tree.ts";
+import { childOf, declare, treeOf } from "../../../../support/stack/stack-tree.ts";
+
+const PARENT = { children: { from: ["lockstep"] } };
+
+function rejections(tree: StackTree, parent = "prod"): readonly string[] {
+  return tree.children.get(parent)?.rejected.map(({ what }) => what) ?? [];
+}
+
+describe("a child", () => {
+  test("inherits settings, but not those that describe its parent's files", () => {
+    const { child } = childOf(
+      {
+        namespace: "base",
+        dependsOn: ["infra"],
+        helm: { values: { a: 1 } },
+        kustomize: { namespace: "base" },
+        decryption: { ageKeyFile: "key" },
+        gates: { progressDeadline: "1h" },
+        substitute: { vars: { a: "1", b: "1" }, from: [{ kind: "ConfigMap", name: "cluster" }] },
+      },
+      { namespace: "db", dependsOn: ["cache"], substitute: { vars: { b: "2" } } },
+    );
+    expect(child).toMatchObject({
+      dependsOn: ["infra", "cache"],
+      kustomize: undefined,
+      decryption: { ageKeyFile: "key" },
+      gates: { progressDeadlineMs: 3_600_000 },
+      substitute: { vars: { a: "1", b: "2" }, from: [{ name: "cluster", namespace: "base" }] },
+    });
+    expect(child.helm).toEqual({ releaseName: "db", valuesFiles: [], values: {} });
+  });
+
+  test("needs a path, unless it is a published chart", () => {
+    const chart = { repository: "oci://registry.example/charts", name: "db", version: "1.0.0" };
+    expect(childOf({}, { source: {} }).errors).toEqual(["spec.source.path is missing"]);
+    expect(childOf({}, { source: {}, helm: { chart } })).toMatchObject({
+      errors: [],
+      child: { source: { path: "prod" }, parent: { isChartOnly: true } },
+    });
+  });
+
+  test("cannot contain its own declaration", () => {
+    expect(childOf({}, { source: { path: "prod" } }).errors).toEqual([
+      "spec.source.path contains the declaration itself",
+    ]);
+  });
+
+  test("reads the unquoted mode off, which YAML 1.1 makes false", () => {
+    expect(childOf({}, { mode: false })).toMatchObject({ errors: [], child: { mode: "off" } });
+  });
+
+  test("keeps its last valid settings under its parent's current limits", () => {
+    const before = treeOf({}, { prod: [declare("db", { namespace: "db" })] });
+    const broken = { prod: [declare("db", { namespace: "DB" })] };
+    expect(
+      treeOf({ mode: "observe" }, broken, treeOf({}, broken, before)).byName.get("db"),
+    ).toMatchObject({
+      namespace: "db",
+      mode: "observe",
+      parent: { invalid: { hasLastGood: true } },
+    });
+  });
+});
+
+describe("a name", () => {
+  test.each(["prod", "infra", "base"])("of the configuration, such as %s, is rejected", (name) => {
+    const tree = treeOf({}, { prod: [declare(name), declare("web")] });
+    expect(rejections(tree)).toEqual([`the name ${name} is used by another stack`]);
+    expect(tree.stacks.map((each) => each.name)).toEqual(["prod", "infra", "web"]);
+  });
+
+  test("that is invalid leaves it unknown which children are declared", () => {
+    expect(treeOf({}, { prod: [declare("My_App")] }).children.get("prod")).toMatchObject({
+      stacks: [],
+      isComplete: false,
+    });
+  });
+
+  test("that is declared twice makes that child invalid", () => {
+    const tree = treeOf({}, { prod: [declare("db"), declare("db")] });
+    expect(tree.byName.get("db")?.parent?.invalid?.problems).toHaveLength(1);
+  });
+
+  test("stays with its parent for as long as that declares it", () => {
+    const prod = [declare("a", PARENT), declare("b", PARENT)];
+    const before = treeOf({}, { prod, b: [declare("db")] });
+    const contested = treeOf({}, { prod, a: [declare("db")], b: [declare("db")] }, before);
+    expect(contested.byName.get("db")?.parent?.name).toBe("b");
+    expect(rejections(contested, "a")).toHaveLength(1);
+    const moved = treeOf({}, { prod, a: [declare("db")] }, contested);
+    expect(moved.byName.get("db")?.parent?.lineage).toEqual(["prod", "a"]);
+  });
+});
+
+test("the limit of stacks rejects new children, not existing ones", () => {
+  const parent = { children: { limit: { stacks: 2 } } };
+  const before = treeOf(parent, { prod: [declare("b"), declare("c")] });
+  const tree = treeOf(parent, { prod: ["a", "b", "c"].map((name) => declare(name)) }, before);
+  expect(tree.children.get("prod")?.stacks.map(({ name }) => name)).toEqual(["b", "c"]);
+  expect(rejections(tree)).toEqual(["stack prod has more than 2 children"]);
+});
+
+test("the limit of depth rejects the first level beyond it", () => {
+  const tree = treeOf(
+    { children: { limit: { depth: 2 } } },
+    { prod: [declare("a", PARENT)], a: [declare("b", PARENT)], b: [declare("c")] },
+  );
+  expect([...tree.byName.keys()]).toEqual(["prod", "infra", "a", "b"]);
+  expect(rejections(tree, "b")).toEqual(["children are nested more than 2 deep"]);
+});
+
+test.each([
+  [["/apps/*"], ["apps/a", "apps/b", "apps/link", "apps/module"]],
+  [
+    ["/apps/*", "!/apps/*l*"],
+    ["apps/a", "apps/b"],
+  ],
+  [["/apps/*/prod"], ["apps/b/prod"]],
+  [["*"], ["eu (1)/db"]],
+  [["/missing/*"], []],
+])("the patterns %j match the folders %j", (patterns, folders) => {
+  const files = ["apps/README.md", "apps/.old/x", "apps/a/x", "apps/b/prod/x", "eu (1)/db/x"];
+  const entries = [
+    ...files.map((path) => ({ path, kind: "file" as const, oid: "" })),
+    { path: "apps/link", kind: "symlink" as const, oid: "" },
+    { path: "apps/module", kind: "submodule" as const, oid: "" },
+  ];
+  expect(matchFolders(patterns, "eu (1)", entries)).toEqual(folders);
+});
