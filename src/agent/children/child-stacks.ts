@@ -12,6 +12,7 @@ import {
   summarizeChildren,
 } from "../../core/report/status/children.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 import { Family } from "./family.ts";
 import type { Relative } from "./relative.ts";
 
@@ -67,6 +68,19 @@ export class ChildStacks {
   /** Whether the stack gets its commits from a parent in this process, and not from Git. */
   isFollower({ parent }: StackConfig): boolean {
     return parent?.sharesCommit === true && this.#families.has(parent.name);
+  }
+
+  /** Connects a stack's source to its parent's, and to those of its children. */
+  linkOf(
+    { config, ports }: Pick<StackSetup, "config" | "ports">,
+    stack: Relative,
+  ): { readonly findTip: () => Promise<string>; readonly onActivated: () => Promise<void> } {
+    return {
+      findTip: async () => this.findTip(config, ports.source),
+      onActivated: async () => {
+        if (declaresChildren(config)) await this.familyOf(config.name).follow(stack, ports.source);
+      },
+    };
   }
 
   /** @throws {SourceError} */

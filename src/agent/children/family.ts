@@ -173,8 +173,9 @@ export class Family {
     if (step.changes?.touches(active.footprint ?? ["."]) !== false) return true;
     // A confirmation names the parent's tip.
     const { orphans, inSync } = child.status;
-    if (orphans.some(({ action }) => action !== "keep") || (step.hasTrailer && !inSync))
+    if (orphans.some(({ action }) => action !== "keep") || (step.hasTrailer && !inSync)) {
       return true;
+    }
     if ((children?.folders.length ?? 0) > 0) return true;
     const family = this.#parts.familyOf(name);
     if (family === undefined) return false;

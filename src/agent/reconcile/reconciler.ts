@@ -109,12 +109,10 @@ export class Reconciler {
   #hasRestoredDrift = false;
 
   constructor(setup: StackSetup, registry: StackRegistry, overrides: Overrides = {}) {
-    const { clock, log } = setup.ports;
     const { queue } = this;
-    const { children } = registry;
     this.setup = setup;
     this.errors = new StackErrors(setup);
-    this.watchdog = new Watchdog(clock);
+    this.watchdog = new Watchdog(setup.ports.clock);
     this.requests = new SlowRequests(setup, queue, this.watchdog);
     this.state = new StateStore(setup, () => this.cache.relist());
     this.source = new SourceTracker(setup, {
@@ -125,19 +123,15 @@ export class Reconciler {
       secrets: { known: registry.secrets.knownSecrets, stack: setup.config.name },
       checkOut: overrides.checkOut ?? checkOut,
       readManifests: overrides.readManifests ?? readManifests,
-      findTip: async () => children.findTip(setup.config, setup.ports.source),
-      onActivated: async () => {
-        if (!declaresChildren(setup.config)) return;
-        await children.familyOf(setup.config.name).follow(this, setup.ports.source);
-      },
+      ...registry.children.linkOf(setup, this),
     });
     this.cache = new ClusterCache(setup, this.state, queue);
     this.otherStacks = new OtherStacks(setup, registry, planReadOnly);
     const { cache, otherStacks, requests, source, state } = this;
     this.elector = new LeaderElector({
       stack: setup.config.name,
-      clock,
-      log,
+      clock: setup.ports.clock,
+      log: setup.ports.log,
       onReset() {
         state.invalidate();
         cache.relist();
@@ -152,11 +146,10 @@ export class Reconciler {
     });
     const { elector, errors } = this;
     const currentStatus = (): StackStatus => this.#status.current;
-    const dependencies = new StackDependencies({ setup, currentStatus, otherStacks, requests });
-    this.#dependencies = dependencies;
+    this.#dependencies = new StackDependencies({ setup, currentStatus, otherStacks, requests });
     this.planning = new PlannerState(setup, {
       cache,
-      dependencies,
+      dependencies: this.#dependencies,
       otherStacks,
       queue,
       requests,
@@ -190,7 +183,8 @@ export class Reconciler {
       state,
     });
     this.#status = new StatusTracker(
-      { setup, cache, children, errors, planning, promoter, pullRequests, source, state },
+      { setup, cache, errors, planning, promoter, pullRequests, source, state },
+      registry.children,
       overrides.summarizer,
     );
     this.#registry = registry;

@@ -33,7 +33,6 @@ interface Parts {
   readonly planning: Pick<PlannerState, "history" | "hasSlowObjects">;
   readonly promoter: Pick<Promoter, "status">;
   readonly pullRequests: Pick<PullRequestPublisher, "pullRequestState">;
-  readonly children: Pick<ChildStacks, "summarize">;
 }
 
 /**
@@ -42,6 +41,7 @@ interface Parts {
  */
 export class StatusTracker {
   readonly #parts: Parts;
+  readonly #children: Pick<ChildStacks, "summarize">;
   readonly #summarizer: Pick<StatusSummarizer, "summarize">;
   #current: StackStatus;
   /** `#current` with the stack's parent and children, and the status that it was made from. */
@@ -51,10 +51,12 @@ export class StatusTracker {
 
   constructor(
     parts: Parts,
+    children: Pick<ChildStacks, "summarize">,
     summarizer: Pick<StatusSummarizer, "summarize"> = new StatusSummarizer(),
   ) {
     this.#summarizer = summarizer;
     this.#parts = parts;
+    this.#children = children;
     this.#current = emptyStatus(parts.setup.config.name);
   }
 
@@ -68,10 +70,10 @@ export class StatusTracker {
   }
 
   #relate(): StackStatus {
-    const { children, setup } = this.#parts;
+    const { setup } = this.#parts;
     const own = this.#current;
     const { parent } = setup.config;
-    const summary = children.summarize(setup.config);
+    const summary = this.#children.summarize(setup.config);
     const named = parent === undefined ? own : { ...own, parent: parent.name };
     const status = summary === undefined ? named : withChildren(named, summary);
     const previous = this.#related?.status;

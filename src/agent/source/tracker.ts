@@ -1,4 +1,4 @@
-import type { SourceConfig } from "../../core/config/agent-config.ts";
+import type { SourceConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { followsBranch } from "../../core/config/git/ref.ts";
 import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
@@ -336,9 +336,7 @@ export class SourceTracker {
     commit: string,
   ): Promise<SourceError | undefined> {
     if (recordedRevision === "" || recordedRevision === commit) return undefined;
-    const { parent, source } = this.#setup.config;
-    // The parent warns of a rewrite. Each child would have to fetch its own old commit.
-    if (parent?.sharesCommit === true && source.mirror !== true) return undefined;
+    if (leavesHistoryToParent(this.#setup.config)) return undefined;
     const lastError = this.#historyError;
     // Searching for a missing commit is too costly to repeat in each pass.
     if (
@@ -546,6 +544,11 @@ export class SourceTracker {
     this.#unreadableTip = undefined;
     if (this.#parts.errors.clear("source")) this.#parts.queue.requestPass();
   }
+}
+
+/** The parent warns of a rewrite. Each child would have to fetch its own old commit. */
+function leavesHistoryToParent({ parent, source }: StackConfig): boolean {
+  return parent?.sharesCommit === true && source.mirror !== true;
 }
 
 /** Why a tip does not descend from the revision before it. */

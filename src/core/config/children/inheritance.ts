@@ -77,11 +77,7 @@ export function inherit(parent: StackConfig, declared: DeclaredStack): ChildConf
     associations: [...parent.associations, ...own.associations],
     health: uniqueBy([...own.health, ...parent.health], ({ kind }) => kind),
     ignore: [...parent.ignore, ...own.ignore],
-    children: parent.children && {
-      ...parent.children,
-      folders: own.children?.folders ?? [],
-      from: own.children?.from ?? [],
-    },
+    children: mergeChildren(parent.children, own.children),
     // The configured stack does these for all stacks below it.
     promote: undefined,
     previews: undefined,
@@ -177,6 +173,13 @@ function limitModes(parent: StackConfig, wanted: Mode): Pick<StackConfig, "mode"
 
 function weakerOf(a: Mode, b: Mode): Mode {
   return MODE_ORDER.indexOf(a) < MODE_ORDER.indexOf(b) ? a : b;
+}
+
+function mergeChildren(
+  parent: StackConfig["children"],
+  own: StackConfig["children"],
+): StackConfig["children"] {
+  return parent && { ...parent, folders: own?.folders ?? [], from: own?.from ?? [] };
 }
 
 function mergeLists(

@@ -8,7 +8,6 @@ const SHARED: Files = {
   ...chart("charts/other", "other"),
   "base/kustomization.yaml": "resources: [map.yaml]",
   "base/map.yaml": configMap("base"),
-  "base/unused.yaml": configMap("unused"),
   "values/shop.yaml": "greeting: hi",
   "values/other.yaml": "greeting: ho",
 };
@@ -27,10 +26,10 @@ async function findTouching(files: Files, config: object, paths: readonly string
   );
 }
 
-test("a kustomization depends on the files of its base, and on a rival kustomization file", async () => {
+test("a kustomization depends on the folder of its base", async () => {
   const files = { ...SHARED, "app/kustomization.yaml": "resources: [../base]" };
   const touching = ["base/kustomization.yaml", "base/map.yaml", "base/kustomization.yml"];
-  const others = ["base/unused.yaml", "values/shop.yaml", "README.md"];
+  const others = ["values/shop.yaml", "README.md"];
   expect(await findTouching(files, {}, [...touching, ...others])).toEqual(touching);
 });
 

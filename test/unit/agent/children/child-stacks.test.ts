@@ -150,17 +150,17 @@ describe("a child with an invalid declaration", () => {
   });
 });
 
-describe("dependsOn of a child", () => {
-  function withDependencies(db: readonly string[], web: readonly string[]) {
-    return {
-      ...DB,
-      "clusters/prod/own.yaml": configMapText("own", "1"),
-      "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" }, dependsOn: db }),
-      "clusters/prod/web.yaml": stackDocument("web", { source: { path: "web" }, dependsOn: web }),
-      "web/web.yaml": configMapText("web", "1"),
-    };
-  }
+function withDependencies(db: readonly string[], web: readonly string[]) {
+  return {
+    ...DB,
+    "clusters/prod/own.yaml": configMapText("own", "1"),
+    "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" }, dependsOn: db }),
+    "clusters/prod/web.yaml": stackDocument("web", { source: { path: "web" }, dependsOn: web }),
+    "web/web.yaml": configMapText("web", "1"),
+  };
+}
 
+describe("dependsOn of a child", () => {
   test("orders siblings, and waits only for the parent's own objects", async () => {
     const agent = await runParent(withDependencies(["web"], ["prod"]));
     expect(agent.statusOf("prod")?.inSync).toBe(true);
