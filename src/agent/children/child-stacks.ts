@@ -11,6 +11,7 @@ import {
   childStateOf,
   summarizeChildren,
 } from "../../core/report/status/children.ts";
+import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Family } from "./family.ts";
@@ -97,6 +98,19 @@ export class ChildStacks {
       stacks.map((each) => this.#stateOf(each)),
       rejected,
     );
+  }
+
+  /**
+   * An idle child neither fetches nor runs a pass, because its parent does both for it. It reports
+   * its parent's times, so that it does not look stuck.
+   */
+  healthOf(config: StackConfig, { health, isIdle }: Relative): StackHealth {
+    if (!this.isFollower(config) || !isIdle || health.passEndedAtMs === undefined) return health;
+    const name = config.parent?.name ?? "";
+    const [parent, parentConfig] = [this.#running(name), this.#tree.byName.get(name)];
+    if (parent === undefined || parentConfig === undefined) return health;
+    const { fetchedAtMs, passEndedAtMs = 0 } = this.healthOf(parentConfig, parent);
+    return { ...health, fetchedAtMs, passEndedAtMs: Math.max(passEndedAtMs, health.passEndedAtMs) };
   }
 
   /** Requeues the parent if its summary of this child has changed. */

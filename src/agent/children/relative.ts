@@ -1,4 +1,5 @@
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
@@ -19,4 +20,6 @@ export interface Relative {
   readonly errors: Pick<StackErrors, "has">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly status: StackStatus;
+  readonly health: StackHealth;
+  readonly isIdle: boolean;
 }

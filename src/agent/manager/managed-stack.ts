@@ -69,7 +69,8 @@ export class ManagedStack {
 
   get health(): StackHealth {
     return (
-      this.#reconciler?.health ?? {
+      (this.#reconciler &&
+        this.#parts.registry.children.healthOf(this.config, this.#reconciler)) ?? {
         name: this.config.name,
         isInSync: false,
         isSuspended: false,

@@ -6,6 +6,7 @@ import { isAtRest } from "../../core/report/status/at-rest.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { ChildStacks } from "../children/child-stacks.ts";
+import type { Relative } from "../children/relative.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
@@ -16,7 +17,7 @@ import type { StateStore } from "../state/store.ts";
 import { SecretCollector } from "./secrets.ts";
 
 /** What the stacks of one process see of each other. */
-export interface RegisteredStack {
+export interface RegisteredStack extends Pick<Relative, "health"> {
   readonly source: Pick<
     SourceTracker,
     | "tip"

@@ -46,6 +46,15 @@ describe("a parent", () => {
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, revision: commit });
   });
 
+  test("lends an idle child the times of its last fetch and pass", async () => {
+    const agent = await runParent(APPS);
+    const beforeMs = agent.clock.now();
+    await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
+    const health = agent.manager.health.find(({ name }) => name === "b");
+    expect(health?.fetchedAtMs).toBeGreaterThanOrEqual(beforeMs);
+    expect(health?.passEndedAtMs).toBeGreaterThanOrEqual(beforeMs);
+  });
+
   test("leaves the files of its children out of its own folder", async () => {
     const agent = await runParent(
       {
