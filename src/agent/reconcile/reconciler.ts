@@ -123,7 +123,7 @@ export class Reconciler {
       secrets: { known: registry.secrets.knownSecrets, stack: setup.config.name },
       checkOut: overrides.checkOut ?? checkOut,
       readManifests: overrides.readManifests ?? readManifests,
-      ...registry.children.linkOf(setup, this),
+      ...registry.linkOf(setup, this),
     });
     this.cache = new ClusterCache(setup, this.state, queue);
     this.otherStacks = new OtherStacks(setup, registry, planReadOnly);

@@ -1,8 +1,10 @@
-import { mayReadStack } from "../../core/config/access/policy.ts";
+import { mayOverlap, mayReadStack } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
+import { once } from "../../core/model/base/memoize.ts";
 import { kindKey, type ObjectKey } from "../../core/model/object/object-id.ts";
-import { keysOf, type OtherStack } from "../../core/plan/model/snapshot.ts";
+import { keysOf, type OtherStack, type OtherStackLists } from "../../core/plan/model/snapshot.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -60,8 +62,18 @@ export class OtherStacks {
   }
 
   /** Describes the other stacks from cached data. It sends no request. */
-  describe(orphans: ReadonlySet<ObjectKey>): readonly OtherStack[] {
-    return this.#setup.otherStacks().map((other) => this.#describe(other, orphans));
+  describe(orphans: ReadonlySet<ObjectKey>): OtherStackLists {
+    const { config, stacks } = this.#setup;
+    return {
+      all: once(() => this.#setup.otherStacks().map((other) => this.#describe(other, orphans))),
+      referring: once(() =>
+        [...this.#registry.referringStacks]
+          .toSorted()
+          .flatMap((name) => stacks.current.get(name) ?? [])
+          .filter((other) => other.name !== config.name && mayOverlap(config, other))
+          .map((other) => this.#describe(other, orphans)),
+      ),
+    };
   }
 
   /**
@@ -69,7 +81,7 @@ export class OtherStacks {
    * seen that commit yet.
    */
   async refresh(): Promise<void> {
-    await Promise.all(this.#setup.otherStacks().map(async (each) => this.#refresh(each)));
+    await this.#refreshAll(this.#setup.otherStacks());
   }
 
   /**
@@ -82,7 +94,7 @@ export class OtherStacks {
       const unreadStacks = this.#setup
         .otherStacks()
         .filter(({ name }) => this.#registry.get(name)?.cache.rollouts === undefined);
-      await Promise.all(unreadStacks.map(async (each) => this.#refresh(each)));
+      await this.#refreshAll(unreadStacks);
     }
     this.#registry.collectSecrets();
   }
@@ -188,7 +200,7 @@ export class OtherStacks {
     const areKeysKnown =
       checkout !== undefined &&
       !this.#registry.isInTransition(name) &&
-      (localStack === undefined || isAtTip(localStack)) &&
+      (localStack === undefined || (isAtTip(localStack) && this.#isPassedOn(stack, localStack))) &&
       !hasGuessedKeys(checkout, orphans);
     // For a stack that this one may not see, use only the object keys, so that an object which
     // moves there is not pruned.
@@ -223,6 +235,51 @@ export class OtherStacks {
     };
   }
 
+  /** Whether a follower has the commit that its parent's tip calls for. */
+  #isPassedOn(stack: StackConfig, { source }: RegisteredStack): boolean {
+    const { children } = this.#registry;
+    if (stack.parent === undefined || !children.isFollower(stack)) return true;
+    const family = children.familyOf(stack.parent.name);
+    return family.isAtTip && family.tipOf(stack.name) === source.tip;
+  }
+
+  /** Refreshes each stack once, and after its parent, which passes its commits on. */
+  async #refreshAll(stacks: readonly StackConfig[]): Promise<void> {
+    // This stack has passed its commit on before it planned it.
+    const started = new Map([[this.#setup.config.name, Promise.resolve()]]);
+    const refresh = async (stack: StackConfig | undefined): Promise<void> => {
+      if (stack === undefined) return;
+      const parent = stack.parent && this.#setup.stacks.current.get(stack.parent.name);
+      const done =
+        started.get(stack.name) ?? refresh(parent).then(async () => this.#refresh(stack));
+      started.set(stack.name, done);
+      await done;
+    };
+    await Promise.all(stacks.map(refresh));
+  }
+
+  /** A follower that has its commit is left alone: a fetch would make an error of its parent its own. */
+  async #fetch(stack: StackConfig, localStack: RegisteredStack): Promise<void> {
+    const { children } = this.#registry;
+    const { source } = localStack;
+    if (stack.parent !== undefined && children.isFollower(stack)) {
+      if (!children.familyOf(stack.parent.name).isAtTip) return;
+      if (!this.#isPassedOn(stack, localStack)) await source.fetch();
+      else if (isAtTip(localStack) && !declaresChildren(stack)) return;
+    } else if (declaresChildren(stack)) {
+      await children.familyOf(stack.name).refresh();
+      return;
+    } else await source.fetch();
+    // A stack that has stopped meanwhile must not open watches again.
+    if (this.#registry.get(stack.name) !== localStack) return;
+    try {
+      await source.activate();
+    } catch (error) {
+      // That stack's own pass reports the error.
+      if (!(error instanceof ClusterError)) throw error;
+    }
+  }
+
   async #refresh(stack: StackConfig): Promise<void> {
     const { name } = stack;
     const { clock } = this.#setup.ports;
@@ -235,15 +292,7 @@ export class OtherStacks {
       await checkout.refresh(() => this.#sourceOf(stack));
       return;
     }
-    await localStack.source.fetch();
-    // A stack that has stopped meanwhile must not open watches again.
-    if (this.#registry.get(name) !== localStack) return;
-    try {
-      await localStack.source.activate();
-    } catch (error) {
-      // That stack's own pass reports the error.
-      if (!(error instanceof ClusterError)) throw error;
-    }
+    await this.#fetch(stack, localStack);
     await this.#registry.waitForFirstObservation(name, clock);
   }
 }

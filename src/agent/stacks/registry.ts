@@ -1,4 +1,4 @@
-import { setOrDelete } from "../../core/model/base/collections.ts";
+import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { OtherStack } from "../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -8,6 +8,7 @@ import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { ChildStacks } from "../children/child-stacks.ts";
 import type { Relative } from "../children/relative.ts";
 import type { StackErrors } from "../runtime/errors.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -64,6 +65,11 @@ export class StackRegistry {
   readonly children = new ChildStacks((name) => this.get(name));
   readonly #stacks = new Map<string, RegisteredStack>();
   readonly #waits = new Map<string, StackWaits>();
+  /** By stack: the stacks that wait for it. */
+  readonly #waiters = new Index<string>();
+  /** The stacks that may have secret values which have not been collected. */
+  readonly #uncollected = new Set<string>();
+  readonly #referring = new Set<string>();
   /** By stack: the progress of each awaited stack at the last requeue. */
   readonly #notifiedProgress = new Map<string, Map<string, string>>();
   readonly #runningPlans = new Map<string, Promise<StackStatus>>();
@@ -88,15 +94,43 @@ export class StackRegistry {
     this.delete(name);
     this.#stacks.set(name, stack);
     this.#notifiedProgress.set(name, new Map());
+    this.#uncollected.add(name);
+    this.#referring.add(name);
   }
 
   delete(name: string): void {
-    for (const map of [this.#stacks, this.#waits, this.#notifiedProgress]) map.delete(name);
+    this.#setWaits(name, undefined);
+    for (const each of [this.#stacks, this.#notifiedProgress, this.#uncollected, this.#referring]) {
+      each.delete(name);
+    }
+  }
+
+  /** The stacks with live objects that may refer to others, and those whose running pass may find some. */
+  get referringStacks(): ReadonlySet<string> {
+    return this.#referring;
+  }
+
+  /** The callbacks of a stack's source. Every pass begins with an activation, so an idle stack need not be looked at. */
+  linkOf(setup: StackSetup, stack: RegisteredStack): ReturnType<ChildStacks["linkOf"]> {
+    const link = this.children.linkOf(setup, stack);
+    const { name } = setup.config;
+    return {
+      ...link,
+      onActivated: async () => {
+        this.#uncollected.add(name);
+        this.#referring.add(name);
+        await link.onActivated();
+      },
+    };
   }
 
   /** Collects the secret values that the stacks hold in memory. It sends no request. */
   collectSecrets(): void {
-    for (const [name, { source, cache }] of this.#stacks) {
+    for (const name of this.#uncollected) {
+      const stack = this.#stacks.get(name);
+      if (stack === undefined) continue;
+      const { source, cache, isIdle } = stack;
+      if (isIdle) this.#uncollected.delete(name);
       this.secrets.collect(name, {
         values: source.inputs.secretStrings,
         manifests: source.active?.desired.manifests,
@@ -128,10 +162,11 @@ export class StackRegistry {
   onPassEnded(name: string, waits: StackWaits | undefined): void {
     const currentWaits = waits ??
       this.#waits.get(name) ?? { stacks: new Set(), orphans: new Map() };
-    this.#waits.set(name, currentWaits);
+    this.#setWaits(name, currentWaits);
     const stack = this.#stacks.get(name);
-    const waiters = [...this.#waits].filter(([, { stacks }]) => stacks.has(name));
-    if (stack === undefined || waiters.length === 0) return;
+    if (stack?.cache.referringKeys.size === 0) this.#referring.delete(name);
+    const waiters = this.#waiters.get(name);
+    if (stack === undefined || waiters.size === 0) return;
     const { source, status, cache } = stack;
     const progress = JSON.stringify([
       source.tip,
@@ -141,12 +176,18 @@ export class StackRegistry {
       cache.version,
       ...currentWaits.orphans,
     ]);
-    for (const [waiter] of waiters) {
+    for (const waiter of waiters) {
       const lastProgress = this.#notifiedProgress.get(waiter);
       if (lastProgress !== undefined && setOrDelete(lastProgress, name, progress)) {
         this.#stacks.get(waiter)?.queue.requestPass();
       }
     }
+  }
+
+  #setWaits(name: string, waits: StackWaits | undefined): void {
+    for (const awaited of this.#waits.get(name)?.stacks ?? []) this.#waiters.delete(awaited, name);
+    for (const awaited of waits?.stacks ?? []) this.#waiters.add(awaited, name);
+    setOrDelete(this.#waits, name, waits);
   }
 
   /** Whether a stack waits for another that is still making progress. */

@@ -16,6 +16,7 @@ import { Planner } from "../../../src/core/plan/planner.ts";
 import { type ExternalStatus, externalKey } from "../../../src/core/rollout/versions/external.ts";
 import { applyObject } from "../agent/server-side-apply.ts";
 import { planPass, planWith } from "./full-pass.ts";
+import { listsOf } from "./other-stack-builder.ts";
 import { formatQuery, planLines } from "./plan-lines.ts";
 import { keyOf, rolloutStatusOf } from "./snapshot-builder.ts";
 import { findChangedKeys } from "./snapshot-changes.ts";
@@ -37,7 +38,7 @@ export interface QueryResults {
   /** The object at another API version. */
   readonly atVersion?: Observation;
   /** The result of querying the other stacks. */
-  readonly otherStacks?: Snapshot["otherStacks"];
+  readonly otherStacks?: ReturnType<Snapshot["otherStacks"]["all"]>;
   /** The result of listing the whole cluster for an object's dependents. */
   readonly dependents?: FoundDependents;
   /** The result of polling an external target, with the version of the Secret that was used. */
@@ -172,7 +173,7 @@ function resolveOtherStacks(
   return {
     ...snapshot,
     stackChecks: new Map([...snapshot.stackChecks, [objectKey(query.ref.id), stackChecks]]),
-    otherStacks: queryResults.otherStacks ?? snapshot.otherStacks,
+    otherStacks: listsOf(queryResults.otherStacks ?? snapshot.otherStacks.all()),
   };
 }
 

@@ -1,4 +1,4 @@
-import type { OtherStack } from "../../../src/core/plan/model/snapshot.ts";
+import type { OtherStack, OtherStackLists } from "../../../src/core/plan/model/snapshot.ts";
 
 /**
  * Another stack, `billing`, renamed from `invoices`. It has no manifests and no rollout statuses.
@@ -15,4 +15,8 @@ export function billingStack(overrides: Partial<OtherStack> = {}): OtherStack {
     waiting: new Map(),
     ...overrides,
   };
+}
+
+export function listsOf(stacks: readonly OtherStack[]): OtherStackLists {
+  return { all: () => stacks, referring: () => stacks };
 }

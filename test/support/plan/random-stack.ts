@@ -16,7 +16,7 @@ import type { Random } from "../../property/simulation/random.ts";
 import { applyJsonPatch, applyObject, editObject, withStatus } from "../agent/server-side-apply.ts";
 import { historyAfterPass } from "./full-pass.ts";
 import { manifest } from "./graph-builders.ts";
-import { billingStack } from "./other-stack-builder.ts";
+import { billingStack, listsOf } from "./other-stack-builder.ts";
 import {
   appliedAt,
   desiredOf,
@@ -194,7 +194,7 @@ export class RandomStack {
         }),
       () =>
         this.#updateSnapshot({
-          otherStacks: [billingStack({ keys, rollouts: this.#otherStackRollouts })],
+          otherStacks: listsOf([billingStack({ keys, rollouts: this.#otherStackRollouts })]),
         }),
       () =>
         this.#otherStackRollouts.delete(keyOf(dependent)) ||

@@ -20,6 +20,7 @@ import { buildGraph } from "../../../src/core/rollout/graph/graph.ts";
 import type { RolloutStatus } from "../../../src/core/rollout/rollout-status.ts";
 import { applyObject, withStatus } from "../agent/server-side-apply.ts";
 import { idFrom } from "./graph-builders.ts";
+import { listsOf } from "./other-stack-builder.ts";
 
 /** The previously applied commit. `NEW` is the active one. */
 export const OLD = "1".repeat(40);
@@ -182,7 +183,7 @@ function environmentOf(
       live: options.autoscalers ?? [],
       listFailed: new Map(Object.entries(options.unlistedAutoscalers ?? {})),
     },
-    otherStacks: options.otherStacks ?? [],
+    otherStacks: listsOf(options.otherStacks ?? []),
     confirmedPrune: options.confirmedPrune ?? "",
     external: options.external ?? new Map(),
     isSuspended: options.isSuspended === true,

@@ -135,6 +135,7 @@ export class AccessPolicy {
     const suffix = id.kind === "Secret" ? "-inputs" : "";
     return (
       STATE_KINDS.has(kindKey(id)) &&
+      id.name.startsWith(stackObjectName("")) &&
       stacks.some(({ name }) => id.name === stackObjectName(name) + suffix)
     );
   }

@@ -135,6 +135,7 @@ function findListedDependent(context: PlanContext, key: ObjectKey): JsonObject |
 function findOtherStackStatus(snapshot: Snapshot, key: ObjectKey): EdgeEndpoint["rollout"] {
   if (snapshot.observations.has(key)) return undefined;
   return snapshot.otherStacks
+    .all()
     .map(({ rollouts }) => rollouts?.get(key))
     .find((each) => each !== undefined);
 }

@@ -5,7 +5,7 @@ import { uniqueBy } from "../../model/base/collections.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
-import { annotationOf, idOf } from "../../model/object/live-object.ts";
+import { annotationOf, idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { findAfterEdges } from "../../rollout/graph/annotations/after.ts";
 import { isOrderKey } from "../../rollout/graph/annotations/user-edges.ts";
@@ -86,7 +86,7 @@ function selectUnmanaged(
 /** Edges from the live objects of this agent's other stacks, which may depend on our objects. */
 function findOtherStackEdges({ states, snapshot }: PlanContext): readonly Edge[] {
   const { desired, rules, otherStacks } = snapshot;
-  return otherStacks.flatMap((otherStack) => {
+  return otherStacks.referring().flatMap((otherStack) => {
     const { associations, rollouts, referring } = otherStack;
     const live: ObjectBody[] = [];
     for (const key of referring ?? rollouts?.keys() ?? []) {
@@ -129,7 +129,8 @@ function findUnmanagedEdges(context: PlanContext): readonly Edge[] {
   const unmanaged = [...cachedObjects, ...found];
   if (unmanaged.length === 0) return [];
   const { manifests } = desired;
-  const otherStackEdges = otherStacks.flatMap((otherStack) => {
+  const hasOwned = unmanaged.some((object) => labelOf(object, CONTROL_KEYS.partOf) !== undefined);
+  const otherStackEdges = (hasOwned ? otherStacks.all() : []).flatMap((otherStack) => {
     const stackObjects = unmanaged.filter((object) => belongsToStack(object, otherStack));
     return edgesOf(stackObjects, { manifests, associations: otherStack.associations });
   });

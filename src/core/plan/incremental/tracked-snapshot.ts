@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { memoize } from "../../model/base/memoize.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
-import type { OtherStack, Snapshot } from "../model/snapshot.ts";
+import type { OtherStack, OtherStackLists, Snapshot } from "../model/snapshot.ts";
 import { findStatusWithHealthRule } from "../model/snapshot.ts";
 import type { Input, ReadLog } from "./reads.ts";
 import { TrackedMap, UNTRACKED } from "./reads.ts";
@@ -17,6 +17,8 @@ export class TrackedSnapshot {
   readonly #log: ReadLog;
   /** The values of the unkeyed fields when they were read. */
   readonly #copies = new Map<keyof Snapshot, unknown>();
+  /** The lists of other stacks when they were read. */
+  readonly #otherStackCopies = new Map<keyof OtherStackLists, unknown>();
 
   /**
    * @param findRetainedManifest Manifests of earlier commits that take precedence over the
@@ -61,7 +63,11 @@ export class TrackedSnapshot {
       (field) => !isSameValue(this.#copies.get(field), unkeyedPart(snapshot, field)),
     );
     for (const field of changed) this.#copies.delete(field);
-    return changed;
+    const changedLists = [...this.#otherStackCopies].flatMap(([list, copy]) =>
+      dequal(copy, withoutLiveState(snapshot.otherStacks[list]())) ? [] : [list],
+    );
+    for (const list of changedLists) this.#otherStackCopies.delete(list);
+    return [...changed, ...changedLists.map((list) => `otherStacks.${list}`)];
   }
 
   #keyedFields(findRetainedManifest: (key: string) => Manifest | undefined): Partial<Snapshot> {
@@ -77,6 +83,10 @@ export class TrackedSnapshot {
       history: this.#trackedMap((snapshot) => snapshot.history),
       members: this.#trackedSet((snapshot) => snapshot.members),
       freshlyRead: this.#trackedSet((snapshot) => snapshot.freshlyRead),
+      otherStacks: {
+        all: () => this.#readOtherStacks("all"),
+        referring: () => this.#readOtherStacks("referring"),
+      },
       rollouts: new TrackedMap(
         this.#log,
         (key) => findStatusWithHealthRule(key, this.#snapshot),
@@ -129,8 +139,17 @@ export class TrackedSnapshot {
     if (!this.#copies.has(field)) {
       this.#copies.set(field, copyContainers(unkeyedPart(snapshot, field)));
     }
-    if (field === "otherStacks") return this.#otherStacks(snapshot);
     return field === "sources" ? this.#sources(snapshot) : snapshot[field];
+  }
+
+  #readOtherStacks(list: keyof OtherStackLists): readonly OtherStack[] {
+    const otherStacks = this.#snapshot.otherStacks[list]();
+    if (!this.#log.isRecording) return otherStacks;
+    this.#log.recordRead(`otherStacks.${list}`);
+    if (!this.#otherStackCopies.has(list)) {
+      this.#otherStackCopies.set(list, withoutLiveState(otherStacks));
+    }
+    return this.#otherStacks(otherStacks);
   }
 
   readonly #sources = memoize(
@@ -142,7 +161,7 @@ export class TrackedSnapshot {
       },
   );
 
-  readonly #otherStacks = memoize(({ otherStacks }: Snapshot): readonly OtherStack[] => {
+  readonly #otherStacks = memoize((otherStacks: readonly OtherStack[]): readonly OtherStack[] => {
     const log = this.#log;
     return otherStacks.map(({ rollouts, waiting, ...otherFields }) => ({
       ...otherFields,
@@ -177,10 +196,13 @@ function fieldsOf(snapshot: Snapshot): readonly (keyof Snapshot)[] {
 
 function unkeyedPart(snapshot: Snapshot, field: keyof Snapshot): unknown {
   if (field === "sources") return { ...snapshot.sources, watched: undefined, read: undefined };
-  if (field !== "otherStacks") return snapshot[field];
+  return snapshot[field];
+}
+
+function withoutLiveState(otherStacks: readonly OtherStack[]): unknown {
   // `referring` is only read together with `rollouts`.
   const untracked = { rollouts: undefined, referring: undefined, waiting: undefined };
-  return snapshot.otherStacks.map((each) => ({ ...each, ...untracked }));
+  return otherStacks.map((each) => ({ ...each, ...untracked }));
 }
 
 /**

@@ -86,6 +86,13 @@ export interface StackWait {
   readonly exempt?: ReadonlySet<string>;
 }
 
+/** Each list is built at its first use. There may be thousands of stacks, so an ordinary pass must not call `all`. */
+export interface OtherStackLists {
+  readonly all: () => readonly OtherStack[];
+  /** At least the stacks with live objects that may refer to others. */
+  readonly referring: () => readonly OtherStack[];
+}
+
 /** Another stack of the same agent. */
 export interface OtherStack {
   readonly name: string;
@@ -195,7 +202,7 @@ export interface Snapshot {
   /** The stacks of `dependsOn` that have not rolled out. */
   readonly stackWaits?: readonly StackWait[] | "unread";
   /** The other stacks of the config. */
-  readonly otherStacks: readonly OtherStack[];
+  readonly otherStacks: OtherStackLists;
   /**
    * The objects for which the other stacks' repositories were checked since this revision became
    * active.

@@ -20,7 +20,7 @@ export function findKeepReason(
   if (desired.skipped?.has(objectKey(id)) === true) {
     return "Git marks it with argocd.argoproj.io/hook: Skip";
   }
-  const otherStack = otherStacks.find(({ keys }) => keys?.has(objectKey(id)) === true);
+  const otherStack = otherStacks.all().find(({ keys }) => keys?.has(objectKey(id)) === true);
   if (otherStack !== undefined) return `it is moving to stack ${otherStack.name}`;
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;

@@ -94,9 +94,9 @@ function findMove(
 ): "wanted" | "needs-stack-check" | "not-moving" {
   if (rules.earlierApplySetIds.has(partOf)) return "wanted";
   // Objects of a renamed stack may still carry its earlier name.
-  const otherStack = otherStacks.find(
-    (each) => each.applySetId === partOf || each.earlierApplySetIds.has(partOf),
-  );
+  const otherStack = otherStacks
+    .all()
+    .find((each) => each.applySetId === partOf || each.earlierApplySetIds.has(partOf));
   if (otherStack === undefined) return "not-moving";
   const key = objectKey(id);
   if (otherStack.keys?.has(key) === false) return "wanted";
@@ -128,13 +128,12 @@ export function findUnlabelledOwner(
   { rules, otherStacks }: Pick<Snapshot, "rules" | "otherStacks">,
 ): Owner | undefined {
   if (object.history.appliedRevision !== "") return undefined;
-  const otherStack = otherStacks.find(({ keys }) => keys?.has(object.key) === true);
-  if (otherStack === undefined || isImplicitNamespace(object.live)) return undefined;
   const isApplied = [rules.manager, ...rules.renamedFrom].some(
     (name) => ownEntryOf(object.live, name) !== undefined,
   );
-  if (!isApplied || wasReleased(object.live)) return undefined;
-  return { kind: "other", name: otherStack.name, partOf: otherStack.applySetId };
+  if (!isApplied || isImplicitNamespace(object.live) || wasReleased(object.live)) return undefined;
+  const otherStack = otherStacks.all().find(({ keys }) => keys?.has(object.key) === true);
+  return otherStack && { kind: "other", name: otherStack.name, partOf: otherStack.applySetId };
 }
 
 /** `createNamespace` writes no revision, and the Namespace belongs to no stack. */

@@ -61,11 +61,9 @@ export function findLiveDependents(
 ): LiveDependents {
   const { desired, rules, otherStacks } = context.snapshot;
   const live = context.select(selectLive);
-  const others = otherStacks.flatMap(({ name, manifests, associations }) => [
-    name,
-    manifests,
-    associations,
-  ]);
+  const others = otherStacks
+    .all()
+    .flatMap(({ name, manifests, associations }) => [name, manifests, associations]);
   // Cached, because an orphan can be held for days, and this builds graphs of the whole stack.
   return context.reuse(indexDependents, [live, desired, rules, ...others, ...orphans.keys()], () =>
     indexDependents(context, live, orphans),
@@ -121,7 +119,7 @@ interface ManifestSet {
 function listManifestSets({ snapshot }: PlanContext): readonly ManifestSet[] {
   const { desired, rules, otherStacks } = snapshot;
   const ownKeys = new Set(desired.manifests.map(({ id }) => objectKey(id)));
-  const others = otherStacks.map(({ name, manifests, associations }) => ({
+  const others = otherStacks.all().map(({ name, manifests, associations }) => ({
     stack: name,
     associations,
     objects: manifests.filter(({ id }) => !ownKeys.has(objectKey(id))).map(toGraphObject),

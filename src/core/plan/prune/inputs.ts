@@ -71,7 +71,7 @@ export function buildPruneInputs(
       const waits = prunable.map(
         ({ key }) => [key, findOrphanWaits(key, graph)?.waits ?? []] as const,
       );
-      return findCycleBreakers(new Map(waits), context.snapshot.otherStacks);
+      return findCycleBreakers(new Map(waits), context.snapshot.otherStacks.all());
     }),
     orderError: dependents.problem,
     queries,

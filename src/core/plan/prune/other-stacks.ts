@@ -33,7 +33,7 @@ export function findOtherStackUses(
   { snapshot, states }: PlanContext,
   orphans: ReadonlyMap<ObjectKey, Orphan>,
 ): readonly OtherStackUse[] {
-  return snapshot.otherStacks.flatMap((otherStack) => {
+  return snapshot.otherStacks.all().flatMap((otherStack) => {
     const live = [...(otherStack.rollouts ?? [])].filter(
       ([key, { object }]) =>
         belongsToStack(object, otherStack) && !orphans.has(key) && !states.has(key),

@@ -1,24 +1,29 @@
 import type { UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { textAt } from "../../model/object/json.ts";
 import {
+  kindKey,
   type ObjectId,
   type ObjectKey,
   type ObjectRef,
   objectKey,
 } from "../../model/object/object-id.ts";
 import type { Plan } from "../../plan/model/plan.ts";
-import { belongsToStack, keysOf, type Snapshot } from "../../plan/model/snapshot.ts";
+import { belongsToStack, findLive, keysOf, type Snapshot } from "../../plan/model/snapshot.ts";
+import { findOwner } from "../../plan/policy/owner.ts";
 
 /**
  * The other stacks that this one waits for, because they use one of its orphans or their objects
  * block one of its writes.
  */
-export function findAwaitedStacks(plan: Plan, { otherStacks }: Snapshot): ReadonlySet<string> {
-  const blockerKeys = otherStacks.length === 0 ? [] : [...findBlockerTargets(plan).keys()];
+export function findAwaitedStacks(plan: Plan, snapshot: Snapshot): ReadonlySet<string> {
+  const blockerKeys = [...findBlockerTargets(plan)]
+    .filter(([key, id]) => mayBelongToOther(key, id, snapshot))
+    .map(([key]) => key);
+  const otherStacks = blockerKeys.length === 0 ? [] : snapshot.otherStacks.all();
   const blockingStacks = otherStacks.filter((otherStack) =>
     blockerKeys.some((key) => {
-      const rolloutStatus = otherStack.rollouts?.get(key);
-      return rolloutStatus !== undefined && belongsToStack(rolloutStatus.object, otherStack);
+      const object = otherStack.rollouts?.get(key)?.object ?? findLive(key, snapshot);
+      return object !== undefined && belongsToStack(object, otherStack);
     }),
   );
   return new Set([
@@ -27,18 +32,27 @@ export function findAwaitedStacks(plan: Plan, { otherStacks }: Snapshot): Readon
   ]);
 }
 
+/** Most blockers are the stack's own objects, for which the other stacks need not be searched. */
+function mayBelongToOther(key: ObjectKey, id: ObjectId, snapshot: Snapshot): boolean {
+  if (snapshot.members.has(key) || kindKey(id) === "Stack") return false;
+  if (!isInGit(key, snapshot)) return true;
+  const live = findLive(key, snapshot);
+  return live !== undefined && findOwner(live, snapshot.rules).kind === "other";
+}
+
+function isInGit(key: ObjectKey, { desired, memos }: Snapshot): boolean {
+  return memos.call(keysOf, desired.manifests).has(key);
+}
+
 /**
  * The unmanaged objects that block a write. The agent watches them by name, so that it need not
  * poll.
  */
 export function findUnmanagedBlockers(plan: Plan, snapshot: Snapshot): readonly ObjectRef[] {
-  return [...findBlockerTargets(plan)]
-    .filter(
-      ([key]) =>
-        isUnmanaged(key, snapshot) &&
-        !snapshot.memos.call(keysOf, snapshot.desired.manifests).has(key),
-    )
-    .flatMap(([, id]) => refOf(id, snapshot) ?? []);
+  return [...findBlockerTargets(plan)].flatMap(([key, id]) => {
+    const ref = isInGit(key, snapshot) ? undefined : refOf(id, snapshot);
+    return ref !== undefined && isUnmanaged(key, snapshot) ? [ref] : [];
+  });
 }
 
 /**
@@ -53,7 +67,9 @@ function findBlockerTargets({ active }: Plan): ReadonlyMap<ObjectKey, ObjectId> 
 }
 
 function isUnmanaged(key: ObjectKey, { members, otherStacks }: Snapshot): boolean {
-  return !members.has(key) && !otherStacks.some(({ rollouts }) => rollouts?.has(key) === true);
+  return (
+    !members.has(key) && !otherStacks.all().some(({ rollouts }) => rollouts?.has(key) === true)
+  );
 }
 
 function refOf(id: ObjectId, { rollouts }: Snapshot): ObjectRef | undefined {

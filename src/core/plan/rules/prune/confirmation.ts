@@ -15,7 +15,7 @@ export function checkConfirmation({
   const { otherStacks, stackChecks, desired, rules } = context.snapshot;
   const command = `lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
   // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
-  const mayMove = otherStacks.length > 0 && !stackChecks.has(key);
+  const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);
   return holdWith(
     { reason: `${trailerRequest}, or run: ${command}`, trailerRequest, confirm: desired.revision },
     "event",

@@ -10,11 +10,11 @@ const RECHECK_MS = 30_000;
  */
 export function checkOtherStacks({ orphan: { key, ref }, context }: PruneSubject): PruneCheck {
   const { otherStacks, stackChecks, nowMs } = context.snapshot;
-  if (otherStacks.length === 0) return PASS;
+  if (otherStacks.all().length === 0) return PASS;
   const lastCheck = stackChecks.get(key);
-  const unloadedStack = otherStacks.find(
-    ({ keys, rollouts }) => keys === undefined || rollouts === undefined,
-  );
+  const unloadedStack = otherStacks
+    .all()
+    .find(({ keys, rollouts }) => keys === undefined || rollouts === undefined);
   // A check from an earlier pass can keep the hold, but not end it.
   if (
     lastCheck === undefined ||

@@ -114,7 +114,7 @@ function keysOfOther(
     registry,
     async () => other.status,
   ).describe(new Set([keyFrom(orphan)]));
-  return otherStacks[0]?.keys;
+  return otherStacks.all()[0]?.keys;
 }
 
 describe("a written object that no watch shows yet", () => {

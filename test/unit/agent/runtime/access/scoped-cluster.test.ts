@@ -113,7 +113,7 @@ test("a tenant sees the object keys of a stack with other permissions, but not i
   const { setup } = openFakeStack({ sibling: { name: "bank", source: bank.source } }).stack;
   const visibleCounts = configOf("", "serviceAccount: a").stacks.map((config) => {
     const others = new OtherStacks({ ...setup, config }, registry, async () => bank.stack.status);
-    const [{ keys, manifests, rollouts }] = others.describe(new Set());
+    const [{ keys, manifests, rollouts }] = others.describe(new Set()).all();
     return [keys?.size, manifests.length, rollouts?.size];
   });
   expect(visibleCounts).toEqual([
