@@ -45,6 +45,7 @@ import { PreviewRepositories } from "./agent/previews/repository/repository.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { createSetup } from "./agent/runtime/setup.ts";
 import { StackRegistry } from "./agent/stacks/registry.ts";
+import { shareLeases } from "./agent/state/shared-leases.ts";
 import type { Command, PreviewSource } from "./cli/arguments/command.ts";
 import type {
   CommandContext,
@@ -61,6 +62,7 @@ import { choosePalette } from "./cli/terminal/palette.ts";
 import type { AgentConfig, PullRequestConfig, StackConfig } from "./core/config/agent-config.ts";
 import { AgentError } from "./core/model/base/errors.ts";
 import type { Problem } from "./core/model/base/problem.ts";
+import type { LeasePort } from "./ports/lease-port.ts";
 import type { SourcePort } from "./ports/source-port.ts";
 import { serveAgent } from "./web/servers.ts";
 
@@ -89,7 +91,9 @@ const SHUTDOWN_TIMEOUT_MS = 4_000;
 const registry = new StackRegistry();
 
 /** The cluster connection that all stacks share. It is opened on first use. */
-let connection: ReturnType<typeof connectKubernetes> | undefined;
+let connection:
+  | (ReturnType<typeof connectKubernetes> & { readonly openLeasePort: () => LeasePort })
+  | undefined;
 const clusterPins = new ClusterPins();
 const sources = new SourcePool();
 const previewSources = new SourcePool();
@@ -292,7 +296,7 @@ function sourceOf(
 
 async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { config, stack, configFolder, version, preview } = request;
-  const { cluster, clusterAs, lease, findServer } = await connectOnce(request);
+  const { cluster, clusterAs, openLeasePort, findServer } = await connectOnce(request);
   const options = sourceOptionsOf(config, stack, configFolder);
   const authorship = chooseCommitter(config, stack, configFolder);
   const setup = createSetup(config, stack, {
@@ -335,7 +339,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { previews } = stack;
   return {
     stack: reconciler,
-    lease,
+    lease: openLeasePort(),
     openPreviews:
       previews && (() => new PreviewPublisher(reconciler, openPreviewPorts(request, previews))),
   };
@@ -403,7 +407,7 @@ function connect(
   kubeconfig: string | undefined,
 ): NonNullable<typeof connection> {
   const { concurrency, name: manager, namespace } = config.agent;
-  return connectKubernetes({
+  const ports = connectKubernetes({
     host: process,
     credentials: chooseCredentials(config.cluster, {
       configFolder,
@@ -422,6 +426,7 @@ function connect(
     log,
     clock,
   });
+  return { ...ports, openLeasePort: shareLeases(ports.lease, clock) };
 }
 
 /** Starts or joins the embedded cluster, at most once per process. */

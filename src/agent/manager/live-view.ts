@@ -25,6 +25,7 @@ export interface LiveView {
 /** The live view, and the methods that update it. */
 export interface LiveViewStore {
   readonly view: LiveView;
+  get(name: string): PageStack | undefined;
   /** Sets the stacks to show. One whose settings changed keeps only its history of passes. */
   setStacks(stacks: readonly StackConfig[]): void;
   showStartError(name: string, error: AgentError): void;
@@ -55,6 +56,7 @@ export function openLiveViewStore(cluster: string): LiveViewStore {
         };
       },
     },
+    get: (name) => views.get(name),
     setStacks(stacks) {
       views = new Map(stacks.map((each) => [each.name, viewOf(each)]));
       configs = new Set(stacks);

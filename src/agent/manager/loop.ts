@@ -1,12 +1,10 @@
-import { stackObjectName } from "../../core/model/base/stack-object-name.ts";
+import { hasVersionRange } from "../../core/manifests/render/published-chart.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { explainStandby } from "../../core/report/messages/stack-state.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 import { warnOnApiError } from "../runtime/errors.ts";
 import { pause, Timer, untilAborted } from "../runtime/timers.ts";
-import type { StackBalancer } from "./balancer.ts";
 
 /** How often a running pass checks whether the stack is still in sync. */
 const IN_SYNC_CHECK_MS = 1_000;
@@ -17,10 +15,8 @@ const FIRST_FETCH_MS = 10_000;
 export interface RunOptions {
   readonly signal: AbortSignal;
   readonly schedule: SchedulePort;
-  /** If `undefined`, this process is assumed to be the only writer. */
+  /** If `undefined`, the stack's elector follows a group, or this process is the only writer. */
   readonly lease: LeasePort | undefined;
-  /** Shares the stacks with other replicas. Without it, a free Lease is always acquired. */
-  readonly balancer?: StackBalancer | undefined;
   /**
    * Keeps the Lease when the run ends, for a caller that has more to write and releases it itself.
    */
@@ -40,7 +36,7 @@ export interface RunOptions {
 export async function runStack(stack: Reconciler, options: RunOptions): Promise<void> {
   if (options.signal.aborted) return;
   const { elector, queue, requests, setup, source } = stack;
-  const { lease, balancer } = options;
+  const { lease } = options;
   const abortController = new AbortController();
   const { signal } = abortController;
   function wake(): void {
@@ -58,84 +54,54 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     await (options.isDone === undefined ? untilAborted(fetchTip(stack), signal) : fetchTip(stack));
   }
   options.signal.addEventListener("abort", stopRun, { once: true });
-  const stopFunctions = [
-    stack.followsParent ? undefined : setup.ports.source.watch(() => source.fetchTrigger.fire()),
-    options.schedule.repeat(setup.config.schedule, () => {
+  const stopWatching = stack.followsParent
+    ? undefined
+    : setup.ports.source.watch(() => source.fetchTrigger.fire());
+  let stopSchedule: (() => void) | undefined;
+  /** A child that gets its commits from its parent has no timer until it has something else to check. */
+  function startScheduleIfNeeded(): void {
+    const hasChecks = hasVersionRange(setup.config.helm.chart) || source.hasLookups;
+    if (signal.aborted || (stack.followsParent && !hasChecks)) return;
+    stopSchedule ??= options.schedule.repeat(setup.config.schedule, () => {
       source.chart.check();
       if (stack.followsParent) source.recheckLookups();
       else wake();
-    }),
-  ];
+    });
+  }
+  function onStatus(status: StackStatus, outcome?: PassOutcome): void {
+    startScheduleIfNeeded();
+    options.onStatus(status, outcome);
+  }
+  async function renewLease(): Promise<void> {
+    if (lease !== undefined) await stack.watchdog.guard("lease", async () => elector.renew(lease));
+  }
+  startScheduleIfNeeded();
   requests.enable();
   try {
-    if (lease !== undefined) await renewLease(stack, lease, balancer);
+    if (lease !== undefined) await renewLease();
     // Fetch before the first pass, so that an older revision is not applied.
     source.fetchTrigger.fire();
     const firstFetch = source.fetchTrigger.wait().then(fetch);
     await Promise.all([
       firstFetch.then(async () => fetchLoop(stack, fetch, signal)),
       awaitFirstFetch(stack, firstFetch, options)
-        .then(async () => passLoop(stack, options, signal))
+        .then(async () => passLoop(stack, { ...options, onStatus }, signal))
         .finally(stopRun),
       // A one-shot `lockstep sync` ends with the rollout, so it cannot observe the healthy period
       // that a promotion needs.
       options.isDone === undefined ? stack.promoter.run(signal) : undefined,
       stack.planning.external.poll(signal, () => queue.requestPass()),
-      lease &&
-        elector.runRenewLoop(async () => {
-          await renewLease(stack, lease, balancer);
-          if (balancer !== undefined) await rebalance(stack, lease, balancer);
-        }, signal),
+      lease && elector.runRenewLoop(renewLease, signal),
     ]);
   } finally {
     stopRun();
     options.signal.removeEventListener("abort", stopRun);
-    for (const stop of stopFunctions) stop?.();
+    stopWatching?.();
+    stopSchedule?.();
     await requests.disable();
     if (elector.isLeader) await flushStatus(stack);
     if (lease !== undefined && options.keepsLease !== true) await elector.release(lease);
   }
-}
-
-async function renewLease(
-  { elector, queue, setup, watchdog }: Reconciler,
-  lease: LeasePort,
-  balancer: StackBalancer | undefined,
-): Promise<void> {
-  const balancedLease = balancer && { hold: async (name: string) => balancer.hold(lease, name) };
-  const previousHolder = elector.otherHolder;
-  await watchdog.guard("lease", async () => elector.tryAcquire(balancedLease ?? lease));
-  const holder = elector.otherHolder;
-  if (holder === previousHolder) return;
-  queue.requestPass();
-  const stack = setup.config.name;
-  if (holder === undefined) {
-    setup.ports.log.info("acquired the stack's Lease; this agent is now the leader", { stack });
-  } else setup.ports.log.info(explainStandby(), { stack, holder });
-}
-
-/**
- * Hands the stack to another replica if this one leads too many. A busy stack is not handed over,
- * so that none of our writes can arrive after the next leader's.
- */
-async function rebalance(
-  stack: Reconciler,
-  lease: LeasePort,
-  balancer: StackBalancer,
-): Promise<void> {
-  const { elector, setup, status } = stack;
-  if (!elector.isLeader || !balancer.hasSurplus || !stack.isIdle) return;
-  await warnOnApiError(setup.ports.log, setup.config.name, async () => {
-    // The next leader continues from the stored state, which includes the reports that are still to be written.
-    await stack.recorder.flush();
-    if (
-      stack.isIdle &&
-      stack.status === status &&
-      balancer.dropIfSurplus(stackObjectName(setup.config.name))
-    ) {
-      await elector.handOver(lease, async () => stack.flush());
-    }
-  });
 }
 
 async function fetchTip({ errors, queue, source, watchdog }: Reconciler): Promise<void> {

@@ -1,19 +1,15 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
-import { stackObjectName } from "../../core/model/base/stack-object-name.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
-import type { LeasePort } from "../../ports/lease-port.ts";
-import type { LogPort } from "../../ports/log-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { PreviewPublisher } from "../previews/publisher.ts";
 import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
-import { warnOnApiError } from "../runtime/errors.ts";
 import { pause } from "../runtime/timers.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
-import type { StackBalancer } from "./balancer.ts";
+import type { LeaseClaim, LeaseGroups } from "./lease-group.ts";
 import { runStack } from "./loop.ts";
 import type { WebhookRouter } from "./webhooks.ts";
 
@@ -28,11 +24,9 @@ export interface RunnableStack {
 
 export interface ManagedStackParts {
   readonly clock: ClockPort;
-  readonly log: LogPort;
-  readonly lease: LeasePort;
+  readonly leases: LeaseGroups;
   readonly schedule: SchedulePort;
   readonly registry: StackRegistry;
-  readonly balancer: StackBalancer;
   readonly webhooks: WebhookRouter;
   /** @throws {AgentError} */
   readonly open: (config: StackConfig) => Promise<RunnableStack>;
@@ -52,14 +46,16 @@ export class ManagedStack {
   readonly #parts: ManagedStackParts;
   readonly #abortController = new AbortController();
   #reconciler: Reconciler | undefined;
-  #mayHoldLease: boolean;
-  #hasSuccessor = false;
+  /**
+   * Made at once, so that a predecessor that is stopping leaves the Lease to this stack, and no
+   * replica with the old settings takes it in between.
+   */
+  #claim: LeaseClaim | undefined;
 
-  /** @param hasPredecessor Whether it replaces a stack of the same name, which leaves it the Lease. */
-  constructor(config: StackConfig, parts: ManagedStackParts, hasPredecessor: boolean) {
+  constructor(config: StackConfig, parts: ManagedStackParts) {
     this.config = config;
     this.#parts = parts;
-    this.#mayHoldLease = hasPredecessor;
+    this.#claim = parts.leases.claim(config);
   }
 
   /** `undefined` until the stack has started. */
@@ -85,18 +81,17 @@ export class ManagedStack {
 
   /** Runs the stack from `ready` until `stop`. When this resolves, it writes nothing more. */
   async run(ready: Promise<unknown>): Promise<void> {
-    await ready;
-    const opened = await this.#open();
-    if (opened === undefined) await this.#releaseLease();
-    else await this.#run(opened);
+    try {
+      await ready;
+      const opened = await this.#open();
+      if (opened !== undefined) await this.#run(opened);
+    } finally {
+      await this.#leaveLease();
+    }
   }
 
-  /**
-   * Ends the run after the current pass. A successor gets the Lease, so that no replica with the
-   * old settings takes the stack in between.
-   */
-  stop({ hasSuccessor }: { readonly hasSuccessor: boolean }): void {
-    this.#hasSuccessor = hasSuccessor;
+  /** Ends the run after the current pass. */
+  stop(): void {
     this.#abortController.abort();
   }
 
@@ -109,7 +104,7 @@ export class ManagedStack {
       if (!signal.aborted) registry.setInTransition(this.config.name, false);
       if (!(result instanceof AgentError)) return result;
       if (!signal.aborted) onStartError(this.config, result);
-      await this.#releaseLease();
+      await this.#leaveLease();
       await pause(clock, nextAttemptAtMs(START_BACKOFF, { atMs: 0, count }), signal);
     }
     return undefined;
@@ -128,19 +123,22 @@ export class ManagedStack {
   }
 
   async #run({ stack, previews }: OpenStack): Promise<void> {
-    const { balancer, lease, onStatus, schedule, webhooks } = this.#parts;
+    const { leases, onStatus, schedule, webhooks } = this.#parts;
     this.#reconciler = stack;
+    this.#claim ??= leases.claim(this.config);
+    const { signal } = this.#abortController;
+    if (signal.aborted) stack.elector.stepDown();
+    const joined = signal.aborted ? undefined : this.#claim.join(stack);
     const stopPreviews = previews?.start(schedule);
     const removeRoute = stack.followsParent
       ? undefined
       : webhooks.add(stack, () => previews?.refresh());
     try {
+      await joined;
       await runStack(stack, {
-        signal: this.#abortController.signal,
+        signal,
         schedule,
-        lease,
-        balancer,
-        keepsLease: true,
+        lease: undefined,
         onStatus(status, outcome) {
           onStatus(stack, status, outcome);
           previews?.onPassEnded();
@@ -148,20 +146,16 @@ export class ManagedStack {
       });
     } finally {
       removeRoute?.();
-      this.#mayHoldLease = stack.elector.isLeader;
       // Release first: the publishers may take longer than a shutdown is given.
-      await this.#releaseLease();
+      await this.#leaveLease();
       await stopPreviews?.();
       await stack.close();
     }
   }
 
-  async #releaseLease(): Promise<void> {
-    if (this.#hasSuccessor || !this.#mayHoldLease) return;
-    const { balancer, lease, log } = this.#parts;
-    const name = stackObjectName(this.config.name);
-    this.#mayHoldLease = false;
-    balancer.drop(name);
-    await warnOnApiError(log, this.config.name, async () => lease.release(name));
+  async #leaveLease(): Promise<void> {
+    const claim = this.#claim;
+    this.#claim = undefined;
+    await claim?.leave();
   }
 }

@@ -1,18 +1,22 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
+import type { LeasePort } from "../../ports/lease-port.ts";
+import type { LogPort } from "../../ports/log-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { ConfiguredStacks } from "../runtime/configured-stacks.ts";
 import { untilAborted } from "../runtime/timers.ts";
+import { LeaseGroups } from "./lease-group.ts";
 import { type LiveView, type LiveViewStore, openLiveViewStore } from "./live-view.ts";
 import { ManagedStack, type ManagedStackParts, type RunnableStack } from "./managed-stack.ts";
 import { Replica } from "./replica.ts";
 import { WebhookRouter } from "./webhooks.ts";
 
 /** What all stacks of a process share. */
-export interface ManagerPorts
-  extends Pick<ManagedStackParts, "clock" | "lease" | "log" | "registry" | "schedule"> {
+export interface ManagerPorts extends Pick<ManagedStackParts, "clock" | "registry" | "schedule"> {
+  readonly lease: LeasePort;
+  readonly log: LogPort;
   readonly digest: Digest;
 }
 
@@ -54,6 +58,8 @@ export class StackManager {
   readonly #lastWrites = new Map<string, Promise<unknown>>();
   readonly #failure = new AbortController();
   readonly #signal: AbortSignal;
+  /** The stacks that read a repository themselves. The others can read theirs if their parent can. */
+  #fetchers: readonly string[] = [];
   #wasReady = false;
   #declared: { readonly configs: readonly StackConfig[]; readonly selected: ReadonlySet<string> } =
     {
@@ -69,9 +75,10 @@ export class StackManager {
     this.#replica = new Replica({
       ...options,
       countReadableSources: () =>
-        this.#reconcilers.filter(
-          ({ errors, source }) => source.desired !== undefined && !errors.has("source"),
-        ).length,
+        this.#fetchers
+          .flatMap((name) => this.#stacks.get(name)?.reconciler ?? [])
+          .filter(({ errors, source }) => source.desired !== undefined && !errors.has("source"))
+          .length,
       onPeerWebhook: () => {
         for (const { source, followsParent } of this.#reconcilers) {
           if (!followsParent) source.fetchTrigger.fire();
@@ -84,7 +91,11 @@ export class StackManager {
     this.webhooks.onAccepted = () => this.#replica.relayWebhook();
     this.#parts = {
       ...options,
-      balancer: this.#replica.balancer,
+      leases: new LeaseGroups({
+        ...options,
+        balancerOf: (name) => this.#replica.balancerOf(name),
+        onInternalError: (error) => this.#failure.abort(error),
+      }),
       webhooks: this.webhooks,
       open: async (config) => options.open(config, this.#configured),
       onStatus: (stack, status, outcome) => {
@@ -109,28 +120,29 @@ export class StackManager {
 
   /** Names the loops that have stopped making progress. */
   get stuckLoops(): readonly string[] {
-    return [...this.#runs.keys()].flatMap(({ config, reconciler }) =>
+    const loops = [...this.#runs.keys()].flatMap(({ config, reconciler }) =>
       (reconciler?.watchdog.stuckLoops ?? []).map(
         (loop) => `the ${loop} loop of stack ${config.name}`,
       ),
     );
+    return [...loops, ...this.#parts.leases.stuckLoops];
   }
 
   /**
-   * Whether each stack has read its source, has an active revision, or failed to start. It stays
+   * Whether each configured stack has read its source, has an active revision, or failed to start. It stays
    * true, because an unready pod gets no webhooks, and a new stack must not cost the others theirs.
    */
   get isReady(): boolean {
-    const { stacks } = this.view.read();
+    if (this.#wasReady) return true;
+    const stacks = [...this.#declared.selected].flatMap((name) => this.#liveView.get(name) ?? []);
     return (
-      this.#wasReady ||
-      (stacks.length > 0 &&
-        stacks.every(
-          ({ status: { name, refusals, revision, tip } }) =>
-            tip !== "" ||
-            revision !== "" ||
-            (refusals.length > 0 && this.#stacks.get(name)?.reconciler === undefined),
-        ))
+      stacks.length > 0 &&
+      stacks.every(
+        ({ status: { name, refusals, revision, tip } }) =>
+          tip !== "" ||
+          revision !== "" ||
+          (refusals.length > 0 && this.#stacks.get(name)?.reconciler === undefined),
+      )
     );
   }
 
@@ -142,6 +154,7 @@ export class StackManager {
    * @param selected The stacks that this process runs, with their children. The others are only taken into account.
    */
   setStacks(configs: readonly StackConfig[], selected = configs): void {
+    this.#wasReady = this.isReady;
     this.#declared = { configs, selected: new Set(selected.map(({ name }) => name)) };
     this.#update();
   }
@@ -151,23 +164,23 @@ export class StackManager {
     const { agentNamespace, onChanges, registry } = this.#options;
     const { configs, selected } = this.#declared;
     const previous = this.#configured.current;
-    this.#wasReady = this.isReady;
     this.#configured.replace(registry.children.expand(configs, agentNamespace));
     const { current } = this.#configured;
     if (this.#signal.aborted) return;
     const wanted = current.all.filter((each) => selected.has(rootNameOf(each)));
     const changes = this.#compare(wanted);
     onChanges?.(changes);
-    for (const { name } of changes.removed) this.#stop(name, { hasSuccessor: false });
-    for (const { name } of changes.changed) this.#stop(name, { hasSuccessor: true });
+    for (const { name } of [...changes.removed, ...changes.changed]) this.#stop(name);
     if (current !== previous) {
       const hasLostStack = previous.all.some(({ name }) => current.get(name) === undefined);
       for (const stack of this.#reconcilers) stack.onStacksChanged(hasLostStack);
     }
-    this.#replica.setStacks(wanted.map(({ name }) => name));
+    this.#fetchers = wanted
+      .filter(({ parent }) => parent?.sharesCommit !== true)
+      .map(({ name }) => name);
+    this.#replica.setStacks(wanted);
     this.#liveView.setStacks(wanted);
-    for (const config of changes.changed) this.#start(config, { hasPredecessor: true });
-    for (const config of changes.added) this.#start(config, { hasPredecessor: false });
+    for (const config of [...changes.changed, ...changes.added]) this.#start(config);
   }
 
   /** Waits for the signal, and then stops all stacks. An internal error stops them too, and is thrown. */
@@ -176,7 +189,7 @@ export class StackManager {
     await untilAborted(new Promise(() => undefined), this.#signal);
     for (const [name, stack] of this.#stacks) {
       registry.setInTransition(name, true);
-      stack.stop({ hasSuccessor: false });
+      stack.stop();
     }
     await Promise.all([
       ...this.#runs.values(),
@@ -202,8 +215,8 @@ export class StackManager {
     };
   }
 
-  #start(config: StackConfig, { hasPredecessor }: { readonly hasPredecessor: boolean }): void {
-    const stack = new ManagedStack(config, this.#parts, hasPredecessor);
+  #start(config: StackConfig): void {
+    const stack = new ManagedStack(config, this.#parts);
     const lastWrites = namesOf(config).map(async (name) => this.#lastWrites.get(name));
     this.#options.registry.setInTransition(config.name, true);
     this.#stacks.set(config.name, stack);
@@ -214,13 +227,13 @@ export class StackManager {
     this.#runs.set(stack, run);
   }
 
-  #stop(name: string, options: { readonly hasSuccessor: boolean }): void {
+  #stop(name: string): void {
     const { onStopped, registry } = this.#options;
     const stack = this.#stacks.get(name);
     if (stack === undefined) return;
     this.#stacks.delete(name);
     registry.setInTransition(name, true);
-    stack.stop(options);
+    stack.stop();
     const run = Promise.resolve(this.#runs.get(stack)).finally(() => onStopped(name));
     for (const each of namesOf(stack.config)) {
       const lastWrite = Promise.all([this.#lastWrites.get(each), run]).finally(() => {

@@ -5,6 +5,8 @@ import type { LogPort } from "../../ports/log-port.ts";
 import { pause } from "../runtime/timers.ts";
 
 const HEARTBEAT_MS = 2_000;
+/** The interval while no other replica is known. */
+const LONE_HEARTBEAT_MS = 4_000;
 /**
  * How long a heartbeat is valid. It is shorter than a Lease, so that the surviving replicas have
  * larger shares of the stacks by the time a dead replica's Leases expire.
@@ -80,7 +82,7 @@ export class Membership {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, lease } = this.#options;
     while (!signal.aborted) {
-      await pause(clock, HEARTBEAT_MS, signal);
+      await pause(clock, this.#peers.length === 0 ? LONE_HEARTBEAT_MS : HEARTBEAT_MS, signal);
       if (!signal.aborted) await this.sendHeartbeat();
     }
     await this.#write(new Map([[lease.replicaId, undefined]]));

@@ -1,5 +1,11 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import {
+  groupLeaseNamesOf,
+  isGroupLeaseName,
+  leaseNameOf,
+} from "../../core/config/children/lease-name.ts";
+import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
-import { stackObjectName } from "../../core/model/base/stack-object-name.ts";
 import { StackBalancer } from "./balancer.ts";
 import { Membership, type MembershipOptions } from "./membership.ts";
 
@@ -10,10 +16,12 @@ interface ReplicaOptions extends Omit<MembershipOptions, "findGroup"> {
 
 /**
  * This process among the replicas that run the same stacks. It sends heartbeats only while there
- * are several stacks: a single one needs no balancing, only its Lease.
+ * are several Leases: a single one needs no balancing.
  */
 export class Replica {
-  readonly balancer: StackBalancer;
+  readonly #stackBalancer: StackBalancer;
+  /** Groups are shared out separately, or one replica could lead a parent and the other all its children. */
+  readonly #groupBalancer: StackBalancer;
   readonly #options: ReplicaOptions;
   readonly #membership: Membership;
   #group = "";
@@ -25,7 +33,8 @@ export class Replica {
   constructor(options: ReplicaOptions) {
     this.#options = options;
     this.#membership = new Membership({ ...options, findGroup: () => this.#group });
-    this.balancer = new StackBalancer(this.#membership, options.clock);
+    this.#stackBalancer = new StackBalancer(this.#membership, options.clock);
+    this.#groupBalancer = new StackBalancer(this.#membership, options.clock);
   }
 
   /** Resolves once the other replicas are known, so that a stack takes no Lease beyond our share. */
@@ -33,10 +42,21 @@ export class Replica {
     return this.#joined;
   }
 
-  setStacks(names: readonly string[]): void {
+  balancerOf(leaseName: string): StackBalancer {
+    return isGroupLeaseName(leaseName) ? this.#groupBalancer : this.#stackBalancer;
+  }
+
+  /** Only the configured stacks identify a replica's peers, because each discovers children in its own time. */
+  setStacks(stacks: readonly StackConfig[]): void {
+    const configured = stacks.filter(({ parent }) => parent === undefined);
+    const names = configured.map(({ name }) => name);
+    const roots = new Set(
+      stacks.filter((each) => each.parent !== undefined || declaresChildren(each)).map(rootNameOf),
+    );
     this.#group = this.#options.digest(names.toSorted().join(" ")).slice(0, 16);
-    this.balancer.setLeases(names.map(stackObjectName));
-    if (names.length > 1) this.#heartbeats ??= this.#join();
+    this.#stackBalancer.setLeases(configured.map(leaseNameOf));
+    this.#groupBalancer.setLeases([...roots].flatMap(groupLeaseNamesOf));
+    if (names.length > 1 || roots.size > 0) this.#heartbeats ??= this.#join();
     else void this.leave();
   }
 

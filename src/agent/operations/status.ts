@@ -1,3 +1,4 @@
+import { leaseNameOf } from "../../core/config/children/lease-name.ts";
 import { assessWatch } from "../../core/plan/inventory/agent-liveness.ts";
 import { leaseRef } from "../../core/plan/inventory/state-config-map.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -12,8 +13,8 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 export async function readStatusWithLiveness(stack: Reconciler): Promise<StackStatus | undefined> {
   const status = await stack.state.readStatus();
   if (status === undefined) return undefined;
-  const { ports, rules } = stack.setup;
-  const lease = await ports.agentCluster.read(leaseRef(stack.setup.stateId));
+  const { config, ports, rules, stateId } = stack.setup;
+  const lease = await ports.agentCluster.read(leaseRef({ ...stateId, name: leaseNameOf(config) }));
   const stateConfigMap = stack.state.current?.live;
   const { manager } = rules;
   const watch = assessWatch({ lease, parent: stateConfigMap, manager, nowMs: ports.clock.now() });

@@ -129,9 +129,9 @@ export class Reconciler {
     this.otherStacks = new OtherStacks(setup, registry, planReadOnly);
     const { cache, otherStacks, requests, source, state } = this;
     this.elector = new LeaderElector({
-      stack: setup.config.name,
-      clock: setup.ports.clock,
-      log: setup.ports.log,
+      ...setup.ports,
+      stack: setup.config,
+      onHolderChanged: () => queue.requestPass(),
       onReset() {
         state.invalidate();
         cache.relist();

@@ -219,9 +219,13 @@ export class SourceTracker {
     }
   }
 
+  get hasLookups(): boolean {
+    return this.#renderer.readsForeignObjects;
+  }
+
   /** Requests a render if the charts look up objects that others may have changed. */
   recheckLookups(): void {
-    if (!this.#renderer.readsForeignObjects) return;
+    if (!this.hasLookups) return;
     this.#areLookupsDue = true;
     this.#parts.queue.requestPass();
   }

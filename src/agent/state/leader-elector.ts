@@ -1,4 +1,7 @@
-import { stackObjectName } from "../../core/model/base/stack-object-name.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { isGroupLeaseName, leaseNameOf } from "../../core/config/children/lease-name.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
+import { explainStandby } from "../../core/report/messages/stack-state.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LeasePort, LeaseState } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
@@ -24,15 +27,19 @@ const NEXT_HOLDER = "being elected";
 
 type LeaseAcquirer = Pick<LeasePort, "hold">;
 
+type LeadershipChange = "acquired" | "lost" | "resumed";
+
 interface ElectorOptions {
-  readonly stack: string;
+  readonly stack: Pick<StackConfig, "name" | "parent">;
   readonly clock: ClockPort;
   readonly log: LogPort;
   /**
    * Called when leadership changes. `resumed` means that an overdue renewal succeeded, and no other
    * process held the Lease in between.
    */
-  readonly onChange: (change: "acquired" | "lost" | "resumed") => void;
+  readonly onChange: (change: LeadershipChange) => void;
+  /** Called when `renew` finds another holder than before. */
+  readonly onHolderChanged?: () => void;
   /**
    * Called when the cluster may have been rebuilt or restored from a backup, which watches do not
    * report.
@@ -45,7 +52,14 @@ interface ElectorOptions {
  * leader.
  */
 export class LeaderElector {
-  readonly #options: ElectorOptions;
+  /** `stack` is the configured stack that the Lease belongs to, which log lines name. */
+  readonly #options: Omit<ElectorOptions, "stack"> & {
+    readonly stack: string;
+    readonly leaseName: string;
+  };
+  readonly #followers = new Set<LeaderElector>();
+  /** The elector that this one follows. */
+  #group: LeaderElector | undefined;
   #leadsUntilMs: number | undefined = Number.POSITIVE_INFINITY;
   #otherHolder: string | undefined;
   #otherExpiresAtMs = Number.POSITIVE_INFINITY;
@@ -53,11 +67,12 @@ export class LeaderElector {
   #nextAttemptDelayMs = RENEW_MS;
 
   constructor(options: ElectorOptions) {
-    this.#options = options;
+    const { stack } = options;
+    this.#options = { ...options, stack: rootNameOf(stack), leaseName: leaseNameOf(stack) };
   }
 
   get isLeader(): boolean {
-    return this.#options.clock.now() < (this.#leadsUntilMs ?? 0);
+    return this.#group?.isLeader ?? this.#options.clock.now() < (this.#leadsUntilMs ?? 0);
   }
 
   /**
@@ -69,13 +84,31 @@ export class LeaderElector {
   }
 
   get otherHolder(): string | undefined {
-    return this.#otherHolder;
+    return (this.#group ?? this).#otherHolder;
+  }
+
+  /**
+   * Leads whenever `group` does, which holds the Lease for several stacks. If it already leads, that
+   * counts as an acquisition, because another process may have written this stack before.
+   *
+   * @returns a function that stops following. The last renewal stays valid, as after a release.
+   */
+  follow(group: LeaderElector): () => void {
+    this.#group = group;
+    group.#followers.add(this);
+    if (group.isLeader) this.#report("acquired");
+    return () => {
+      group.#followers.delete(this);
+      this.#group = undefined;
+      this.#leadsUntilMs = group.#leadsUntilMs;
+      this.#otherHolder = group.#otherHolder;
+    };
   }
 
   /** Acquires or renews the Lease. @throws {ClusterError} */
   async acquire(lease: LeaseAcquirer): Promise<LeaseState> {
     if (this.#leadsUntilMs === Number.POSITIVE_INFINITY) this.#leadsUntilMs = undefined;
-    const state = await lease.hold(stackObjectName(this.#options.stack));
+    const state = await lease.hold(this.#options.leaseName);
     this.observe(state);
     return state;
   }
@@ -86,11 +119,30 @@ export class LeaderElector {
     const state = await warnOnApiError(log, stack, async () => this.acquire(lease));
     if (state !== undefined) return;
     this.#nextAttemptDelayMs = this.isLeader ? RETRY_MS : RENEW_MS;
-    if (!this.isLeader) this.#stepDown();
+    if (!this.isLeader) this.stepDown();
+  }
+
+  /** Like `tryAcquire`, and reports a change of the holder. */
+  async renew(lease: LeaseAcquirer): Promise<void> {
+    const previousHolder = this.#otherHolder;
+    await this.tryAcquire(lease);
+    const holder = this.#otherHolder;
+    if (holder === previousHolder) return;
+    const { leaseName, log, onHolderChanged, stack } = this.#options;
+    onHolderChanged?.();
+    if (isGroupLeaseName(leaseName)) {
+      const leader = holder === undefined ? "this agent" : "another agent";
+      const fields = { stack, lease: leaseName, ...(holder !== undefined && { holder }) };
+      log.info(`${leader} now leads a group of child stacks`, fields);
+    } else if (holder === undefined) {
+      log.info("acquired the stack's Lease; this agent is now the leader", { stack });
+    } else log.info(explainStandby(), { stack, holder });
   }
 
   observe(state: LeaseState): void {
-    if (state.wasReset === true) this.#options.onReset?.();
+    if (state.wasReset === true) {
+      for (const each of [this, ...this.#followers]) each.#options.onReset?.();
+    }
     this.#nextAttemptDelayMs = RENEW_MS;
     // Another process holds the Lease.
     if (state.kind === "not-held") {
@@ -102,15 +154,14 @@ export class LeaderElector {
         this.#nextAttemptDelayMs = Math.min(remainingMs + 10, this.#nextAttemptDelayMs);
       }
       this.#otherHolder = state.holder === "" ? NEXT_HOLDER : state.holder;
-      this.#stepDown();
+      this.stepDown();
       return;
     }
     const isAcquired = this.#leadsUntilMs === undefined || state.isAcquired === true;
     const wasLeader = this.isLeader;
     this.#otherHolder = undefined;
     this.#leadsUntilMs = state.renewBeforeMs;
-    if (isAcquired) this.#term += 1;
-    if (isAcquired || !wasLeader) this.#options.onChange(isAcquired ? "acquired" : "resumed");
+    if (isAcquired || !wasLeader) this.#report(isAcquired ? "acquired" : "resumed");
   }
 
   /** Calls `renew` at the renewal interval until the signal aborts. */
@@ -138,10 +189,8 @@ export class LeaderElector {
 
   /** Releases the Lease. An API error is only logged, because the Lease expires by itself. */
   async release(lease: LeasePort): Promise<void> {
-    const { log, stack } = this.#options;
-    if (this.isLeader) {
-      await warnOnApiError(log, stack, async () => lease.release(stackObjectName(stack)));
-    }
+    const { leaseName, log, stack } = this.#options;
+    if (this.isLeader) await warnOnApiError(log, stack, async () => lease.release(leaseName));
   }
 
   /**
@@ -149,18 +198,29 @@ export class LeaderElector {
    * @throws {ClusterError}
    */
   async handOver(lease: LeasePort, drain: () => Promise<void>): Promise<void> {
-    const { log, stack } = this.#options;
-    log.info("handing the stack over to another replica", { stack });
+    const { leaseName, log, stack } = this.#options;
+    if (isGroupLeaseName(leaseName)) {
+      log.info("handing a group of child stacks over to another replica", {
+        stack,
+        lease: leaseName,
+      });
+    } else log.info("handing the stack over to another replica", { stack });
     this.#otherHolder = NEXT_HOLDER;
-    this.#stepDown();
+    this.stepDown();
     await drain();
-    await lease.release(stackObjectName(stack));
+    await lease.release(leaseName);
   }
 
-  #stepDown(): void {
+  /** Stops leading, and leaves the Lease as it is. */
+  stepDown(): void {
     if (this.#leadsUntilMs === undefined) return;
     this.#leadsUntilMs = undefined;
-    this.#term += 1;
-    this.#options.onChange("lost");
+    this.#report("lost");
+  }
+
+  #report(change: LeadershipChange): void {
+    if (change !== "resumed") this.#term += 1;
+    this.#options.onChange(change);
+    for (const follower of this.#followers) follower.#report(change);
   }
 }

@@ -1,3 +1,4 @@
+import { leaseNameOf } from "../../core/config/children/lease-name.ts";
 import { assessWatch, isStatusInherited } from "../../core/plan/inventory/agent-liveness.ts";
 import {
   activeSuspension,
@@ -17,13 +18,14 @@ import { readStateObject } from "./store.ts";
  * new leader may not have checked the status yet. @throws {ClusterError}
  */
 export async function readStoredStatus(
-  { agentNamespace, ports, rules }: StackSetup,
+  { agentNamespace, config, ports, rules, stacks }: StackSetup,
   name: string,
 ): Promise<{ readonly status: StackStatus; readonly isInherited: boolean }> {
   const id = stateConfigMapId(name, agentNamespace);
+  const stack = name === config.name ? config : (stacks.current.get(name) ?? { name });
   const [stateConfigMap, lease] = await Promise.all([
     readStateObject(ports.agentCluster, id),
-    ports.agentCluster.read(leaseRef(id)),
+    ports.agentCluster.read(leaseRef({ ...id, name: leaseNameOf(stack) })),
   ]);
   const content = stateConfigMap && readStoredState(stateConfigMap);
   const liveness = {

@@ -42,6 +42,9 @@ export function runFakeManager() {
   const passes: string[] = [];
   const reconcilers = new Map<string, Reconciler>();
   const heldLeases = new Set<string>();
+  /** The Leases that another replica holds. */
+  const foreignLeases = new Set<string>();
+  const schedules = new Set<() => void>();
   const heartbeatGroups: (string | undefined)[] = [];
   const hooks: {
     onOpen?: (name: string) => void | Promise<void>;
@@ -58,6 +61,10 @@ export function runFakeManager() {
   const lease: LeasePort = {
     replicaId: "only",
     async hold(name, mayAcquire) {
+      if (foreignLeases.has(name)) {
+        heldLeases.delete(name);
+        return { kind: "not-held", holder: "other", expiresAtMs: clock.now() + 13_000 };
+      }
       const isAcquired = !heldLeases.has(name);
       if (isAcquired && mayAcquire?.() === false) {
         return { kind: "not-held", holder: "", expiresAtMs: 0 };
@@ -81,7 +88,12 @@ export function runFakeManager() {
     lease,
     registry,
     log: ports.stack.setup.ports.log,
-    schedule: { repeat: () => () => undefined },
+    schedule: {
+      repeat(_, callback) {
+        schedules.add(callback);
+        return () => void schedules.delete(callback);
+      },
+    },
     clusterName: "demo",
     agentNamespace: "agents",
     signal: abortController.signal,
@@ -130,7 +142,10 @@ export function runFakeManager() {
     cluster,
     events,
     passes,
+    lease,
     heldLeases,
+    foreignLeases,
+    schedules,
     heartbeatGroups,
     hooks,
     run,

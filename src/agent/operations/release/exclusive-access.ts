@@ -29,7 +29,7 @@ export async function withExclusiveAccess<Result>(
 ): Promise<Result> {
   const { clock, lease } = stack.ports;
   const elector = new LeaderElector({
-    stack: stack.name,
+    stack,
     clock,
     log: options.log,
     onChange: () => undefined,

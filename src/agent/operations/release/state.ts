@@ -1,3 +1,4 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../core/model/object/live-object.ts";
@@ -17,8 +18,7 @@ import type { StackPorts } from "../../runtime/setup.ts";
 import { failedRelease } from "./object.ts";
 
 /** A stack that is released in whole or in part. It may already have left the configuration. */
-export interface StackToRelease {
-  readonly name: string;
+export interface StackToRelease extends Pick<StackConfig, "name" | "parent"> {
   readonly applySetId: string;
   readonly earlierApplySetIds: ReadonlySet<string>;
   readonly stateId: ObjectId;

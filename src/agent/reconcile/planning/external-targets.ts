@@ -8,7 +8,8 @@ import {
   externalKey,
 } from "../../../core/rollout/versions/external.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
-import { pause } from "../../runtime/timers.ts";
+import { pause, untilAborted } from "../../runtime/timers.ts";
+import { Trigger } from "../../runtime/trigger.ts";
 
 /** The maximum number of external targets per stack. */
 const TARGETS_MAX = 100;
@@ -35,6 +36,7 @@ export class ExternalTargets {
   readonly #setup: StackSetup;
   /** Keyed by `externalKey`. */
   readonly #targets = new Map<string, PolledTarget>();
+  readonly #targetAdded = new Trigger();
 
   constructor(setup: StackSetup) {
     this.#setup = setup;
@@ -79,6 +81,7 @@ export class ExternalTargets {
     const { allow, pollMs } = this.#setup.config.external;
     const { clock } = this.#setup.ports;
     while (allow.length > 0 && !signal.aborted) {
+      if (this.#targets.size === 0) await untilAborted(this.#targetAdded.wait(), signal);
       const oldestMs = Math.min(
         clock.now(),
         ...[...this.#targets.values()].map(({ polledAtMs }) => polledAtMs),
@@ -111,6 +114,7 @@ export class ExternalTargets {
       }
       // Add the target now, so that it counts against the limit while its request runs.
       this.#targets.set(key, { target, polledAtMs, lastPoll: UNPOLLED });
+      this.#targetAdded.fire();
     }
     const result = await this.#request(target, signal);
     this.#targets.set(key, { target, polledAtMs, lastPoll: result });

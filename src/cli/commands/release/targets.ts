@@ -144,12 +144,14 @@ function stackToRelease(name: string, lookup: LookupContext): StackToRelease {
   const { loaded, opened } = lookup;
   const { agent, stacks } = loaded.config;
   const { ports, applySetIdOf } = opened.stack.setup;
-  const previousNames = stacks.find((each) => each.name === name)?.renamedFrom ?? [];
+  const config = stacks.find((each) => each.name === name);
+  const previousNames = config?.renamedFrom ?? [];
   return {
     name,
     applySetId: applySetIdOf(name),
     earlierApplySetIds: new Set(previousNames.map(applySetIdOf)),
     stateId: stateConfigMapId(name, agent.namespace),
+    ...(config?.parent && { parent: config.parent }),
     earlierNames: previousNames,
     manager: agent.name,
     renamedFrom: agent.renamedFrom,

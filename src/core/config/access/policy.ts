@@ -4,6 +4,7 @@ import type { Problem } from "../../model/base/problem.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { AgentConfig, StackConfig } from "../agent-config.ts";
+import { isGroupLeaseName } from "../children/lease-name.ts";
 
 const STATE_KINDS: ReadonlySet<string> = new Set([
   "ConfigMap",
@@ -130,6 +131,7 @@ export class AccessPolicy {
   #isReserved(id: ObjectId): boolean {
     const { agent, stacks } = this.#config;
     if (id.namespace !== agent.namespace) return false;
+    if (id.kind === "Lease" && isGroupLeaseName(id.name)) return true;
     if (isTenant(this.#stack)) return this.#hasAgentPrefix(id.name);
     // A stack's inputs Secret has the name of its state ConfigMap and Lease, plus `-inputs`.
     const suffix = id.kind === "Secret" ? "-inputs" : "";

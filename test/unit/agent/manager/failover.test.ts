@@ -23,7 +23,7 @@ function openElection() {
     });
     const elector = new LeaderElector({
       ...stack.setup.ports,
-      stack: "shop",
+      stack: { name: "shop" },
       onChange: () => undefined,
     });
     const killed = new AbortController();

@@ -1,0 +1,179 @@
+import pLimit from "p-limit";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { leaseNameOf } from "../../core/config/children/lease-name.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { LeasePort } from "../../ports/lease-port.ts";
+import type { LogPort } from "../../ports/log-port.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
+import { warnOnApiError } from "../runtime/errors.ts";
+import { Watchdog } from "../runtime/watchdog.ts";
+import { LeaderElector } from "../state/leader-elector.ts";
+import type { StackBalancer } from "./balancer.ts";
+
+/** How many stacks store their state at once before a handover. */
+const FLUSH_CONCURRENCY = 16;
+
+interface LeaseGroupParts {
+  readonly clock: ClockPort;
+  readonly log: LogPort;
+  readonly lease: LeasePort;
+  readonly balancerOf: (leaseName: string) => StackBalancer;
+  readonly onInternalError: (error: unknown) => void;
+}
+
+/** A stack's claim on its Lease, which is not released while there is one. */
+export interface LeaseClaim {
+  /** Makes the stack lead whenever this replica holds the Lease. It resolves after the first attempt to acquire it. */
+  join(stack: Reconciler): Promise<void>;
+  /** Call it after the stack's last write. The last claim releases the Lease. */
+  leave(): Promise<void>;
+}
+
+/** The Leases of an agent's stacks. */
+export class LeaseGroups {
+  readonly #parts: LeaseGroupParts;
+  readonly #groups = new Map<string, LeaseGroup>();
+
+  constructor(parts: LeaseGroupParts) {
+    this.#parts = parts;
+  }
+
+  /** Names the loops that have stopped making progress. */
+  get stuckLoops(): readonly string[] {
+    return [...this.#groups.values()]
+      .filter(({ watchdog }) => watchdog.stuckLoops.length > 0)
+      .map(({ root }) => `the lease loop of stack ${root}`);
+  }
+
+  claim(stack: StackConfig): LeaseClaim {
+    const name = leaseNameOf(stack);
+    const group = this.#groups.get(name) ?? new LeaseGroup(stack, this.#parts);
+    this.#groups.set(name, group);
+    return group.claim();
+  }
+}
+
+/**
+ * The stacks that share a Lease: a configured stack alone, or a group of children. They have one
+ * renew loop, and a renewal costs the stacks no work.
+ */
+class LeaseGroup {
+  readonly root: string;
+  readonly watchdog: Watchdog;
+  readonly #name: string;
+  readonly #parts: LeaseGroupParts;
+  readonly #balancer: StackBalancer;
+  readonly #elector: LeaderElector;
+  readonly #members = new Set<Reconciler>();
+  #claimCount = 0;
+  /** Set from the first `join` until the last claim leaves. */
+  #loop: { readonly abortController: AbortController; readonly started: Promise<void> } | undefined;
+  /** The end of the latest loop, including the release of the Lease. */
+  #ended = Promise.resolve();
+
+  /** @param stack Any stack of the group. */
+  constructor(stack: StackConfig, parts: LeaseGroupParts) {
+    const { clock, log } = parts;
+    this.root = rootNameOf(stack);
+    this.watchdog = new Watchdog(clock);
+    this.#name = leaseNameOf(stack);
+    this.#parts = parts;
+    this.#balancer = parts.balancerOf(this.#name);
+    this.#elector = new LeaderElector({
+      stack,
+      clock,
+      log,
+      onChange: () => undefined,
+      onHolderChanged: () => {
+        for (const { queue } of this.#members) queue.requestPass();
+      },
+    });
+    this.#elector.stepDown();
+  }
+
+  claim(): LeaseClaim {
+    let removeMember: (() => void) | undefined;
+    this.#claimCount += 1;
+    return {
+      join: async (stack) => {
+        const stopFollowing = stack.elector.follow(this.#elector);
+        this.#members.add(stack);
+        removeMember = () => {
+          stopFollowing();
+          this.#members.delete(stack);
+        };
+        await this.#start();
+      },
+      leave: async () => {
+        removeMember?.();
+        this.#claimCount -= 1;
+        if (this.#claimCount > 0) return;
+        this.#loop?.abortController.abort();
+        this.#loop = undefined;
+        await this.#ended;
+      },
+    };
+  }
+
+  async #start(): Promise<void> {
+    if (this.#loop === undefined) {
+      const abortController = new AbortController();
+      const started = this.#ended.then(async () => this.#renew());
+      this.#loop = { abortController, started };
+      this.#ended = this.#run(started, abortController.signal).catch(this.#parts.onInternalError);
+    }
+    await this.#loop.started;
+  }
+
+  async #run(started: Promise<void>, signal: AbortSignal): Promise<void> {
+    await started;
+    await this.#elector.runRenewLoop(async () => {
+      await this.#renew();
+      await this.#rebalance();
+    }, signal);
+    this.#balancer.drop(this.#name);
+    // Step down before the request, so that a stack that joins meanwhile does not lead.
+    const released = this.#elector.release(this.#parts.lease);
+    this.#elector.stepDown();
+    await released;
+  }
+
+  async #renew(): Promise<void> {
+    const hold = async (name: string) => this.#balancer.hold(this.#parts.lease, name);
+    await this.watchdog.guard("lease", async () => this.#elector.renew({ hold }));
+  }
+
+  /**
+   * Hands the stacks to another replica if this one leads too many. Busy stacks are not handed over,
+   * so that none of our writes can arrive after the next leader's.
+   */
+  async #rebalance(): Promise<void> {
+    if (!this.#elector.isLeader || !this.#balancer.hasSurplus || !this.#isIdle) return;
+    const statuses = new Map([...this.#members].map((each) => [each, each.status]));
+    await warnOnApiError(this.#parts.log, this.root, async () => {
+      // The next leader continues from the stored state, which includes the reports that are still to be written.
+      await this.#forEach(async ({ recorder }) => recorder.flush());
+      if (
+        this.#isIdle &&
+        [...this.#members].every((each) => each.status === statuses.get(each)) &&
+        this.#balancer.dropIfSurplus(this.#name)
+      ) {
+        await this.#elector.handOver(this.#parts.lease, async () =>
+          this.#forEach(async (each) => each.flush()),
+        );
+      }
+    });
+  }
+
+  /** A claim without a member is a stack that is about to start, perhaps with settings that other replicas lack. */
+  get #isIdle(): boolean {
+    return (
+      this.#members.size === this.#claimCount && [...this.#members].every(({ isIdle }) => isIdle)
+    );
+  }
+
+  async #forEach(work: (stack: Reconciler) => Promise<void>): Promise<void> {
+    await pLimit(FLUSH_CONCURRENCY).map([...this.#members], work);
+  }
+}

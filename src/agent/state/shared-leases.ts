@@ -1,0 +1,87 @@
+import pLimit from "p-limit";
+import { isGroupLeaseName } from "../../core/config/children/lease-name.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { LeasePort, LeaseState } from "../../ports/lease-port.ts";
+
+/** How long one response serves all stacks of a group. */
+const REUSE_MS = 500;
+
+/**
+ * Lets the stacks of a one-off command hold and release their Leases independently, although
+ * children share theirs. Requests for a group's Lease are merged, and its last user releases it.
+ *
+ * @returns a function that opens the port of one stack.
+ */
+export function shareLeases(lease: LeasePort, clock: ClockPort): () => LeasePort {
+  const groups = new Map<string, SharedLease>();
+  function groupOf(name: string): SharedLease {
+    const group = groups.get(name) ?? new SharedLease(name, lease, clock);
+    groups.set(name, group);
+    return group;
+  }
+  return () => {
+    const user = Symbol();
+    return {
+      replicaId: lease.replicaId,
+      hold: async (name, mayAcquire) =>
+        isGroupLeaseName(name) ? groupOf(name).hold(user) : lease.hold(name, mayAcquire),
+      release: async (name) =>
+        isGroupLeaseName(name) ? groupOf(name).release(user) : lease.release(name),
+      remove: async (name) => lease.remove(name),
+      writeHeartbeats: async (changes) => lease.writeHeartbeats(changes),
+    };
+  };
+}
+
+class SharedLease {
+  readonly #name: string;
+  readonly #lease: LeasePort;
+  readonly #clock: ClockPort;
+  readonly #queue = pLimit(1);
+  /** The stacks that hold the Lease, and the acquisition that each was told about. */
+  readonly #users = new Map<symbol, number>();
+  #acquisitions = 0;
+  #last: { readonly state: Promise<LeaseState>; readonly atMs: number } | undefined;
+
+  constructor(name: string, lease: LeasePort, clock: ClockPort) {
+    this.#name = name;
+    this.#lease = lease;
+    this.#clock = clock;
+  }
+
+  async hold(user: symbol): Promise<LeaseState> {
+    return this.#queue(async () => {
+      const last = this.#last;
+      const isRecent = last !== undefined && this.#clock.now() - last.atMs < REUSE_MS;
+      const state = await (isRecent ? last.state : this.#renew());
+      if (state.kind !== "held") {
+        this.#users.delete(user);
+        return state;
+      }
+      const isAcquired = this.#users.get(user) !== this.#acquisitions;
+      this.#users.set(user, this.#acquisitions);
+      return { ...state, isAcquired };
+    });
+  }
+
+  async release(user: symbol): Promise<void> {
+    await this.#queue(async () => {
+      this.#users.delete(user);
+      if (this.#users.size > 0) return;
+      this.#last = undefined;
+      await this.#lease.release(this.#name);
+    });
+  }
+
+  async #renew(): Promise<LeaseState> {
+    const request = this.#lease.hold(this.#name);
+    try {
+      const state = await request;
+      if (state.kind === "held" && state.isAcquired === true) this.#acquisitions += 1;
+      return state;
+    } finally {
+      // A failure is shared too, so that the stacks do not wait for one time-out each.
+      this.#last = { state: request, atMs: this.#clock.now() };
+    }
+  }
+}

@@ -1,0 +1,38 @@
+import { stackObjectName } from "../../model/base/stack-object-name.ts";
+import type { StackConfig } from "../agent-config.ts";
+import { rootNameOf } from "./tree.ts";
+
+/**
+ * The number of Leases that the children of a configured stack share. Each costs 15 requests a
+ * minute. Replicas must agree on it, and on the hash, or a child would have two writers.
+ */
+const GROUP_COUNT = 2;
+
+/** A stack's name has no dot, so no group has the name of a stack's Lease. */
+const GROUP_PREFIX = "lockstep.children.";
+
+/** The Lease that decides who writes a stack: its own, or for a child that of its group. */
+export function leaseNameOf(stack: Pick<StackConfig, "name" | "parent">): string {
+  if (stack.parent === undefined) return stackObjectName(stack.name);
+  return groupName(rootNameOf(stack), hash(stack.name) % GROUP_COUNT);
+}
+
+/** The Leases of all stacks below a configured one. */
+export function groupLeaseNamesOf(root: string): readonly string[] {
+  return Array.from({ length: GROUP_COUNT }, (_, index) => groupName(root, index));
+}
+
+export function isGroupLeaseName(name: string): boolean {
+  return name.startsWith(GROUP_PREFIX);
+}
+
+function groupName(root: string, index: number): string {
+  return `${GROUP_PREFIX}${root}.${index}`;
+}
+
+/** A polynomial hash modulo a prime, so that every character affects every bit. */
+function hash(name: string): number {
+  let value = 0;
+  for (const character of name) value = (value * 257 + (character.codePointAt(0) ?? 0)) % 65_521;
+  return value;
+}

@@ -1,0 +1,99 @@
+import { describe, expect, test } from "vitest";
+import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
+import { shareLeases } from "../../../../src/agent/state/shared-leases.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+
+const GROUPS = ["lockstep.children.prod.0", "lockstep.children.prod.1"] as const;
+
+function apps(count: number): Record<string, string> {
+  return Object.fromEntries(
+    Array.from({ length: count }, (_, index) => [
+      `apps/app-${index}/a.yaml`,
+      configMapText("a", "1"),
+    ]),
+  );
+}
+
+/** The timers that an idle agent with this many children sets in two minutes. */
+async function countTimers(count: number): Promise<number> {
+  const external = { allow: ["status.example"] };
+  const { clock, heldLeases, schedules } = await runParent(apps(count), { external });
+  expect([...heldLeases].toSorted()).toEqual(["lockstep-prod", ...GROUPS]);
+  expect(schedules.size).toBe(1);
+  await clock.advance(60_000);
+  let timerCount = 0;
+  const after = clock.after.bind(clock);
+  clock.after = (delayMs, callback) => {
+    timerCount += 1;
+    return after(delayMs, callback);
+  };
+  await clock.advance(120_000);
+  return timerCount;
+}
+
+describe("children", () => {
+  test("share two Leases, and have no timer while they are idle", async () => {
+    expect(await countTimers(12)).toBe(await countTimers(4));
+  });
+
+  test("do not change the replica's heartbeat group", async () => {
+    const agent = await runParent({});
+    await agent.push(apps(4));
+    expect(agent.statusOf("prod")?.children).toMatchObject({ total: 4, inSync: 4 });
+    expect([...new Set(agent.heartbeatGroups)]).toEqual([expect.any(String)]);
+  });
+
+  test("keep their Leases through a restart, and release them when the agent stops", async () => {
+    const agent = await runParent(apps(4));
+    agent.declare({ prod: { ...agent.prod, mode: "observe" } });
+    await agent.clock.advance(10_000);
+    expect(agent.events).toContain("start app-0");
+    expect(agent.events.filter((each) => each.startsWith("release"))).toEqual([]);
+    await agent.stop();
+    expect([...agent.heldLeases]).toEqual([]);
+  });
+
+  test("write nothing while another replica holds their group, and catch up when it is free", async () => {
+    const agent = await runParent(apps(6));
+    agent.foreignLeases.add(GROUPS[0]);
+    await agent.clock.advance(5_000);
+    const standbys = agent.manager.health.filter(({ isLeader }) => !isLeader);
+    expect(standbys.length).toBeGreaterThan(0);
+    await agent.push(
+      Object.fromEntries(Object.keys(apps(6)).map((path) => [path, configMapText("a", "2")])),
+    );
+    const behind = agent.manager.health.filter(({ isInSync }) => !isInSync);
+    expect(behind.map(({ name }) => name)).toEqual(["prod", ...standbys.map(({ name }) => name)]);
+    agent.foreignLeases.clear();
+    await agent.clock.advance(10_000);
+    expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { inSync: 6 } });
+  });
+
+  test("do not delay readiness", async () => {
+    const agent = runFakeManager();
+    const opening = new Trigger();
+    agent.hooks.onOpen = async (name) => (name === "prod" ? undefined : opening.wait());
+    agent.repository("prod").commit(apps(2));
+    await agent.install({ prod: { children: { folders: ["apps/*"] } } });
+    expect([agent.manager.health.length, agent.manager.isReady]).toEqual([3, true]);
+    opening.fire();
+  });
+});
+
+test("the children of a one-off command release their Lease when the last has finished", async () => {
+  const { clock, heldLeases, lease } = runFakeManager();
+  const open = shareLeases(lease, clock);
+  const [first, second] = [open(), open()];
+  const [name] = GROUPS;
+  expect(await Promise.all([first.hold(name), second.hold(name)])).toMatchObject([
+    { kind: "held", isAcquired: true },
+    { kind: "held", isAcquired: true },
+  ]);
+  await first.release(name);
+  await clock.advance(4_000);
+  expect(await second.hold(name)).toMatchObject({ kind: "held", isAcquired: false });
+  await second.release(name);
+  expect([...heldLeases]).toEqual([]);
+});
