@@ -15,6 +15,7 @@ import type {
   Capabilities,
   RenderedFile,
 } from "../../../src/core/manifests/render/rendered-file.ts";
+import type { Problem } from "../../../src/core/model/base/problem.ts";
 import {
   canonicalText,
   isJsonObject,
@@ -52,6 +53,7 @@ interface Rendered {
   readonly objects: readonly JsonObject[];
   /** Each error as `location: message`. */
   readonly errors: readonly string[];
+  readonly problems: readonly Problem[];
   readonly accessedPaths: readonly string[];
 }
 
@@ -116,7 +118,13 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
       capabilities: async () => capabilities,
     });
     const errors = problems.map(({ where, what }) => `${where}: ${what}`);
-    return { files, errors, accessedPaths, objects: objectsOf(...files.map(({ text }) => text)) };
+    return {
+      files,
+      errors,
+      problems,
+      accessedPaths,
+      objects: objectsOf(...files.map(({ text }) => text)),
+    };
   }
   return { renderers, workDir, render };
 }

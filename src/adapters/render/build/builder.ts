@@ -227,6 +227,9 @@ function describeSecrets(
   return secrets.length === 0 ? undefined : { secrets, areSecretsGenerated: true };
 }
 
+/** How Helm reports a template's `fail` or `required`, whose message says what the chart needs. */
+const CHART_REFUSAL = /^execution error at \(/;
+
 function buildError(build: Build, message: string, isShown: boolean): RenderError {
   const name = basename(build.program);
   const shownMessage = isShown
@@ -235,7 +238,8 @@ function buildError(build: Build, message: string, isShown: boolean): RenderErro
   return new RenderError({
     where: build.locate?.(message) ?? build.where,
     what: `${name} failed: ${shownMessage}`,
-    expected: `files that "${name} ${build.args[0]}" accepts`,
+    expected:
+      isShown && CHART_REFUSAL.test(message) ? "" : `files that "${name} ${build.args[0]}" accepts`,
   });
 }
 

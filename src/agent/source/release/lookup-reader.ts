@@ -2,7 +2,6 @@ import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import {
   describeLookup,
-  isSecret,
   type Lookup,
   type LookupRequest,
   lookupId,
@@ -10,6 +9,7 @@ import {
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
 import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
+import { isSecret } from "../../../core/model/object/kind-family.ts";
 import { annotationOf, idOf, labelOf } from "../../../core/model/object/live-object.ts";
 import { versionOf } from "../../../core/model/object/object-id.ts";
 import { isInputsSecret } from "../../../core/plan/inventory/inputs-secret.ts";
@@ -84,10 +84,10 @@ export class LookupReader {
     if (denial !== undefined) return denial;
     if (name === "") {
       const objects = await this.#list(apiVersion, kind, id.namespace);
-      return objects?.filter((each) => this.#mayReturn(each)) ?? describeRule(served, id);
+      return objects?.filter((each) => this.#mayReturn(each)) ?? this.#describeRule(served, id);
     }
     const observation = await this.#cluster.read({ id, apiVersion });
-    if (observation.kind === "unreadable") return describeRule(served, id);
+    if (observation.kind === "unreadable") return this.#describeRule(served, id);
     if (observation.kind !== "present") return [];
     return this.#mayReturn(observation.object)
       ? [observation.object]
@@ -118,15 +118,20 @@ export class LookupReader {
       isSecret(object) && (isInputsSecret(object) || id.name === "lockstep-digest-keys");
     return !isOfAnyAgent && this.#cluster.policy.denyLookup(id, id.namespace !== "") === undefined;
   }
-}
 
-function describeRule(
-  { group, plural }: ServedKind,
-  { namespace, name }: Pick<LookupRequest, "namespace" | "name">,
-): string {
-  const access = name === "" ? "verbs: [list]" : `resourceNames: [${name}], verbs: [get]`;
-  const role = namespace === "" ? "a ClusterRole" : `a Role in namespace ${namespace}`;
-  return `run lockstep install again, or add the rule {apiGroups: ["${group}"], resources: [${plural}], ${access}} to ${role} that is bound to the stack's account`;
+  /** The way to allow a lookup. `install` grants nothing to a stack's own `serviceAccount`. */
+  #describeRule(
+    { group, plural }: ServedKind,
+    { namespace, name }: Pick<LookupRequest, "namespace" | "name">,
+  ): string {
+    const access = name === "" ? "verbs: [list]" : `resourceNames: [${name}], verbs: [get]`;
+    const role = namespace === "" ? "a ClusterRole" : `a Role in namespace ${namespace}`;
+    const command =
+      this.#stack.serviceAccount === undefined
+        ? "run lockstep install again"
+        : "run lockstep check and grant what it lists";
+    return `${command}, or add the rule {apiGroups: ["${group}"], resources: [${plural}], ${access}} to ${role} that is bound to the stack's account`;
+  }
 }
 
 function withoutManagedFields(object: JsonObject): JsonObject {

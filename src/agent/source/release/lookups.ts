@@ -102,7 +102,7 @@ export class Lookups implements LookupPort {
     const { reader, where, toleratesDenials } = this.#options;
     const response = await reader.read(request);
     if (response.denial === undefined || toleratesDenials) return response;
-    const problem = { where, what: response.denial, expected: "a lookup that the stack may make" };
+    const problem = { where, what: response.denial, expected: "" };
     throw new RenderError(problem, { isTransient: true });
   }
 

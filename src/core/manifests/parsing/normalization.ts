@@ -9,11 +9,9 @@ import {
   type JsonObject,
   objectAt,
   type Step,
-  textAt,
   valueAt,
 } from "../../model/object/json.ts";
-import { workloadFamilyOf } from "../../model/object/kind-family.ts";
-import { groupOf } from "../../model/object/object-id.ts";
+import { isSecret, workloadFamilyOf } from "../../model/object/kind-family.ts";
 
 /** A manifest without server-set fields, and the warnings and errors from stripping it. */
 interface StrippedManifest {
@@ -199,10 +197,6 @@ function withoutEmpty(body: JsonObject, path: readonly string[]): JsonObject {
   return remainingMap !== undefined && Object.keys(remainingMap).length === 0
     ? withoutPath(body, path)
     : body;
-}
-
-function isSecret(body: JsonObject): boolean {
-  return body["kind"] === "Secret" && groupOf(textAt(body, "apiVersion") ?? "") === "";
 }
 
 /**

@@ -28,10 +28,6 @@ export function describeLookup({ apiVersion, kind, namespace, name }: LookupRequ
   return `lookup ${texts.join(" ")}`;
 }
 
-export function isSecret(object: JsonObject): boolean {
-  return object["kind"] === "Secret" && object["apiVersion"] === "v1";
-}
-
 /** The entries of a Secret's or ConfigMap's `data`. */
 export function dataEntriesOf(object: JsonObject): readonly (readonly [string, string])[] {
   return Object.keys(objectAt(object, "data") ?? {}).map((key) => [

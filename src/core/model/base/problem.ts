@@ -6,7 +6,7 @@ export interface Problem {
   readonly where: string;
   /** What is wrong, as one sentence without a full stop. */
   readonly what: string;
-  /** What would be valid, or how to fix it. */
+  /** What would be valid, or how to fix it. Empty if `what` says so already. */
   readonly expected: string;
   /** `expected` is a complete question that suggests a spelling. */
   readonly isSuggestion?: true;

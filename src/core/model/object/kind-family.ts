@@ -1,6 +1,6 @@
-import { type JsonObject, objectAt } from "./json.ts";
+import { type JsonObject, objectAt, textAt } from "./json.ts";
 import { idOf } from "./live-object.ts";
-import { kindKey, parseKind } from "./object-id.ts";
+import { groupOf, kindKey, parseKind } from "./object-id.ts";
 
 /** A group of built-in kinds that run pods in the same way. */
 type WorkloadFamily = (typeof FAMILIES)[number][1];
@@ -137,6 +137,10 @@ export const ROLLING_KINDS: ReadonlySet<string> = new Set([
   "Deployment.apps",
   "StatefulSet.apps",
 ]);
+
+export function isSecret(body: JsonObject): boolean {
+  return body["kind"] === "Secret" && groupOf(textAt(body, "apiVersion") ?? "") === "";
+}
 
 export function isCrd({ group, kind }: { readonly group: string; readonly kind: string }): boolean {
   return group === "apiextensions.k8s.io" && kind === "CustomResourceDefinition";

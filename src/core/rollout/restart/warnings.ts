@@ -1,5 +1,6 @@
 import { formatLocation, type Manifest, type Warning } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { isDenial } from "../../model/base/denial.ts";
 import { labelOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { podTemplatePathOf, type RestartRules, restartAnnotationOf } from "./rules.ts";
@@ -15,13 +16,13 @@ export function warnOfUnwatchedSources(sources: ConfigSourceView | undefined): r
   const { unwatchedCount } = sources;
   const failedLists = [...sources.lists].filter(([, reason]) => reason !== "");
   return [
-    ...(sources.reason === "" ? [] : [warning("Secrets and ConfigMaps", sources.reason)]),
+    ...(sources.reason === "" ? [] : [warning("Secrets and ConfigMaps", sources)]),
     ...failedLists.map(([list, reason]) => {
       const [kind = "", namespace = ""] = list.split("/");
-      return warning(`${kind}s in namespace ${namespace}`, reason);
+      return warning(`${kind}s in namespace ${namespace}`, { reason });
     }),
     ...[...sources.read].flatMap(([key, { observation }]) =>
-      observation.kind === "unreadable" ? [warning(key, observation.reason)] : [],
+      observation.kind === "unreadable" ? [warning(key, observation)] : [],
     ),
     ...(unwatchedCount === 0 ? [] : [{ where: "", what: explainWatchLimit(unwatchedCount) }]),
   ];
@@ -32,9 +33,12 @@ export function explainWatchLimit(unwatchedCount: number): string {
   return `workloads with ${CONTROL_KEYS.restart}: "on" reference too many Secrets and ConfigMaps to watch individually: changes to ${unwatchedCount} of them do not restart pods; label those ${CONTROL_KEYS.watchedBy}, or set secrets.watch: all`;
 }
 
-function warning(what: string, reason: string): Warning {
-  const advice = "grant the agent read access, or set secrets.watch: off";
-  return { where: "", what: `changes to ${what} do not restart pods: ${reason}; ${advice}` };
+/** Only a denial has advice: a slow or failed request is retried. */
+function warning(what: string, failure: Parameters<typeof isDenial>[0]): Warning {
+  const advice = isDenial(failure)
+    ? "; grant the agent read access, or set secrets.watch: off"
+    : "";
+  return { where: "", what: `changes to ${what} do not restart pods: ${failure.reason}${advice}` };
 }
 
 /**

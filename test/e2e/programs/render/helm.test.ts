@@ -79,6 +79,14 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     ]);
   });
 
+  test.each([
+    ['fail "set a host"', ""],
+    [".Values.no.such", 'files that "helm template" accepts'],
+  ])("the error of %s expects %j", async (expression, expected) => {
+    const { problems } = await renderOnce(chartPrinting(expression), { variables });
+    expect(problems).toMatchObject([{ expected }]);
+  });
+
   test.each(["randAlphaNum 16", 'now | date "2006"', "now | unixEpoch"])(
     "detects that %s generates a value",
     async (expression) => {

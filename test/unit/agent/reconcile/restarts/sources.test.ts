@@ -29,10 +29,12 @@ function countReads({ cluster }: FakeRestartStack, name: string): number {
   return cluster.requests.filter((line) => line === `read Secret/shop/${name}`).length;
 }
 
+const DENIAL = 'cannot get resource "secrets" in API group "" in the namespace "shop"';
+
 /** Makes gets of one Secret fail. Lists and watches still work. */
 function forbidReads({ cluster }: FakeRestartStack, name: string): void {
   cluster.onRequest = (line) => {
-    if (line === `read Secret/shop/${name}`) throw new ClusterError("forbidden", "no permission");
+    if (line === `read Secret/shop/${name}`) throw new ClusterError("forbidden", DENIAL);
   };
 }
 
@@ -250,7 +252,7 @@ describe("a Secret that cannot be read", () => {
           to: "Secret/shop/db",
           reason: "Unreadable",
           want: "readable content for the restart",
-          have: "no permission",
+          have: DENIAL,
         },
       ],
     });
@@ -267,7 +269,7 @@ describe("a Secret that cannot be read", () => {
     await stack.settle();
     expect(countReads(stack, "late")).toBe(readCount);
     expect(stack.status.lints.map(({ what }) => what)).toEqual([
-      "changes to Secret/shop/late do not restart pods: no permission; grant the agent read access, or set secrets.watch: off",
+      `changes to Secret/shop/late do not restart pods: ${DENIAL}; grant the agent read access, or set secrets.watch: off`,
     ]);
   });
 });

@@ -77,6 +77,13 @@ test.each([
   expect(await lookUp(target, settings)).toMatch(expected);
 });
 
+test.each([
+  [{}, "run lockstep install again"],
+  [{ serviceAccount: "deployer" }, "run lockstep check and grant what it lists"],
+])("a forbidden lookup with %j advises to %s", async (settings, advice) => {
+  expect(await lookUp("Secret//", settings, false)).toContain(`is denied: ${advice}, or add`);
+});
+
 test("a forbidden list of all namespaces is denied, not narrowed", async () => {
   expect(await lookUp("Secret//", {}, false)).toContain("verbs: [list]} to a ClusterRole");
 });
