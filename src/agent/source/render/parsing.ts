@@ -19,7 +19,7 @@ export async function parseRendered(
   const cached = cache.parsed.get(file);
   if (cached !== undefined && cached.variables === variables) return cached.result;
   const { secondText } = file;
-  const firstParse = await parseFileAsync(file, variables);
+  const firstParse = await parseOutput(file, cache, variables);
   const secondParse =
     secondText === undefined
       ? firstParse
@@ -27,6 +27,24 @@ export async function parseRendered(
   const parsed = withRenderingInfo(file, firstParse, secondParse);
   const result = file.isBuilt === true ? withoutEmptyOutput(parsed) : parsed;
   cache.parsed.set(file, { variables, result });
+  return result;
+}
+
+/**
+ * Parses a large output only if it differs from the last one at its path. One upgrade renders a
+ * chart several times, and its CRDs can take seconds to parse.
+ */
+async function parseOutput(
+  file: RenderedFile,
+  { largeOutputs }: SourceCache,
+  variables: Variables | undefined,
+): Promise<ParsedFile> {
+  const { path, text, isBuilt = false } = file;
+  if (!isBuilt || text.length <= UNINTERRUPTED_LENGTH_MAX) return parseFileAsync(file, variables);
+  const last = largeOutputs.get(path);
+  if (last?.text === text && last.variables === variables) return last.result;
+  const result = await parseFileAsync(file, variables);
+  largeOutputs.set(path, { text, variables, result });
   return result;
 }
 

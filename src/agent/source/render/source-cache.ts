@@ -10,6 +10,12 @@ import { DesiredStateBuilder } from "./desired-state.ts";
 
 const FILES_MAX = 60_000;
 
+interface ParsedOutput {
+  readonly text: string;
+  readonly variables: Variables | undefined;
+  readonly result: ParsedFile;
+}
+
 /** Cached renders and parsed files, so that a new commit costs only the blobs that it changed. */
 export interface SourceCache {
   readonly renders: RenderCache;
@@ -17,6 +23,8 @@ export interface SourceCache {
     RenderedFile,
     { readonly variables: Variables | undefined; readonly result: ParsedFile }
   >;
+  /** The last large output of each template or build, by path. A chart's CRDs rarely change. */
+  readonly largeOutputs: LRUCache<string, ParsedOutput>;
   /** Plain files without variables, by path and blob id. */
   readonly blobs: VersionCache<{
     readonly parsed: ParsedFile;
@@ -38,6 +46,10 @@ export function openSourceCache(): SourceCache {
   return {
     renders: new RenderCache(),
     parsed: new WeakMap(),
+    largeOutputs: new LRUCache({
+      maxSize: TOTAL_SIZE_MAX,
+      sizeCalculation: ({ text }) => text.length,
+    }),
     failures: new FailureCache(),
     blobs: new VersionCache(({ textLength }) => textLength),
     namespaces: new Map(),

@@ -165,8 +165,11 @@ export class SecretValues {
   }
 
   #containsSecret(text: string): boolean {
+    for (let index = 0; index < text.length; index += 1) {
+      if (this.#matchAt(text, index) > 0) return true;
+    }
     return (
-      this.mask(text) !== text ||
+      this.#shortSecrets.size > 0 &&
       [text, ...text.split(/\W/)].some((word) => this.#shortSecrets.has(word))
     );
   }
