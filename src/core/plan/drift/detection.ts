@@ -422,7 +422,9 @@ export function chooseReceiptKind(
   item: ObjectState,
   drift: DriftDecision,
 ): Verification["receipt"] {
-  const { history } = item;
+  const { history, manifest } = item;
+  // A hook Job or Pod has no drift, so no later process would verify it and keep its receipt.
+  if (manifest.hook?.isTask === true) return "none";
   const isPartlyOwned =
     drift.allowedPaths.length > 0 ||
     drift.found.some(({ concerns, isRevertible }) => concerns !== "ownership" && !isRevertible) ||

@@ -112,6 +112,16 @@ test("without a digest key, nothing derived from a Secret is stored", async () =
   expect(await restart(fake)).toEqual(["db"]);
 });
 
+test("a hook's Job gets no receipt, which the next process would have to remove", async () => {
+  const job = manifest("Job.batch/shop/migrate", {
+    annotations: { "helm.sh/hook": "post-install" },
+    spec: "template: { spec: { containers: [{ name: job, image: job }] } }",
+  });
+  const fake = await install({ "job.yaml": JSON.stringify(job.body) });
+  expect(fake.cluster.objects.has("Job.batch/shop/migrate")).toBe(true);
+  expect(textAt(fake.cluster.objects.get(STATE), "data", "receipts")).toHaveLength(20);
+});
+
 test("the receipt of a Secret matches only with the digest key that created it", async () => {
   const web = manifest("Deployment.apps/shop/web", {
     spec: "template: { spec: { containers: [{ name: web, image: web, envFrom: [{ secretRef: { name: db } }] }] } }",
