@@ -73,7 +73,9 @@ export function listFindings(
     ...listPromotion(stack),
     ...listDeclined(stack.declined ?? [], name),
     ...groupOrphans(stack.orphans, view.tense).flatMap((each) => listOrphanGroup(each, name)),
-    ...stack.lints.map(({ where, what }) => findingLine("warning", `${where}: ${what}`, "faint")),
+    ...stack.lints.map(({ where, what }) =>
+      findingLine("warning", where === "" ? what : `${where}: ${what}`, "faint"),
+    ),
   ];
 }
 

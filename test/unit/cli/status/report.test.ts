@@ -165,7 +165,10 @@ test("the full status lists the worst findings first", () => {
     cycles: [["A/x", "B/y"]],
     problems: [{ where: "a.yaml:1:1", what: "waits for itself", expected: "no cycle" }],
     // `lints` are manifest warnings.
-    lints: [{ where: "b.yaml:2:1", what: "status is not sent" }],
+    lints: [
+      { where: "b.yaml:2:1", what: "status is not sent" },
+      { where: "", what: "a list failed" },
+    ],
     refusals: [{ id: WEB, code: "forbidden", message: `${WEB}: may not patch` }],
   });
   expect(render(stack, stackStatus({ name: "logs" }))).toBe(
@@ -190,6 +193,7 @@ test("the full status lists the worst findings first", () => {
   orphan: ConfigMap/shop/old: no longer in Git, kept: pruning is off
   orphan: ConfigMap/shop/older: no longer in Git, deleted
   warning: b.yaml:2:1: status is not sent
+  warning: a list failed
 
 logs: in sync at 1a2b3c4 (0 objects)
 `,
