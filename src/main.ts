@@ -54,7 +54,7 @@ import type {
 } from "./cli/context/command-context.ts";
 import { readEnvironment } from "./cli/context/environment.ts";
 import { openLogScreen, openScreen } from "./cli/context/screen.ts";
-import { previewOfOtherStack } from "./cli/context/stacks.ts";
+import { openPinned, previewOfOtherStack } from "./cli/context/stacks.ts";
 import { runCommand } from "./cli/dispatch.ts";
 import { renderValidationErrors, showApiError, stackTraceOf } from "./cli/output/errors.ts";
 import { EXIT_CODES } from "./cli/output/exit-code.ts";
@@ -284,14 +284,11 @@ function homeFolder(): string {
   }
 }
 
-function sourceOf(
-  { source }: StackConfig,
-  options: SourceOptions,
-  preview: PreviewSource,
-): SourcePort {
+function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSource): SourcePort {
+  const { source } = stack;
   return preview.adHoc === "working-tree"
     ? openFolderRevision(source.url, source.path)
-    : sources.openPreviewed(source, options, preview);
+    : openPinned(stack, preview, (own) => sources.openPreviewed(source, options, own));
 }
 
 async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
@@ -329,8 +326,8 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
     openRenderers: (each) =>
       openRenderers(each, sourceOptionsOf(config, each, configFolder), process.env),
     openOtherSource: (other) =>
-      sources.openPreviewed(
-        other.source,
+      sourceOf(
+        other,
         sourceOptionsOf(config, other, configFolder),
         previewOfOtherStack(other, request),
       ),

@@ -11,18 +11,33 @@ import { releaseObjects } from "./commands/release/command.ts";
 import { runUntilStopped } from "./commands/run.ts";
 import { showStatus } from "./commands/status.ts";
 import { suspendStacks } from "./commands/suspend.ts";
-import { syncStacks } from "./commands/sync.ts";
+import { syncStacks } from "./commands/sync/command.ts";
 import { validateManifests } from "./commands/validate.ts";
 import { waitForStacks } from "./commands/wait.ts";
 import { loadAdHocConfig } from "./context/ad-hoc-stack.ts";
+import { type ChildSearch, withSelection } from "./context/children/selection.ts";
 import type { CommandContext } from "./context/command-context.ts";
-import { loadConfig } from "./context/config.ts";
+import { type LoadedConfig, loadConfig } from "./context/config.ts";
 import { type ObjectCommand, withFullIds } from "./context/object-ids.ts";
 import { showValidationErrors } from "./output/errors.ts";
 import { withTextWarnings } from "./output/warnings.ts";
 
 /** Every command except `help`, `version` and `completion`, which only print a text. */
 type RunnableCommand = Exclude<Command, { readonly text: string }>;
+
+/** The commands that find child stacks themselves, or need none. */
+type ConfigCommand = CommandOf<"run" | "cluster" | "check" | "install">;
+
+/** Where the commands that render look for child stacks. The others read only their state. */
+const CHILD_SEARCHES: Partial<Record<RunnableCommand["name"], ChildSearch>> = {
+  sync: { git: {}, isOnlyForSelection: true },
+  graph: { git: { isOffline: true } },
+  adopt: { git: {} },
+  consumers: { git: {} },
+  blame: { git: {}, readsState: true },
+  drift: { git: {}, readsState: true },
+  release: { git: {}, readsState: true },
+};
 
 /**
  * Runs a command.
@@ -42,9 +57,16 @@ export async function runCommand(
   if (command.name === "plan" || command.name === "sync") {
     return runOnSource(command, withTextWarnings(command, context));
   }
-  if (command.name === "validate") return runOnStacks(command, withTextWarnings(command, context));
+  if (command.name === "validate") {
+    return validateManifests(command, withTextWarnings(command, context));
+  }
+  if (isConfigCommand(command)) return runOnConfig(command, context);
   const hasObjectIds = "id" in command || "ids" in command || "target" in command;
   return hasObjectIds ? runOnObjects(command, context) : runOnStacks(command, context);
+}
+
+function isConfigCommand(command: RunnableCommand): command is ConfigCommand {
+  return ["run", "cluster", "check", "install"].includes(command.name);
 }
 
 async function runOnSource(
@@ -60,61 +82,88 @@ async function runOnSource(
     (configFileResult !== undefined &&
       (!configFileResult.ok || configFileResult.value !== undefined));
   const options = isStack ? { ...command, stack: source?.location ?? command.stack } : command;
-  const loaded = await (isStack
-    ? loadConfig(options, context)
-    : loadAdHocConfig({ ...command, source }, context));
-  if (!loaded.ok) return showValidationErrors(command, loaded.problems, context);
-  return options.name === "plan"
-    ? showPlan(options, loaded.value, context)
-    : syncStacks(options, loaded.value, context);
+  async function run(loaded: LoadedConfig): Promise<number> {
+    return options.name === "plan"
+      ? showPlan(options, loaded, context)
+      : syncStacks(options, loaded, context);
+  }
+  if (isStack) return withSelection(options, searchOf(options), context, run);
+  const loaded = await loadAdHocConfig({ ...command, source }, context);
+  return loaded.ok ? run(loaded.value) : showValidationErrors(command, loaded.problems, context);
+}
+
+function searchOf(command: RunnableCommand): ChildSearch {
+  if (command.name !== "plan") return CHILD_SEARCHES[command.name] ?? { readsState: true };
+  const { ref, folder } = command;
+  const preview = { ...(ref !== undefined && { ref }), ...(folder !== undefined && { folder }) };
+  return { git: {}, readsState: true, preview };
 }
 
 async function runOnObjects(unresolved: ObjectCommand, context: CommandContext): Promise<number> {
   // With an id, --namespace is the object's namespace and does not filter the stacks.
   const namespace =
     "ids" in unresolved && unresolved.ids.length === 0 ? unresolved.namespace : undefined;
-  const loaded = await loadConfig({ ...unresolved, namespace }, context);
-  if (!loaded.ok) return showValidationErrors(unresolved, loaded.problems, context);
-  const resolved = await withFullIds(unresolved, loaded.value.config, context);
-  if (!resolved.ok) return showValidationErrors(unresolved, resolved.problems, context);
-  const command = resolved.value;
+  return withSelection(
+    { ...unresolved, namespace },
+    searchOf(unresolved),
+    context,
+    async (loaded) => {
+      const resolved = await withFullIds(unresolved, loaded.config, context);
+      if (!resolved.ok) return showValidationErrors(unresolved, resolved.problems, context);
+      return runOnResolved(resolved.value, loaded, context);
+    },
+  );
+}
+
+async function runOnResolved(
+  command: ObjectCommand,
+  loaded: LoadedConfig,
+  context: CommandContext,
+): Promise<number> {
   switch (command.name) {
     case "adopt":
-      return adoptDrift(command, loaded.value, context);
+      return adoptDrift(command, loaded, context);
     case "blame":
-      return showBlame(command, loaded.value, context);
+      return showBlame(command, loaded, context);
     case "consumers":
-      return showConsumers(command, loaded.value, context);
+      return showConsumers(command, loaded, context);
     case "disown":
-      return runDisown(command, loaded.value, context);
+      return runDisown(command, loaded, context);
     case "release":
-      return releaseObjects(command, loaded.value, context);
+      return releaseObjects(command, loaded, context);
   }
 }
 
 async function runOnStacks(
-  command: Exclude<RunnableCommand, ObjectCommand | { name: "demo" | "init" | "plan" | "sync" }>,
+  command: CommandOf<"status" | "wait" | "drift" | "graph" | "suspend" | "resume">,
   context: CommandContext,
 ): Promise<number> {
-  const parsed = await loadConfig(command, context);
+  return withSelection(command, searchOf(command), context, async (loaded) => {
+    switch (command.name) {
+      case "status":
+        return showStatus(command, loaded, context);
+      case "wait":
+        return waitForStacks(command, loaded, context);
+      case "drift":
+        return showDrift(command, loaded, context);
+      case "graph":
+        return showGraph(command, loaded, context);
+      case "suspend":
+      case "resume":
+        return suspendStacks(command, loaded, context);
+    }
+  });
+}
+
+async function runOnConfig(command: ConfigCommand, context: CommandContext): Promise<number> {
+  // `check` selects among the children of several commits.
+  const selection = command.name === "check" ? { stack: undefined, namespace: undefined } : {};
+  const parsed = await loadConfig({ ...command, ...selection }, context);
   if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);
   const loaded = parsed.value;
   switch (command.name) {
     case "run":
       return runUntilStopped(command, loaded, context);
-    case "status":
-      return showStatus(command, loaded, context);
-    case "wait":
-      return waitForStacks(command, loaded, context);
-    case "drift":
-      return showDrift(command, loaded, context);
-    case "graph":
-      return showGraph(command, loaded, context);
-    case "validate":
-      return validateManifests(command, loaded, context);
-    case "suspend":
-    case "resume":
-      return suspendStacks(command, loaded, context);
     case "cluster":
       return runCluster(loaded.config, context);
     case "check":

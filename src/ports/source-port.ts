@@ -11,7 +11,12 @@ export interface LocalPath {
    * folder is either that path or the repository's root. Otherwise the folder or file is the whole
    * stack.
    */
-  open(stackPath: string | undefined): { readonly source: SourcePort; readonly path: string };
+  open(stackPath: string | undefined): {
+    readonly source: SourcePort;
+    readonly path: string;
+    /** Opens a child's path in the same repository. */
+    readonly openChild: (path: string) => SourcePort;
+  };
 }
 
 /** One branch of one repository, read only. Every method throws `SourceError`. */

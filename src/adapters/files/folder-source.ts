@@ -193,9 +193,15 @@ export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
   const path = normalizeFolder(relative(root, resolved).replaceAll(sep, "/"));
   function open(stackPath: string | undefined): ReturnType<LocalPath["open"]> {
     // The argument is the stack itself, or else the root that the configured `stackPath` is in.
-    return isFile || stackPath === undefined || normalizeFolder(stackPath) === path
-      ? { source: new FolderSource(root, path), path }
-      : { source: new FolderSource(resolved, stackPath), path: stackPath };
+    const [top, own] =
+      isFile || stackPath === undefined || normalizeFolder(stackPath) === path
+        ? [root, path]
+        : [resolved, stackPath];
+    return {
+      source: new FolderSource(top, own),
+      path: own,
+      openChild: (childPath) => new FolderSource(top, childPath),
+    };
   }
   return { ok: true, value: { isFile, open } };
 }

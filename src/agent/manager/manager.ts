@@ -1,5 +1,4 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
@@ -167,7 +166,9 @@ export class StackManager {
     this.#configured.replace(registry.children.expand(configs, agentNamespace));
     const { current } = this.#configured;
     if (this.#signal.aborted) return;
-    const wanted = current.all.filter((each) => selected.has(rootNameOf(each)));
+    const wanted = current.all.filter(({ name, parent }) =>
+      [name, ...(parent?.lineage ?? [])].some((each) => selected.has(each)),
+    );
     const changes = this.#compare(wanted);
     onChanges?.(changes);
     for (const { name } of [...changes.removed, ...changes.changed]) this.#stop(name);

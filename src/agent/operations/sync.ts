@@ -9,6 +9,7 @@ import type { SchedulePort } from "../../ports/schedule-port.ts";
 import { runStack } from "../manager/loop.ts";
 import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
+import { readCoveredCommits } from "../state/child-progress.ts";
 
 /** How often the status is read while another agent holds the Lease. */
 const HOLDER_POLL_MS = 1_000;
@@ -18,7 +19,7 @@ const REQUEST_MS_MIN = 5_000;
 
 const TIMED_OUT = "timed out";
 
-interface SyncOptions {
+export interface SyncOptions {
   readonly signal: AbortSignal;
   readonly schedule: SchedulePort;
   readonly lease: LeasePort;
@@ -36,15 +37,7 @@ interface SyncOptions {
  * @throws {ClusterError} for an API error that affects the whole stack.
  */
 export async function syncStack(stack: Reconciler, given: SyncOptions): Promise<StackStatus> {
-  const options: SyncOptions = {
-    ...given,
-    // A status from before the confirmation would ask for it again.
-    onStatus: (status, outcome) => {
-      if (outcome !== undefined || !isConfirmationPending(stack, status, given)) {
-        given.onStatus(status, outcome);
-      }
-    },
-  };
+  const options = hidingConfirmed(stack, given);
   const holderStatus = await waitForHolder(stack, options);
   if (holderStatus !== undefined) return holderStatus;
   const finalStatus = options.isOnePass ? undefined : await syncUntilSettled(stack, options);
@@ -53,6 +46,29 @@ export async function syncStack(stack: Reconciler, given: SyncOptions): Promise<
     await stack.flush();
     return withLocalErrors(stack, status);
   });
+}
+
+/**
+ * Like `syncStack`, but only waits for a running agent.
+ * @returns `undefined` if this process has acquired the Lease. The caller must then release it.
+ */
+export async function waitForAgent(
+  stack: Reconciler,
+  options: SyncOptions,
+): Promise<StackStatus | undefined> {
+  return waitForHolder(stack, hidingConfirmed(stack, options));
+}
+
+function hidingConfirmed(stack: Reconciler, given: SyncOptions): SyncOptions {
+  return {
+    ...given,
+    // A status from before the confirmation would ask for it again.
+    onStatus: (status, outcome) => {
+      if (outcome !== undefined || !isConfirmationPending(stack, status, given)) {
+        given.onStatus(status, outcome);
+      }
+    },
+  };
 }
 
 /** Whether the status still asks for the confirmation that the user has given. */
@@ -193,10 +209,16 @@ async function readHolderStatus(
   const isDone =
     isAlive &&
     !isOutdated &&
-    status.tip === stack.source.tip &&
     isAtRest(status) &&
-    !isConfirmationPending(stack, status, options);
+    !isConfirmationPending(stack, status, options) &&
+    (await describesTip(stack, status));
   return isDone ? status : undefined;
+}
+
+async function describesTip({ setup, source }: Reconciler, status: StackStatus): Promise<boolean> {
+  if (status.tip === source.tip) return true;
+  if (setup.config.parent === undefined) return false;
+  return (await readCoveredCommits(setup, status)).slice(1).includes(source.tip);
 }
 
 async function startWaiting(stack: Reconciler, holder: string): Promise<void> {

@@ -4,6 +4,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
+import { readCoveredCommits } from "../state/child-progress.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
 
 const POLL_MS = 1_000;
@@ -40,19 +41,26 @@ export async function waitForCommit(
     ["", false],
     [commit, true],
   ]);
+  async function includesCommit(
+    revisions: readonly string[],
+    status: StackStatus,
+  ): Promise<boolean> {
+    for (const revision of revisions.includes(commit) ? [commit] : revisions) {
+      if (!hasCommitByRevision.has(revision)) {
+        onProgress({ status, hasCommit: undefined, isRolledOut: false });
+        await source.findTip();
+        hasCommitByRevision.set(revision, (await source.relate(commit, revision)) === "ancestor");
+      }
+      if (hasCommitByRevision.get(revision) === true) return true;
+    }
+    return false;
+  }
   let lastWarning = "";
   while (!signal.aborted) {
     try {
       const { status } = await readStoredStatus(setup, stack);
-      if (!hasCommitByRevision.has(status.revision)) {
-        onProgress({ status, hasCommit: undefined, isRolledOut: false });
-        await source.findTip();
-        hasCommitByRevision.set(
-          status.revision,
-          (await source.relate(commit, status.revision)) === "ancestor",
-        );
-      }
-      const hasCommit = hasCommitByRevision.get(status.revision) === true;
+      const revisions = await readCoveredCommits(setup, status);
+      const hasCommit = await includesCommit(revisions, status);
       const isRolledOut = hasCommit && rolloutOf(status) === "complete" && !isStackOff(status);
       onProgress({ status, hasCommit, isRolledOut });
       if (isRolledOut) return;

@@ -1,3 +1,4 @@
+import type { SourceError } from "../../core/model/base/errors.ts";
 import type { SourceArgument } from "../../ports/source-locator.ts";
 
 export const DEFAULT_CONFIG = "agent.config.yaml";
@@ -38,6 +39,10 @@ export interface PreviewSource {
   readonly folder?: string;
   /** Set if the source comes from the command line. Such a source gets no report branch. */
   readonly adHoc?: "committed" | "working-tree";
+  /** The tip that was found earlier, or the error of that attempt. It stays if the branch moves. */
+  readonly tip?: string | SourceError;
+  /** What parents and children read instead, by name. */
+  readonly byStack?: ReadonlyMap<string, PreviewSource> | undefined;
 }
 
 /**
@@ -52,7 +57,8 @@ export type CommandOf<Name extends Command["name"]> = Extract<Command, { readonl
 
 /** The options that are specific to each command. */
 type SpecificOptions =
-  | { readonly name: "run" | "status" | "drift" }
+  | { readonly name: "run" }
+  | { readonly name: "status" | "drift" }
   | {
       readonly name: "blame";
       /** The object's id as typed. */
@@ -92,6 +98,8 @@ type SpecificOptions =
       /** The tool to import from, if there is no `source`. */
       readonly from: string | undefined;
       readonly filename: string | undefined;
+      /** The patterns for `children.folders`. */
+      readonly childFolders: readonly string[];
       readonly isDryRun: boolean;
     })
   | {

@@ -320,7 +320,7 @@ function findInitConflicts(command: Program, values: OptionValues): readonly Pro
   if (command.args.length > 0) return findExcludedOptions(values, ["from", "filename"], "a URL");
   const from = stringOption(values, "from");
   if (from === "flux" || from === "argocd") {
-    const keys = ["ref", "path", "tokenEnv", "sshKey", "knownHosts", "stack"];
+    const keys = ["ref", "path", "tokenEnv", "sshKey", "knownHosts", "stack", "children"];
     return findExcludedOptions(values, keys, "--from");
   }
   const what = from === undefined ? "init has no source" : `unknown tool ${JSON.stringify(from)}`;

@@ -41,8 +41,12 @@ const PATH = ["--path <folder>", "the folder in the repository at the URL"] as c
 const EXTRA_REFS = [
   "--ref <ref>",
   "also cover this branch, tag or commit, such as a pull request's; may be repeated",
-  (ref: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), ref],
+  collect,
 ] as const;
+
+function collect(value: string, earlier: readonly string[] | undefined): readonly string[] {
+  return [...(earlier ?? []), value];
+}
 
 /**
  * Declares the commands and options. Commander neither exits nor prints; its results go to
@@ -101,6 +105,11 @@ function addSetupCommands(program: Program): void {
     .option(...TOKEN_ENV)
     .option("--ssh-key <file>", "the private key for an SSH URL")
     .option("--known-hosts <file>", "the trusted host keys for an SSH URL")
+    .option(
+      "--children <pattern>",
+      'a child stack for each matching folder, such as "/apps/*"; may be repeated',
+      collect,
+    )
     .option("--from <tool>", "import the objects of flux or argocd as stacks in observe mode")
     .option("-f, --filename <file>", "read those objects from a file instead of the cluster")
     .option("--dry-run", "print the configuration instead of writing it");

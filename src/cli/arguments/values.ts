@@ -53,6 +53,7 @@ export function commandOf(command: Program, values: OptionValues): Command {
         ...sourceOf(command, values),
         from: stringOption(values, "from"),
         filename: stringOption(values, "filename"),
+        childFolders: repeatedOption(values, "children"),
         isDryRun,
       };
     case "install":
@@ -98,8 +99,13 @@ export function sourceOf(command: Program, values: OptionValues): SourceOptions 
 }
 
 /** The values of `--ref`, for the commands that take it several times. */
-export function refsOf({ ref }: OptionValues): readonly string[] {
-  return Array.isArray(ref) ? [...new Set(ref.map(String))] : [];
+export function refsOf(values: OptionValues): readonly string[] {
+  return repeatedOption(values, "ref");
+}
+
+function repeatedOption(values: OptionValues, key: string): readonly string[] {
+  const value = values[key];
+  return Array.isArray(value) ? [...new Set(value.map(String))] : [];
 }
 
 /** Builds the commands that the switch in `commandOf` does not cover. */

@@ -6,6 +6,7 @@ import { renderGraph } from "../../core/rollout/graph/diagram.ts";
 import { describeGraph } from "../../core/rollout/graph/document.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { checkOutAll, modeInStack } from "../context/checkouts.ts";
+import { findRejected, topStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { renderJson } from "../output/document.ts";
@@ -27,12 +28,18 @@ function graphModes(
 
 export async function showGraph(
   command: CommandOf<"graph">,
-  { config, stacks }: LoadedConfig,
+  loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  const checkouts = await checkOutAll(stacks, config, context);
-  const problems = checkouts.flatMap((each) => (each.ok ? [] : each.problems));
-  if (problems.length > 0) return showValidationErrors(command, problems, context);
+  const { config, stacks, preview } = loaded;
+  const checkouts = await checkOutAll(stacks, config, context, { preview });
+  const problems = [
+    ...findRejected(loaded),
+    ...checkouts.flatMap((each) => (each.ok ? [] : each.problems)),
+  ];
+  // A broken child does not hide the other graphs.
+  const hasBrokenTop = topStacks(stacks).some((each) => !checkouts[stacks.indexOf(each)]?.ok);
+  if (hasBrokenTop) return showValidationErrors(command, problems, context);
   const graphs = checkouts.flatMap((each, index) => {
     const stack = stacks[index];
     if (!each.ok || stack === undefined) return [];
@@ -46,7 +53,7 @@ export async function showGraph(
       revision: desired.revision,
       ...describeGraph(desired.graph, modes),
     }));
-    context.stdout(renderJson({ stacks: documents }));
+    context.stdout(renderJson({ stacks: documents, ...(problems.length > 0 && { problems }) }));
   } else {
     const graphTexts = graphs.map(({ desired, modes }) =>
       renderGraph(desired.graph, format, modes),
@@ -55,7 +62,8 @@ export async function showGraph(
   }
   // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
   const graphProblems = graphs.flatMap(({ desired }) => [...desired.graph.refused.values()].flat());
-  if (graphProblems.length === 0) return EXIT_CODES.success;
-  context.stderr.write(renderValidationErrors(graphProblems, context.stderr.palette));
-  return EXIT_CODES.notInSync;
+  const allProblems = [...problems, ...graphProblems];
+  if (allProblems.length === 0) return EXIT_CODES.success;
+  context.stderr.write(renderValidationErrors(allProblems, context.stderr.palette));
+  return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.notInSync;
 }

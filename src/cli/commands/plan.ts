@@ -1,9 +1,16 @@
 import { previewStack } from "../../agent/operations/preview.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../../core/report/diff/markdown.ts";
 import { reviewPlan } from "../../core/report/diff/review.ts";
-import type { StatusDocument } from "../../core/report/documents/status-document.ts";
+import type { StackStatus, StatusDocument } from "../../core/report/documents/status-document.ts";
 import { markdownCode } from "../../core/report/messages/markdown.ts";
+import {
+  childStateOf,
+  summarizeChildren,
+  withChildren,
+} from "../../core/report/status/children.ts";
 import type { CommandOf, PreviewSource } from "../arguments/command.ts";
 import { needsOneStack } from "../arguments/problems.ts";
 import type { CommandContext } from "../context/command-context.ts";
@@ -12,7 +19,7 @@ import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showValidationErrors } from "../output/errors.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
-import { renderPlan } from "../status/plan.ts";
+import { renderPlan, withoutUnchangedChildren } from "../status/plan.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 
 export async function showPlan(
@@ -20,12 +27,13 @@ export async function showPlan(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  const preview = loaded.preview ?? command;
+  const preview = loaded.preview ?? {};
   const problems = await findPlanProblems(preview, loaded, context);
   if (problems.length > 0) return showValidationErrors(command, problems, context);
-  const stacks = await withStacks({ ...loaded, preview }, context, async ({ stack }) =>
+  const plans = await withStacks(loaded, context, async ({ stack }) =>
     previewStack(stack, { isRefRequested: command.ref !== undefined, hasDiffs: true }),
   );
+  const stacks = withSummaries(plans, loaded);
   const ref = command.ref && shellQuote(command.ref);
   showDocument(command, { stacks }, context, (document, view) =>
     command.isMarkdown === true
@@ -35,7 +43,29 @@ export async function showPlan(
   return chooseExitCode({ stacks });
 }
 
-function renderMarkdown({ stacks }: StatusDocument, ref: string | undefined): string {
+/** Gives each parent the summary of its children's plans. Children follow their parent in `plans`. */
+function withSummaries(
+  plans: readonly StackStatus[],
+  { stacks, children }: LoadedConfig,
+): readonly StackStatus[] {
+  const byName = new Map(plans.map((each) => [each.name, each]));
+  const childrenOf = groupBy(stacks, ({ parent }) => parent?.name);
+  for (const plan of plans.toReversed()) {
+    const rejected = children?.get(plan.name)?.rejected;
+    if (rejected === undefined) continue;
+    const states = (childrenOf.get(plan.name) ?? []).map(({ name }) =>
+      childStateOf(name, byName.get(name)),
+    );
+    byName.set(plan.name, withChildren(plan, summarizeChildren(states, rejected)));
+  }
+  return [...byName.values()];
+}
+
+function renderMarkdown(document: StatusDocument, ref: string | undefined): string {
+  const stacks = withoutUnchangedChildren(document.stacks).map((each) => ({
+    ...each,
+    problems: [...each.problems, ...(each.children?.rejected ?? [])],
+  }));
   const lengthMax = MARKDOWN_LENGTH_MAX / stacks.length;
   return stacks
     .map((each) =>
@@ -55,9 +85,8 @@ async function findPlanProblems(
   { openFolder }: CommandContext,
 ): Promise<readonly Problem[]> {
   if (folder === undefined) return [];
-  if (stacks.length > 1) {
-    return [needsOneStack("--path", stacks.length, "that the folder belongs to")];
-  }
+  const count = new Set(stacks.map(rootNameOf)).size;
+  if (count > 1) return [needsOneStack("--path", count, "that the folder belongs to")];
   const folderResult = await openFolder(folder);
   if (!folderResult.ok) return folderResult.problems;
   const expected = "the root folder of the repository";

@@ -2,6 +2,7 @@ import { suspendStack } from "../../agent/operations/controls.ts";
 import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import type { CommandOf } from "../arguments/command.ts";
+import { topStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { printContext } from "../context/kube-context.ts";
@@ -23,7 +24,8 @@ export async function suspendStacks(
       ? undefined
       : { reason: command.reason, until: resolveEndTime(command.until, context.now()) };
   await printContext(loaded.config, context);
-  await withStacks(loaded, context, async ({ stack }) => {
+  // Children follow their parent's suspension, and keep one of their own when it is resumed.
+  await withStacks({ ...loaded, stacks: topStacks(loaded.stacks) }, context, async ({ stack }) => {
     await requireStackInCluster([identityOfStack(stack.setup)]);
     await suspendStack(stack, suspension);
   });

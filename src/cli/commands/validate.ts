@@ -1,11 +1,14 @@
+import { rootNameOf } from "../../core/config/children/tree.ts";
 import { warnOfAutoscaledReplicas } from "../../core/drift/unmanaged/warnings.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText } from "../../core/model/base/text.ts";
 import type { LeftOutStatus } from "../../core/report/documents/status-document.ts";
 import { describeSkippedFiles } from "../../core/report/entries/skipped-files.ts";
 import { explainSkippedFiles } from "../../core/report/messages/errors.ts";
+import type { LocalPath } from "../../ports/source-port.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { checkOutAll } from "../context/checkouts.ts";
+import { findRejected, withSelection } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { renderJson } from "../output/document.ts";
@@ -22,23 +25,49 @@ import { paintLines } from "../terminal/line.ts";
  */
 export async function validateManifests(
   command: CommandOf<"validate">,
-  { config, stacks, isDefault }: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  const { path } = command;
+  const { path, apiVersions } = command;
   const folder = path === undefined ? undefined : await context.openFolder(path);
   if (folder?.ok === false) return showValidationErrors(command, folder.problems, context);
-  const localSources = new Map(
-    stacks.map((stack) => {
-      const opened = folder?.value.open(isDefault === true ? undefined : stack.source.path);
-      const source = { ...stack.source, path: opened?.path ?? stack.source.path };
-      return [{ ...stack, source }, opened?.source];
-    }),
-  );
-  const checkouts = await checkOutAll([...localSources.keys()], config, context, {
-    localSources,
-    apiVersions: command.apiVersions,
+  const localContext = folder === undefined ? context : withFolder(folder.value, context);
+  const search = {
+    // A single file is not a parent's whole commit.
+    ...(folder?.value.isFile !== true && { git: { isOffline: true, apiVersions } }),
+    preview: path === undefined ? {} : { folder: path },
+  };
+  return withSelection(command, search, localContext, async (loaded) => {
+    const stacks = loaded.stacks.map((stack) => {
+      if (folder === undefined || stack.parent !== undefined) return stack;
+      const opened = folder.value.open(loaded.isDefault === true ? undefined : stack.source.path);
+      return { ...stack, source: { ...stack.source, path: opened.path } };
+    });
+    return validateStacks(command, { ...loaded, stacks }, localContext);
   });
+}
+
+/** Reads the folder without opening the repository that it replaces. */
+function withFolder(folder: LocalPath, context: CommandContext): CommandContext {
+  return {
+    ...context,
+    openSource(config, stack, preview = {}) {
+      const own = preview.byStack?.get(stack.name) ?? preview;
+      if (own.folder === undefined) return context.openSource(config, stack, own);
+      if (stack.parent === undefined) return folder.open(stack.source.path).source;
+      const root = config.stacks.find(({ name }) => name === rootNameOf(stack));
+      return folder.open(root?.source.path).openChild(stack.source.path);
+    },
+  };
+}
+
+async function validateStacks(
+  command: CommandOf<"validate">,
+  loaded: LoadedConfig,
+  context: CommandContext,
+): Promise<number> {
+  const { config, stacks, preview } = loaded;
+  const { apiVersions } = command;
+  const checkouts = await checkOutAll(stacks, config, context, { preview, apiVersions });
   const manifestWarnings = checkouts.flatMap((each, index) => {
     if (!each.ok) return [];
     const { warnings: stackWarnings, desired } = each.value;
@@ -49,9 +78,12 @@ export async function validateManifests(
   });
   const warnings = manifestWarnings.map(({ where, what }) => `${where}: ${what}`);
   // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
-  const problems = checkouts.flatMap((each) =>
-    each.ok ? [...each.value.desired.graph.refused.values()].flat() : each.problems,
-  );
+  const problems = [
+    ...findRejected(loaded),
+    ...checkouts.flatMap((each) =>
+      each.ok ? [...each.value.desired.graph.refused.values()].flat() : each.problems,
+    ),
+  ];
   const leftOut = checkouts.flatMap((each) =>
     each.ok ? each.value.skippedInputs : each.skippedInputs,
   );

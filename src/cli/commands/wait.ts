@@ -7,6 +7,7 @@ import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { CommandOf } from "../arguments/command.ts";
+import { topStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { withStacks } from "../context/stacks.ts";
@@ -18,9 +19,11 @@ import { type Line, paintLines } from "../terminal/line.ts";
 
 export async function waitForStacks(
   command: CommandOf<"wait">,
-  loaded: LoadedConfig,
+  selection: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
+  // A parent is rolled out only when its children are.
+  const loaded = { ...selection, stacks: topStacks(selection.stacks) };
   const [first] = loaded.stacks;
   const mismatchedStack = first && loaded.stacks.find((each) => !haveSameCommits(first, each));
   if (first !== undefined && mismatchedStack !== undefined) {

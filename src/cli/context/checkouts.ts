@@ -10,64 +10,89 @@ import { configuredVariables, VariableSources } from "../../agent/source/variabl
 import { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
 import type { Mode } from "../../core/model/base/mode.ts";
 import { kindKey } from "../../core/model/object/object-id.ts";
 import { modeOf } from "../../core/plan/model/mode.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { compileTemplates } from "../../core/rollout/restart/rules.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import type { PreviewSource } from "../arguments/command.ts";
 import type { CommandContext } from "./command-context.ts";
 
 interface OfflineOptions {
-  /** Folders to read instead of the stacks' sources. */
-  readonly localSources?: ReadonlyMap<StackConfig, SourcePort | undefined>;
+  readonly preview?: PreviewSource | undefined;
   /** The APIs that charts see besides Helm's built-in ones. */
-  readonly apiVersions?: readonly string[];
+  readonly apiVersions?: readonly string[] | undefined;
 }
 
-/**
- * Checks out each stack's tip without a cluster. The scope of a kind is inferred from the
- * manifests.
- */
+/** Checks out each stack's tip without a cluster. */
 export async function checkOutAll(
   stacks: readonly StackConfig[],
   config: AgentConfig,
   context: CommandContext,
-  { localSources, apiVersions }: OfflineOptions = {},
+  options: OfflineOptions = {},
 ): Promise<readonly CheckOutResult[]> {
   return Promise.all(
     stacks.map(async (stack) => {
-      const variables = configuredVariables(stack);
-      if (variables?.isIncomplete === true) {
+      if (configuredVariables(stack)?.isIncomplete === true) {
         context.log.warn(
           "substitute.from is not read without a cluster; run lockstep plan to check for unset variables",
           { stack: stack.name },
         );
       }
-      const source = localSources?.get(stack) ?? context.openSource(config, stack);
-      const options = optionsOf(stack, config, context, {
-        source,
-        variables: { ok: true, value: variables },
-        capabilities: async () => undefined,
-        assumedApiVersions: apiVersions,
-        findScopes: async () => () => undefined,
-      });
-      return withTip(source, async (tip) => checkOut(tip, options));
+      return checkOutOffline(stack, config, context, options);
     }),
   );
 }
 
+/** Checks out a stack's tip without a cluster. The scope of a kind is inferred from the manifests. */
+export async function checkOutOffline(
+  stack: StackConfig,
+  config: AgentConfig,
+  context: CommandContext,
+  { preview, apiVersions }: OfflineOptions,
+): Promise<CheckOutResult> {
+  const problems = stack.parent?.invalid?.problems;
+  if (problems !== undefined) return { ok: false, problems, skippedInputs: [] };
+  const source = context.openSource(config, stack, preview);
+  const options = optionsOf(stack, config, context, {
+    source,
+    variables: { ok: true, value: configuredVariables(stack) },
+    capabilities: async () => undefined,
+    assumedApiVersions: apiVersions,
+    findScopes: async () => () => undefined,
+  });
+  return withTip(source, async (tip) =>
+    checkOutOwnFolder(stack, async () => checkOut(tip, options)),
+  );
+}
+
+/** A missing folder is an error in the child's declaration, which must not hide the other children. */
+async function checkOutOwnFolder(
+  { parent }: StackConfig,
+  run: () => Promise<CheckOutResult>,
+): Promise<CheckOutResult> {
+  return run().catch((error: unknown) => {
+    const isMissing = error instanceof SourceError && error.code === "not-found";
+    if (parent === undefined || !isMissing) throw error;
+    const problem = { where: parent.file, what: error.message, expected: "a folder in Git" };
+    return { ok: false, problems: [problem], skippedInputs: [] };
+  });
+}
+
 /**
  * Renders a stack with the variables, APIs and objects of the cluster.
- * @param ref A branch, tag or commit to render instead of the stack's own.
  * @throws {AgentError}
  */
 export async function checkOutForCluster(
   stack: StackConfig,
   config: AgentConfig,
   context: CommandContext,
-  ref?: string,
+  preview: PreviewSource,
 ): ReturnType<typeof checkOutAllRevisions> {
+  const problems = stack.parent?.invalid?.problems;
+  if (problems !== undefined) return { ok: false, problems };
   const inspector = await context.inspect(config);
   const resources = await inspector.listResources();
   const scopes = new Map(
@@ -75,13 +100,15 @@ export async function checkOutForCluster(
   );
   const options = optionsOf(stack, config, context, {
     variables: await new VariableSources(stack, inspector.clusterAs(stack.serviceAccount)).read(),
-    source: context.openSource(config, stack, ref === undefined ? {} : { ref }),
+    source: context.openSource(config, stack, preview),
     capabilities: async () => inspector.cluster.readCapabilities(false),
     findScopes: async () => (kind) => scopes.get(kindKey(kind)),
   });
   const cluster = new ScopedCluster(inspector.cluster, new AccessPolicy(config, stack), []);
   return withTip(options.source, async (tip) =>
-    checkOutAllRevisions(stack, cluster, async (release) => checkOut(tip, { ...options, release })),
+    checkOutAllRevisions(stack, cluster, async (release) =>
+      checkOutOwnFolder(stack, async () => checkOut(tip, { ...options, release })),
+    ),
   );
 }
 
@@ -113,6 +140,9 @@ function optionsOf(
     helm: stack.helm,
     kustomize: stack.kustomize,
     createNamespace: stack.createNamespace,
+    children: stack.children,
+    allow: stack.allow,
+    isChartOnly: stack.parent?.isChartOnly,
     now: context.now,
     path: stack.source.path,
     conventions: stack.source.conventions,

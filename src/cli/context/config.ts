@@ -1,7 +1,10 @@
 import { resolve } from "node:path";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { declaresChildren, type StackTree } from "../../core/config/children/tree.ts";
 import { configFileError, parseConfig } from "../../core/config/parsing/parser.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
+import { suggestionText, suggestKey } from "../../core/model/base/spelling.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
 import { explainMissing } from "../../core/report/messages/errors.ts";
 import type { CommandOptions, PreviewSource } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
@@ -14,6 +17,10 @@ export interface LoadedConfig {
   /** Set if there is no configuration file, so the stack has only defaults. */
   readonly isDefault?: boolean;
   readonly preview?: PreviewSource;
+  /** The children that Git declares, by the parent's name. They are also in `config.stacks`. */
+  readonly children?: StackTree["children"] | undefined;
+  /** The state ConfigMaps of the children, by name, if the command looked for them. */
+  readonly childStates?: ReadonlyMap<string, { readonly live: JsonObject }> | undefined;
 }
 
 /**
@@ -24,7 +31,10 @@ const DEFAULT_CONFIG_TEXT = `cluster: { name: none, connect: embedded }
 stacks: [{ name: folder, source: { url: . } }]
 `;
 
-/** Reads a command's configuration file and selects its stacks. Warnings go to the log. */
+/** The most names that an error lists. */
+const NAMES_MAX = 20;
+
+/** Reads a command's configuration file and selects among its stacks, without children. Warnings go to the log. */
 export async function loadConfig(
   options: CommandOptions & { readonly isConfigOptional?: boolean },
   context: Pick<CommandContext, "readConfig" | "log">,
@@ -48,7 +58,7 @@ export async function loadConfig(
   const config = withConnection(parsed.value.config, options);
   for (const warning of warnings) context.log.warn(`${warning.where}: ${warning.what}`);
   if (fileResult.value === undefined) logDefaults(options.config, config, context);
-  const stacks = selectStacks(config.stacks, options);
+  const stacks = selectConfigured(config.stacks, options);
   return stacks.ok
     ? {
         ok: true,
@@ -75,21 +85,50 @@ export function withConnection(
   };
 }
 
-function selectStacks(
-  configuredStacks: readonly StackConfig[],
+function selectConfigured(
+  configured: readonly StackConfig[],
   options: CommandOptions,
 ): Parsed<readonly StackConfig[]> {
-  const matchingStacks = configuredStacks.filter(({ name }) => name === (options.stack ?? name));
-  if (matchingStacks.length === 0) {
-    const expected = `one of: ${configuredStacks.map(({ name }) => name).join(", ")}`;
-    return invalid("--stack", `unknown stack ${options.stack ?? ""}`, expected);
+  const names = configured.map(({ name }) => name);
+  const { stack } = options;
+  if (stack === undefined || names.includes(stack) || !configured.some(declaresChildren)) {
+    return selectStacks(configured, options);
   }
-  const stacks = matchingStacks.filter(
-    ({ namespace }) => namespace === (options.namespace ?? namespace),
-  );
+  const what = `${stack} is not a configured stack, and a child runs only with its parent`;
+  return invalid("--stack", what, oneOf(names));
+}
+
+/** The stacks that `--stack` and `--namespace` match, with all stacks below them. */
+export function selectStacks(
+  all: readonly StackConfig[],
+  { stack, namespace }: Pick<CommandOptions, "stack" | "namespace">,
+): Parsed<readonly StackConfig[]> {
+  const named = stack === undefined ? all : withDescendants(all, ({ name }) => name === stack);
+  if (named.length === 0) {
+    const names = all.map(({ name }) => name);
+    const hasChildren = all.some(declaresChildren);
+    const suggestion = hasChildren ? suggestionText(suggestKey(stack ?? "", names)) : "";
+    return invalid("--stack", `unknown stack ${stack ?? ""}${suggestion}`, oneOf(names));
+  }
+  const stacks = withDescendants(named, (each) => each.namespace === (namespace ?? each.namespace));
   if (stacks.length > 0) return { ok: true, value: stacks };
-  const expected = `one of: ${[...new Set(matchingStacks.map(({ namespace }) => namespace))].join(", ")}`;
-  return invalid("--namespace", `no stack has the namespace ${options.namespace ?? ""}`, expected);
+  const expected = oneOf([...new Set(named.map((each) => each.namespace))]);
+  return invalid("--namespace", `no stack has the namespace ${namespace ?? ""}`, expected);
+}
+
+function withDescendants(
+  stacks: readonly StackConfig[],
+  matches: (stack: StackConfig) => boolean,
+): readonly StackConfig[] {
+  const names = new Set(stacks.filter(matches).map(({ name }) => name));
+  return stacks.filter(({ name, parent }) =>
+    [name, ...(parent?.lineage ?? [])].some((each) => names.has(each)),
+  );
+}
+
+function oneOf(names: readonly string[]): string {
+  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
+  return `one of: ${names.slice(0, NAMES_MAX).join(", ")}${more}`;
 }
 
 function logDefaults(

@@ -1,5 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
 import type { PreviewSource } from "../arguments/command.ts";
 import type { CommandContext, OpenedStack, OpenStackOptions } from "./command-context.ts";
 import type { LoadedConfig } from "./config.ts";
@@ -34,10 +35,31 @@ export async function withAllStacks<Result>(
  * source, because merging it changes them all. A folder applies to one stack only.
  */
 export function previewOfOtherStack(
-  { source }: StackConfig,
+  { name, source }: StackConfig,
   { stack, preview }: Pick<OpenStackOptions, "stack" | "preview">,
 ): PreviewSource {
+  const own = preview.byStack?.get(name);
+  if (own !== undefined) return own;
   const hasSameSource =
     source.url === stack.source.url && describeRef(source) === describeRef(stack.source);
   return hasSameSource && preview.ref !== undefined ? { ref: preview.ref } : {};
+}
+
+/** Opens what a stack reads. A parent and its children stay at the commit that declares them. */
+export function openPinned(
+  { name }: StackConfig,
+  preview: PreviewSource,
+  open: (own: PreviewSource) => SourcePort,
+): SourcePort {
+  const own = preview.byStack?.get(name) ?? preview;
+  const { tip } = own;
+  const source = open(own);
+  if (tip === undefined) return source;
+  return {
+    ...source,
+    async findTip() {
+      if (typeof tip === "string") return tip;
+      throw tip;
+    },
+  };
 }

@@ -20,7 +20,8 @@ type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES];
 /** The worst exit code among the stacks. */
 export function chooseExitCode({ stacks }: StatusDocument): ExitCode {
   if (stacks.some(hasStackError)) return EXIT_CODES.requestFailed;
-  if (stacks.some(isTipRejected)) return EXIT_CODES.invalidInput;
+  const hasRejectedChild = stacks.some(({ children }) => (children?.rejected.length ?? 0) > 0);
+  if (hasRejectedChild || stacks.some(isTipRejected)) return EXIT_CODES.invalidInput;
   return stacks.every(({ inSync }) => inSync) ? EXIT_CODES.success : EXIT_CODES.notInSync;
 }
 

@@ -12,7 +12,7 @@ import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 import { describeBlocker, listDetails, type TextOptions } from "./descriptions.ts";
 import { listFindings } from "./findings.ts";
-import { listErrorsAndCycles, withoutRepeatedErrors } from "./summary.ts";
+import { listChildren, listErrorsAndCycles, withoutRepeatedErrors } from "./summary.ts";
 
 /**
  * The verbs for what a sync would do with an object. An unchanged object has none.
@@ -46,10 +46,22 @@ export function renderPlan(
   { nowMs, palette, ref }: View & { readonly ref?: string | undefined },
   showsContent = false,
 ): string {
-  const sections = stacks.map((stack) =>
+  const sections = withoutUnchangedChildren(stacks).map((stack) =>
     listPlan(markMissingAsNew(withoutRepeatedErrors(stack)), { nowMs, showsContent, ref }),
   );
   return paintSections(sections, palette);
+}
+
+/** Leaves out the children that have nothing to show, if their parent counts them. */
+export function withoutUnchangedChildren(stacks: readonly StackStatus[]): readonly StackStatus[] {
+  const parents = new Set(stacks.flatMap(({ name, children }) => (children ? [name] : [])));
+  return stacks.filter(
+    ({ parent = "", inSync, objects, orphans, lints }) =>
+      !parents.has(parent) ||
+      !inSync ||
+      orphans.length + lints.length > 0 ||
+      objects.some((each) => verbOf(each) !== undefined),
+  );
 }
 
 /** A plan with more lines than this may not fit on a screen, so its counts are also printed at the top. */
@@ -97,6 +109,7 @@ function listPlan(
   const counts = [`  ${hasPlan(stack) ? countsText(stack) : "no plan"}; nothing was written`];
   const details: readonly Line[] = [
     ...listErrorsAndCycles(stack, ref),
+    ...listChildren(stack, "planned"),
     ...(takenOverObjects.length === 0 ? [] : [["  currently owned by other field managers"]]),
     ...takenOverObjects.flatMap((object) => listObject(object, view)),
     ...groupByTier(otherObjects).flatMap(([tier, members]) => [

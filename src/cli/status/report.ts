@@ -18,6 +18,7 @@ import { ageText, listDetails, type TextOptions } from "./descriptions.ts";
 import { listFindings } from "./findings.ts";
 import {
   findingLine,
+  listChildren,
   listErrorsAndCycles,
   summarizeStack,
   withoutRepeatedErrors,
@@ -34,6 +35,7 @@ export function renderStatus({ stacks }: StatusDocument, { nowMs, palette }: Vie
       [...summarizeStack(stack), statusAgeText(stack, nowMs)],
       ...listLivenessWarning(stack),
       ...listErrorsAndCycles(stack),
+      ...listChildren(stack, "done"),
       ...listTiers(stack, nowMs),
       ...listFindings(stack, { nowMs, tense: "done" }),
     ]);

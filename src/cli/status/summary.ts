@@ -68,6 +68,31 @@ export function listErrors(
   ];
 }
 
+/** The most children that a parent's summary names. */
+const CHILD_NAMES_MAX = 5;
+
+/** A parent's count of its children, and the declarations that it rejects. */
+export function listChildren(
+  { children }: StackStatus,
+  tense: "planned" | "done",
+): readonly Line[] {
+  if (children === undefined) return [];
+  const { total, inSync, notInSync, rejected } = children;
+  const names = notInSync.slice(0, CHILD_NAMES_MAX).map(({ name }) => name);
+  const moreCount = total - inSync - names.length;
+  const more = moreCount > 0 ? ` and ${moreCount} more` : "";
+  const [good, bad] = tense === "planned" ? ["unchanged", "see"] : ["in sync", "not"];
+  const suffix = names.length === 0 ? "" : `; ${bad} ${names.join(", ")}${more}`;
+  return [
+    ...rejected.map((each) => findingLine("rejected", describeValidationError(each), "bad")),
+    findingLine(
+      "children",
+      `${inSync} of ${total} ${good}${suffix}`,
+      suffix === "" ? "good" : "wait",
+    ),
+  ];
+}
+
 function cycleText(ids: readonly string[], name: ObjectNamer): string {
   return [...ids, ...ids.slice(0, 1)].map(name).join(" → ");
 }

@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import type { Declarations } from "../../../core/config/children/declarations.ts";
 import { type LookupRequest, lookupId } from "../../../core/manifests/render/lookup.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
@@ -18,6 +19,11 @@ export interface ChartReads {
   readonly hasHelmRecords?: boolean;
 }
 
+interface Rendered {
+  readonly desired: DesiredState;
+  readonly declarations: Declarations | undefined;
+}
+
 /**
  * Checks out a stack with its charts as an install and as an upgrade, because its roles must cover
  * both. One valid render is enough.
@@ -28,7 +34,7 @@ export async function checkOutAllRevisions(
   stack: StackConfig,
   cluster: ScopedCluster,
   checkOut: (release: CheckOutOptions["release"]) => Promise<CheckOutResult>,
-): Promise<Parsed<ChartReads & { readonly desired: DesiredState }>> {
+): Promise<Parsed<ChartReads & Rendered>> {
   const reader = new LookupReader(stack, cluster);
   const lookups = new Lookups({ reader, where: stack.source.path, toleratesDenials: true }, []);
   const revisions = new Set<number>();
@@ -40,10 +46,12 @@ export async function checkOutAllRevisions(
   }
   const install = await checkOutAt(1);
   if (revisions.size === 0) {
-    return install.ok ? { ok: true, value: { desired: install.value.desired } } : install;
+    if (!install.ok) return install;
+    const { desired, declarations } = install.value;
+    return { ok: true, value: { desired, declarations } };
   }
   const [first, second] = [install, await checkOutAt(2)].flatMap((each) =>
-    each.ok ? [each.value.desired] : [],
+    each.ok ? [each.value] : [],
   );
   if (first === undefined) return { ok: false, problems: install.ok ? [] : install.problems };
   const allowedLookups: LookupRequest[] = [];
@@ -56,7 +64,8 @@ export async function checkOutAllRevisions(
   return {
     ok: true,
     value: {
-      desired: second === undefined ? first : unite(first, second),
+      desired: second === undefined ? first.desired : unite(first.desired, second.desired),
+      declarations: first.declarations,
       lookups: allowedLookups,
       hasHelmRecords: (await readHelmRecord(stack, cluster)) !== undefined,
     },

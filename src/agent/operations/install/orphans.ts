@@ -63,8 +63,11 @@ export async function findOrphans(
   const [currentSetId = "", ...earlierSetIds] = ids.map((id) => applySetId(id, sha256));
   const labelSelector = memberLabelSelector(currentSetId, ...earlierSetIds);
   const recordedKinds = [...new Set(states.flatMap(({ scope }) => scope.kinds))];
+  // A search of every kind for each new child would take thousands of requests.
   const kinds =
-    states.length > 0 ? recordedKinds : (await cluster.findKindsOf(labelSelector)).kinds;
+    states.length > 0 || stack.parent !== undefined
+      ? recordedKinds
+      : (await cluster.findKindsOf(labelSelector)).kinds;
   const lists = await Promise.all(
     kinds.map(async (kind) => listKind(kind, labelSelector, cluster)),
   );

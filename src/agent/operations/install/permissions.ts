@@ -18,8 +18,6 @@ import {
   parseKind,
 } from "../../../core/model/object/object-id.ts";
 import type { ResourceNames } from "../../../core/model/object/resource-names.ts";
-import { inputsSecretId } from "../../../core/plan/inventory/inputs-secret.ts";
-import { stateConfigMapId } from "../../../core/plan/inventory/state-config-map.ts";
 import { chooseMode, modeInManifest } from "../../../core/plan/model/mode.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import { isProtectedKind } from "../../../core/plan/policy/keep.ts";
@@ -41,15 +39,17 @@ import {
 } from "../../../core/rollout/restart/rules.ts";
 import { findConfigSources, findOperatorSources } from "../../../core/rollout/restart/sources.ts";
 import { kindKeyOf } from "../../runtime/selections.ts";
+import { type AccessRule, APPLY, type Kind, READ, SECRET, WATCH } from "./access-rule.ts";
 import type { ChartReads } from "./charts.ts";
 import type { StackOrphans } from "./orphans.ts";
-
-type Kind = Pick<ObjectId, "group" | "kind">;
+import { childAccess, stateAccess } from "./state-access.ts";
 
 /** The inputs from which a stack's permissions are computed. */
 export interface StackContent extends StackOrphans, ChartReads {
   readonly stack: StackConfig;
-  readonly desired: Pick<DesiredState, "manifests" | "graph">;
+  readonly desired: Pick<DesiredState, "manifests"> & {
+    readonly graph: Pick<DesiredState["graph"], "edges">;
+  };
 }
 
 /** Resource names, keyed by `Kind.group`. */
@@ -61,22 +61,6 @@ export interface StackPermissions {
   readonly tenant: readonly Permission[];
 }
 
-/**
- * Verbs on a kind. It is cluster-wide without `namespace`, and covers every object without `name`.
- */
-interface AccessRule extends Kind {
-  readonly verbs: readonly string[];
-  readonly namespace?: string;
-  readonly name?: string;
-  readonly isOptional?: boolean;
-}
-
-const READ = ["get", "list", "watch"];
-const WATCH = ["list", "watch"];
-const APPLY = ["create", "patch"];
-
-const SECRET = parseKind("Secret");
-const LEASE = parseKind("Lease.coordination.k8s.io");
 const CRD = parseKind("CustomResourceDefinition.apiextensions.k8s.io");
 
 /**
@@ -95,6 +79,7 @@ export function permissionsOf(
   // The rules for the agent's own account, even if the stack has a service account.
   const own = [
     ...stateAccess(content, agent.namespace, restartRules.length > 0),
+    ...childAccess(stack, agent.namespace),
     ...crdAccess(content, resources),
   ];
   const objectRules = [
@@ -145,33 +130,6 @@ function toPermissions(
       }));
     },
   );
-}
-
-function stateAccess(
-  { stack, desired, lookups }: StackContent,
-  namespace: string,
-  hasRestarts: boolean,
-): readonly AccessRule[] {
-  const state = stateConfigMapId(stack.name, namespace);
-  const hasInputs =
-    stack.substitute !== undefined ||
-    lookups !== undefined ||
-    desired.manifests.some(({ rendering }) => rendering !== undefined);
-  const accessRules: AccessRule[] = [
-    { ...state, verbs: [...READ, ...APPLY] },
-    { ...LEASE, namespace, verbs: ["get", ...APPLY] },
-  ];
-  if (hasRestarts) {
-    accessRules.push({ ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ });
-  }
-  if (hasInputs) accessRules.push({ ...inputsSecretId(state), verbs: ["get", "patch"] });
-  // RBAC cannot limit a POST by name.
-  if (hasRestarts || hasInputs) accessRules.push({ ...SECRET, namespace, verbs: ["create"] });
-  for (const earlierStateId of stack.renamedFrom.map((name) => stateConfigMapId(name, namespace))) {
-    const ids = [earlierStateId, inputsSecretId(earlierStateId), { ...earlierStateId, ...LEASE }];
-    accessRules.push(...ids.map((id) => ({ ...id, verbs: ["get", "delete"] })));
-  }
-  return accessRules;
 }
 
 /**

@@ -2,6 +2,7 @@ import { stringify } from "yaml";
 import { hasAllPermissionsOfRole } from "../../../agent/operations/install/grants.ts";
 import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { installName } from "../../../core/config/install/manifests.ts";
 import {
@@ -12,23 +13,27 @@ import {
 } from "../../../core/config/install/rbac.ts";
 import { AgentError } from "../../../core/model/base/errors.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
-import type { Problem } from "../../../core/model/base/problem.ts";
+import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../../core/model/base/text.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { describeApiError, describeValidationError } from "../../../core/report/messages/errors.ts";
 import { installCommand } from "../../../core/report/messages/permissions.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import type { CommandOf } from "../../arguments/command.ts";
+import { selectAmong } from "../../context/children/selection.ts";
 import type { CommandContext } from "../../context/command-context.ts";
-import type { LoadedConfig } from "../../context/config.ts";
+import { type LoadedConfig, selectStacks } from "../../context/config.ts";
 import { showDocument } from "../../output/document.ts";
+import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
 import { shellQuote } from "../../terminal/shell-quote.ts";
+import { type StacksByRef, withStacksByRef } from "./commits.ts";
 import {
   type CommitContent,
   findResources,
   localConfig,
+  readRemovedChildren,
   readStackContents,
   requireRefs,
 } from "./stack-content.ts";
@@ -60,43 +65,98 @@ export async function checkSetup(
   commandContext: CommandContext,
 ): Promise<number> {
   const config = await localConfig(loaded.config, commandContext);
+  const configured = selectStacks(config.stacks, command);
+  if (!configured.ok && !config.stacks.some(declaresChildren)) {
+    return showValidationErrors(command, configured.problems, commandContext);
+  }
+  const result = await withStacksByRef(config, commandContext, async (stacksByRef) =>
+    checkAll(command, stacksByRef, commandContext),
+  );
+  if (!result.ok) return showValidationErrors(command, result.problems, commandContext);
+  const checks = result.value;
+  showDocument(command, { checks }, commandContext, (_, { palette }) =>
+    paintLines(checks.flatMap(linesOf), palette),
+  );
+  return Math.max(...checks.map(exitCodeOf));
+}
+
+/** @returns the findings, or the errors in the selection of stacks. */
+async function checkAll(
+  command: CheckCommand,
+  stacksByRef: StacksByRef,
+  commandContext: CommandContext,
+): Promise<Parsed<readonly Finding[]>> {
+  const { config } = stacksByRef;
   const inspector = await commandContext.inspect(config);
+  let all = config.stacks;
   const cluster = await runCheck({ check: "cluster" }, async () => {
     const { kubeVersion } = await inspector.cluster.readCapabilities(true);
     const { server, context } = await inspector.findTarget();
+    // Parents are rendered with the cluster's variables and APIs.
+    all = await stacksByRef.list(command.refs);
     return ok(
       `Kubernetes ${kubeVersion} at ${server}${context === undefined ? "" : ` (context ${context})`}`,
     );
   });
-  const checks = [cluster];
+  const isUp = cluster.result === "ok";
+  const selected = selectAmong(
+    all,
+    command,
+    isUp ? (await stacksByRef.at(undefined)).failures : undefined,
+  );
+  if (!selected.ok) return isUp ? selected : { ok: true, value: [cluster] };
+  const { checks, contents } = await checkStacks(
+    selected.value,
+    { command, isUp },
+    stacksByRef,
+    commandContext,
+  );
+  // The embedded cluster has no RBAC, so there are no permissions to check.
+  if (contents.length === 0 || config.cluster.connect === "embedded") {
+    return { ok: true, value: [cluster, ...checks] };
+  }
+  const names = new Set(selected.value.map(({ name }) => name));
+  const removed = (await readRemovedChildren(all, config, commandContext)).filter(({ stack }) =>
+    names.has(rootNameOf(stack)),
+  );
+  const permissions = await checkPermissions(
+    command,
+    [...contents, ...removed],
+    config,
+    commandContext,
+  );
+  return { ok: true, value: [cluster, ...checks, ...permissions] };
+}
+
+/** @param isUp Whether the cluster responds. Without it, only the repositories are checked. */
+async function checkStacks(
+  stacks: readonly StackConfig[],
+  { command: { refs }, isUp }: { readonly command: CheckCommand; readonly isUp: boolean },
+  stacksByRef: StacksByRef,
+  commandContext: CommandContext,
+): Promise<{ readonly checks: readonly Finding[]; readonly contents: readonly CommitContent[] }> {
+  const checks: Finding[] = [];
   const contents: CommitContent[] = [];
-  for (const stack of loaded.stacks) {
-    const repositoryFindings = await checkRepository(stack, config, commandContext);
+  for (const stack of stacks) {
+    const repositoryFindings = await checkRepository(stack, stacksByRef.config, commandContext);
     checks.push(...repositoryFindings);
-    if (cluster.result !== "ok" || repositoryFindings[0]?.result !== "ok") continue;
+    if (!isUp || repositoryFindings[0]?.result === "failed") continue;
     const manifests = await runCheck({ check: "manifests", stack: stack.name }, async () => {
-      const result = await readStackContents(stack, command.refs, config, commandContext);
+      const result = await readStackContents(stack, refs, stacksByRef, commandContext);
       if (!result.ok) return failedManifests(result.problems);
       contents.push(...result.value);
       return reviewManifests(result.value);
     });
     checks.push(manifests);
   }
-  if (command.refs.length > 0 && checks.every(({ result }) => result !== "failed")) {
-    const refs = await runCheck({ check: "git" }, async () => {
-      requireRefs(command.refs, contents);
-      return ok(`found ${command.refs.join(", ")}`);
+  if (refs.length > 0 && isUp && checks.every(({ result }) => result !== "failed")) {
+    const found = await runCheck({ check: "git" }, async () => {
+      requireRefs(refs, contents);
+      return ok(`found ${refs.join(", ")}`);
     });
-    checks.push(refs);
+    checks.push(found);
   }
-  // The embedded cluster has no RBAC, so there are no permissions to check.
-  if (contents.length > 0 && config.cluster.connect !== "embedded") {
-    checks.push(...(await checkPermissions(command, contents, config, commandContext)));
-  }
-  showDocument(command, { checks }, commandContext, (_, { palette }) =>
-    paintLines(checks.flatMap(linesOf), palette),
-  );
-  return Math.max(...checks.map(exitCodeOf));
+  return { checks, contents };
 }
 
 /** Judges the refs if the stack has any, and otherwise its tip. */
@@ -122,7 +182,8 @@ async function checkRepository(
   config: AgentConfig,
   commandContext: CommandContext,
 ): Promise<readonly Finding[]> {
-  const { name, source, reports } = stack;
+  const { name, parent, source, reports } = stack;
+  if (parent?.sharesCommit === true) return [];
   const git = await runCheck({ check: "git", stack: name }, async () => {
     const repository = commandContext.openSource(config, stack);
     try {
@@ -132,6 +193,8 @@ async function checkRepository(
     }
   });
   const findings = [git];
+  // The configured stack publishes for its children.
+  if (parent !== undefined) return findings;
   if (git.result === "ok" && isRemoteUrl(source.url)) {
     const push = await runCheck({ check: "push", stack: name }, async () => {
       await commandContext.checkPush(config, stack);
@@ -182,11 +245,13 @@ async function checkPermissions(
       return { ...result, message: `${result.message}; ${advice}` };
     }),
   ];
-  for (const [{ name, serviceAccount }, commits] of groupBy(
-    requiredPermissions,
-    (each) => each.stack,
-  )) {
-    if (serviceAccount === undefined) continue;
+  // A child may have another account at each commit.
+  const byAccount = groupBy(requiredPermissions, ({ stack }) =>
+    JSON.stringify([stack.name, stack.serviceAccount]),
+  );
+  for (const commits of byAccount.values()) {
+    const { name, serviceAccount } = commits[0]?.stack ?? {};
+    if (name === undefined || serviceAccount === undefined) continue;
     const permissions = commits.flatMap(({ tenant }) => tenant);
     findings.push(
       await runCheck({ check: "permissions", stack: name }, async () =>

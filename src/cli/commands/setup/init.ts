@@ -8,8 +8,9 @@ import {
   type ImportResult,
   importStacks,
 } from "../../../core/config/init/import.ts";
+import { checkFolderPattern } from "../../../core/config/schema/children.ts";
 import { parseFile } from "../../../core/manifests/parsing/file.ts";
-import type { Parsed } from "../../../core/model/base/problem.ts";
+import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import { apiVersionOf, parseKind } from "../../../core/model/object/object-id.ts";
@@ -58,6 +59,9 @@ export async function initConfig(
       `wrote ${file} with ${countText(stacks.length, "stack")}${source === undefined ? " in observe mode" : ""}`,
     ],
     [`next: lockstep check${flag}, then lockstep plan${flag}`],
+    ...(command.childFolders.length === 0
+      ? []
+      : [[`then: lockstep install${flag} --rbac cluster, so that a new child needs no new roles`]]),
   ];
   commandContext.stdout(isDryRun ? text : paintLines(summary, commandContext.palette));
   return EXIT_CODES.success;
@@ -67,6 +71,8 @@ async function draftSource(
   command: InitCommand & { readonly source: SourceArgument },
   commandContext: CommandContext,
 ): Promise<Parsed<Draft>> {
+  const problems = command.childFolders.flatMap(findPatternProblems);
+  if (problems.length > 0) return { ok: false, problems };
   const adHocStack = await resolveAdHocStack(command, "committed", commandContext);
   if (!adHocStack.ok) return adHocStack;
   const { settings, located, context } = adHocStack.value;
@@ -81,8 +87,16 @@ async function draftSource(
     path === undefined || isAbsolute(path) ? path : relative(dirname(command.config), path),
   );
   const source = withoutUnset({ ...objectAt(settings, "source"), url, sshKeyFile, knownHostsFile });
-  const stack = { ...settings, source, mode: "enforce" };
+  const children = withoutUnset({ folders: [...command.childFolders] });
+  const stack = withoutUnset({ ...settings, source, mode: "enforce", children });
   return { ok: true, value: { context, stacks: [{ settings: stack, notes: [] }], unmapped: [] } };
+}
+
+function findPatternProblems(pattern: string): readonly Problem[] {
+  const checked = checkFolderPattern(pattern);
+  if (checked.ok) return [];
+  const what = `${JSON.stringify(pattern)} ${checked.what}`;
+  return [{ where: "--children", what, expected: checked.expected }];
 }
 
 async function draftImport(

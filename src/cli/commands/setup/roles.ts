@@ -15,7 +15,13 @@ import type { Parsed } from "../../../core/model/base/problem.ts";
 import { listAt } from "../../../core/model/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandContext } from "../../context/command-context.ts";
-import { findResources, readStackContents, requireRefs } from "./stack-content.ts";
+import { withStacksByRef } from "./commits.ts";
+import {
+  findResources,
+  readRemovedChildren,
+  readStackContents,
+  requireRefs,
+} from "./stack-content.ts";
 
 /** The roles that `install` prints. */
 interface Roles {
@@ -48,13 +54,16 @@ export async function deriveRoles(
   context: CommandContext,
 ): Promise<Parsed<Roles>> {
   const inspector = await context.inspect(config);
-  const results = await Promise.all(
-    config.stacks.map(async (stack) => readStackContents(stack, refs, config, context)),
-  );
+  const { stacks, results } = await withStacksByRef(config, context, async (stacksByRef) => {
+    const all = await stacksByRef.list(refs);
+    const reads = all.map(async (stack) => readStackContents(stack, refs, stacksByRef, context));
+    return { stacks: all, results: await Promise.all(reads) };
+  });
   const problems = results.flatMap((each) => (each.ok ? [] : each.problems));
   if (problems.length > 0) return { ok: false, problems };
-  const contents = results.flatMap((each) => (each.ok ? each.value : []));
-  requireRefs(refs, contents);
+  const rendered = results.flatMap((each) => (each.ok ? each.value : []));
+  requireRefs(refs, rendered);
+  const contents = [...rendered, ...(await readRemovedChildren(stacks, config, context))];
   const resources = await findResources(contents, inspector, context);
   const permissions = contents.flatMap(
     (each) => permissionsOf(each, config.agent, resources, contents).agent,

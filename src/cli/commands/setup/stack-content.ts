@@ -2,8 +2,9 @@ import { findOrphans } from "../../../agent/operations/install/orphans.ts";
 import type { Resources, StackContent } from "../../../agent/operations/install/permissions.ts";
 import { liveOrThrow } from "../../../agent/runtime/errors.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
+import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import { textAt, valueAt } from "../../../core/model/object/json.ts";
 import { kindKey, type ObjectId } from "../../../core/model/object/object-id.ts";
@@ -12,9 +13,12 @@ import {
   readStoredState,
   stateConfigMapId,
 } from "../../../core/plan/inventory/state-config-map.ts";
+import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
+import { findRecorded, listChildStates } from "../../context/children/recorded.ts";
 import type { CommandContext } from "../../context/command-context.ts";
+import type { StacksByRef } from "./commits.ts";
 
 /**
  * Adapts a configuration that is written for the pod to a workstation, which has neither its
@@ -35,6 +39,7 @@ export async function localConfig(
 
 /** A stack at one commit. */
 export interface CommitContent extends StackContent {
+  readonly desired: DesiredState;
   /** The `--ref` that named the commit. */
   readonly ref?: string;
 }
@@ -54,11 +59,11 @@ const ABSENT_CODES: ReadonlySet<string> = new Set(["no-such-branch", "lost-commi
 export async function readStackContents(
   stack: StackConfig,
   refs: readonly string[],
-  config: AgentConfig,
+  stacksByRef: StacksByRef,
   context: CommandContext,
 ): Promise<Parsed<readonly CommitContent[]>> {
-  async function readIfPresent(ref?: string): Promise<Parsed<StackContent> | undefined> {
-    return readStackContent(stack, config, context, ref).catch((error: unknown) => {
+  async function readIfPresent(ref?: string): Promise<Parsed<CommitContent> | undefined> {
+    return readStackContent(stack, stacksByRef, context, ref).catch((error: unknown) => {
       if (error instanceof SourceError && ABSENT_CODES.has(error.code)) return undefined;
       throw error;
     });
@@ -70,16 +75,17 @@ export async function readStackContents(
     if (content !== undefined) proposed.push({ ...content.value, ref });
   }
   if (refs.length > 0) {
-    const running = await readRunningCommit(stack, config, context);
+    const running = await readRunningCommit(rootNameOf(stack), stacksByRef.config, context);
     const current = [
       await readIfPresent(),
       running === "" ? undefined : await readIfPresent(running),
     ].flatMap((each) => (each?.ok === true ? [each.value] : []));
-    if (current.length > 0 || (running === "" && proposed.length > 0)) {
+    const isNew = running === "" || stack.parent !== undefined;
+    if (current.length > 0 || (isNew && proposed.length > 0)) {
       return { ok: true, value: [...current, ...proposed] };
     }
   }
-  const tip = await readStackContent(stack, config, context);
+  const tip = await readStackContent(stack, stacksByRef, context);
   return tip.ok ? { ok: true, value: [tip.value, ...proposed] } : tip;
 }
 
@@ -95,7 +101,7 @@ export function requireRefs(refs: readonly string[], contents: readonly CommitCo
 
 /** The stack's last good commit; empty before its first sync. */
 async function readRunningCommit(
-  { name }: StackConfig,
+  name: string,
   config: AgentConfig,
   context: CommandContext,
 ): Promise<string> {
@@ -107,18 +113,50 @@ async function readRunningCommit(
 
 /** Renders a stack as the agent would, and finds its orphans. @throws {AgentError} */
 async function readStackContent(
-  stack: StackConfig,
-  config: AgentConfig,
+  wanted: StackConfig,
+  stacksByRef: StacksByRef,
   context: CommandContext,
   ref?: string,
-): Promise<Parsed<StackContent>> {
+): Promise<Parsed<CommitContent>> {
+  const { config } = stacksByRef;
   const { cluster } = await context.inspect(config);
-  const checkout = await checkOutForCluster(stack, config, context, ref);
+  const declared = await stacksByRef.find(wanted, ref);
+  if (!declared.ok) return declared;
+  const { stack, preview } = declared.value;
+  const checkout = await checkOutForCluster(stack, config, context, preview);
   if (!checkout.ok) return checkout;
-  const { desired, ...chartReads } = checkout.value;
+  const { desired, declarations: _, ...chartReads } = checkout.value;
   const options = { agent: config.agent, cluster, sha256: context.sha256 };
   const found = await findOrphans(stack, desired, options);
   return { ok: true, value: { stack, desired, ...chartReads, ...found } };
+}
+
+/**
+ * The children that have state but are not among `stacks`. They have no manifests, and the agent
+ * must still be able to prune them.
+ * @throws {ClusterError}
+ */
+export async function readRemovedChildren(
+  stacks: readonly StackConfig[],
+  config: AgentConfig,
+  context: CommandContext,
+): Promise<readonly StackContent[]> {
+  if (!stacks.some(declaresChildren)) return [];
+  const { cluster } = await context.inspect(config);
+  const options = { agent: config.agent, cluster, sha256: context.sha256 };
+  const states = await listChildStates(config, context).catch((error: unknown) => {
+    // The check of the permissions reports it.
+    if (error instanceof ClusterError && error.code === "forbidden") return new Map<never, never>();
+    throw error;
+  });
+  const desired = { manifests: [], graph: { edges: [] } };
+  return Promise.all(
+    findRecorded(stacks, states, config.agent.namespace).map(async (stack) => ({
+      stack,
+      desired,
+      ...(await findOrphans(stack, desired, options)),
+    })),
+  );
 }
 
 /** The cluster's resources, and those that the stacks define or use. @throws {ClusterError} */

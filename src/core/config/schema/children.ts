@@ -21,7 +21,7 @@ export const childrenConfig = section({
   }).prefault({}),
 });
 
-function checkFolderPattern(pattern: string): Checked<string> {
+export function checkFolderPattern(pattern: string): Checked<string> {
   const folder = STRING_CHECKS.folder(pattern.replace(/^!?\/?/, ""));
   if (folder.ok && folder.value !== "." && !/\*\*|[?[\]{}]/.test(pattern)) {
     return { ok: true, value: pattern };

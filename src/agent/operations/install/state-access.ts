@@ -1,0 +1,69 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { declaresChildren } from "../../../core/config/children/tree.ts";
+import { parseKind } from "../../../core/model/object/object-id.ts";
+import { inputsSecretId } from "../../../core/plan/inventory/inputs-secret.ts";
+import { stateConfigMapId } from "../../../core/plan/inventory/state-config-map.ts";
+import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import { type AccessRule, APPLY, READ, SECRET } from "./access-rule.ts";
+import type { ChartReads } from "./charts.ts";
+
+const LEASE = parseKind("Lease.coordination.k8s.io");
+
+interface StateInputs extends ChartReads {
+  readonly stack: StackConfig;
+  readonly desired: Pick<DesiredState, "manifests">;
+}
+
+/** Access to a stack's state in the agent's namespace. */
+export function stateAccess(
+  { stack, desired, lookups }: StateInputs,
+  namespace: string,
+  hasRestarts: boolean,
+): readonly AccessRule[] {
+  const state = stateConfigMapId(stack.name, namespace);
+  const hasInputs =
+    stack.substitute !== undefined ||
+    lookups !== undefined ||
+    desired.manifests.some(({ rendering }) => rendering !== undefined);
+  const accessRules: AccessRule[] = [
+    { ...state, verbs: [...READ, ...APPLY] },
+    { ...LEASE, namespace, verbs: ["get", ...APPLY] },
+  ];
+  if (hasRestarts) {
+    accessRules.push({ ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ });
+  }
+  if (hasInputs) accessRules.push({ ...inputsSecretId(state), verbs: ["get", "patch"] });
+  // RBAC cannot limit a POST by name.
+  if (hasRestarts || hasInputs) accessRules.push({ ...SECRET, namespace, verbs: ["create"] });
+  for (const earlierStateId of stack.renamedFrom.map((name) => stateConfigMapId(name, namespace))) {
+    const ids = [earlierStateId, inputsSecretId(earlierStateId), { ...earlierStateId, ...LEASE }];
+    accessRules.push(...ids.map((id) => ({ ...id, verbs: ["get", "delete"] })));
+  }
+  return accessRules;
+}
+
+/**
+ * What a parent needs for children that later commits declare. RBAC has no name prefixes, so the
+ * rules for their state cover the agent's namespace.
+ */
+export function childAccess(stack: StackConfig, namespace: string): readonly AccessRule[] {
+  if (!declaresChildren(stack)) return [];
+  return [
+    { ...parseKind("ConfigMap"), namespace, verbs: [...READ, ...APPLY, "delete"] },
+    { ...SECRET, namespace, verbs: ["get", ...APPLY, "delete"] },
+    { ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ },
+    ...(stack.children?.allow.serviceAccounts ?? []).flatMap(impersonationAccess),
+  ];
+}
+
+/**
+ * RBAC has no patterns, so `team-*` becomes any namespace, for a fixed name only. Other patterns
+ * would grant too much, and get a rule for each account that a child names.
+ */
+function impersonationAccess(pattern: string): readonly AccessRule[] {
+  const [namespace = "", name = ""] = pattern.split("/");
+  const rule = { ...parseKind("ServiceAccount"), verbs: ["impersonate"] };
+  const isOneNamespace = !namespace.includes("*");
+  if (!name.includes("*")) return [{ ...rule, namespace: isOneNamespace ? namespace : "", name }];
+  return isOneNamespace && name === "*" ? [{ ...rule, namespace }] : [];
+}

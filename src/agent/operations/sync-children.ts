@@ -1,0 +1,139 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import type { LeasePort } from "../../ports/lease-port.ts";
+import type { RunnableStack } from "../manager/managed-stack.ts";
+import { type ManagerPorts, StackManager } from "../manager/manager.ts";
+import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
+import type { ConfiguredStacks } from "../runtime/configured-stacks.ts";
+import { pause } from "../runtime/timers.ts";
+
+const POLL_MS = 50;
+
+interface Options extends ManagerPorts {
+  readonly agentNamespace: string;
+  /** The stacks whose settings do not come from a parent that runs here. */
+  readonly stacks: readonly StackConfig[];
+  readonly signal: AbortSignal;
+  /** Whether to end once each stack has been applied, without waiting for its objects. */
+  readonly isOnePass: boolean;
+  readonly deadlineMs: number;
+  readonly open: (config: StackConfig, stacks: ConfiguredStacks) => Promise<RunnableStack>;
+  readonly onStatus: (stack: Reconciler, status: StackStatus, outcome?: PassOutcome) => void;
+  readonly onStopped: (name: string) => void;
+}
+
+/** What is known about a stack that this process runs. */
+interface Progress {
+  readonly config: StackConfig;
+  /** `undefined` until it has finished a pass. */
+  readonly stack?: Reconciler;
+  readonly needsRequeue?: boolean;
+  readonly startError?: StackStatus;
+}
+
+/** Runs stacks with their children as an agent does, until none can make more progress. */
+export class ManagedSync {
+  readonly #options: Options;
+  readonly #manager: StackManager;
+  readonly #stop = new AbortController();
+  readonly #selected: StackConfig[] = [];
+  readonly #progress = new Map<string, Progress>();
+  readonly #run: Promise<void>;
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.#manager = new StackManager({
+      ...options,
+      clusterName: "",
+      lease: withoutHeartbeats(options.lease),
+      signal: AbortSignal.any([options.signal, this.#stop.signal]),
+      // Previews and promotion need an agent that stays.
+      open: async (config, stacks) => ({
+        stack: (await options.open({ ...config, promote: undefined }, stacks)).stack,
+      }),
+      refresh: async () => undefined,
+      onChanges: ({ added, changed, removed }) => {
+        for (const { name } of removed) this.#progress.delete(name);
+        for (const config of [...added, ...changed]) this.#progress.set(config.name, { config });
+      },
+      onStatus: (stack, status, outcome) => {
+        options.onStatus(stack, status, outcome);
+        const config = this.#progress.get(status.name)?.config;
+        if (config === undefined || options.registry.get(status.name) !== stack) return;
+        const needsRequeue = outcome?.needsRequeue ?? true;
+        this.#progress.set(status.name, { config, stack, needsRequeue });
+      },
+      onStartError: (config, { code, message }) => {
+        const refusals = [{ id: "", code, message }];
+        const startError = { ...emptyStatus(config.name), refusals };
+        this.#progress.set(config.name, { config, startError });
+      },
+    });
+    this.#run = this.#manager.run().finally(() => this.#stop.abort());
+    // `finish` throws the error.
+    this.#run.catch(() => undefined);
+  }
+
+  /** Starts one of `stacks`. `probe` is the instance that got its Lease, and is closed. */
+  async start(probe: Reconciler): Promise<void> {
+    const { registry, stacks } = this.#options;
+    const { config } = probe.setup;
+    registry.setInTransition(config.name, true);
+    await probe.close();
+    this.#selected.push(config);
+    this.#manager.setStacks(stacks, this.#selected);
+  }
+
+  /** Waits for the stacks, and stops them. @returns their statuses, each after its parent's. */
+  async finish(): Promise<readonly StackStatus[]> {
+    const { clock, deadlineMs } = this.#options;
+    const signal = AbortSignal.any([this.#options.signal, this.#stop.signal]);
+    // One check could fall between a child's pass and the pass of its parent that it requests.
+    let finishedChecks = this.#selected.length === 0 ? 2 : 0;
+    while (finishedChecks < 2 && clock.now() < deadlineMs && !signal.aborted) {
+      await pause(clock, POLL_MS, signal);
+      const isFinished = [...this.#progress.values()].every((each) => this.#hasFinished(each));
+      finishedChecks = isFinished ? finishedChecks + 1 : 0;
+    }
+    const hasTimedOut = finishedChecks < 2 && !signal.aborted;
+    const statuses = [...this.#progress.values()].map((each): StackStatus => {
+      const status = each.stack?.status ?? each.startError ?? emptyStatus(each.config.name);
+      const isLate = hasTimedOut && !status.inSync && !this.#hasFinished(each);
+      return isLate ? { ...status, timedOut: true } : status;
+    });
+    await this.close();
+    return statuses;
+  }
+
+  async close(): Promise<void> {
+    this.#stop.abort();
+    await this.#run;
+  }
+
+  #hasFinished({ config, stack, needsRequeue, startError }: Progress): boolean {
+    if (stack === undefined) return startError !== undefined;
+    const { isOnePass, registry } = this.#options;
+    const { elector, errors, status } = stack;
+    if (!stack.isIdle) return false;
+    // A parent that has reached its tip is about to wake the child.
+    const isHeld = errors.get("source")?.code === "held-by-parent";
+    if (isHeld && registry.children.familyOf(config.parent?.name ?? "").isAtTip) return false;
+    if (isOnePass) {
+      const hasWorked = status.reconciling !== true && status.tip === stack.source.tip;
+      return hasWorked && (elector.otherHolder === undefined || stack.hasFinished);
+    }
+    return needsRequeue !== true && stack.hasFinished && !stack.isWaitingForOtherStack;
+  }
+}
+
+/** A one-off sync is no replica, so that no agent hands stacks over to it. */
+function withoutHeartbeats(lease: LeasePort): LeasePort {
+  return {
+    replicaId: lease.replicaId,
+    hold: async (name, mayAcquire) => lease.hold(name, mayAcquire),
+    release: async (name) => lease.release(name),
+    remove: async (name) => lease.remove(name),
+    writeHeartbeats: async () => new Map(),
+  };
+}

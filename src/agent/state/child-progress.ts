@@ -1,0 +1,37 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { readStoredStatus } from "./stored-status.ts";
+
+/**
+ * The commits that a stack's stored status is known to describe: its revision, and those of its
+ * ancestors. A child stays at the last commit that touched it, so only its parent can tell that a
+ * newer one has nothing more for it.
+ *
+ * @throws {ClusterError}
+ */
+export async function readCoveredCommits(
+  setup: StackSetup,
+  status: StackStatus,
+  stack: StackConfig = setup.config,
+): Promise<readonly string[]> {
+  if (stack.parent?.sharesCommit !== true) return [status.revision];
+  const parent = setup.stacks.current.get(stack.parent.name);
+  if (parent === undefined) return [status.revision];
+  const { status: parentStatus } = await readStoredStatus(setup, parent.name);
+  return confirmsChild(parentStatus, status)
+    ? [status.revision, ...(await readCoveredCommits(setup, parentStatus, parent))]
+    : [status.revision];
+}
+
+/** Whether the parent has seen the child come to rest, in the state that the child has stored. */
+function confirmsChild({ children, rollout }: StackStatus, child: StackStatus): boolean {
+  if (children === undefined || rollout === undefined) return false;
+  const { total, inSync, rolledOut, progressing, notInSync } = children;
+  const listed = notInSync.find(({ name }) => name === child.name);
+  if (listed === undefined && notInSync.length === total - inSync) return child.inSync;
+  // The list is cut off, or has the child. An outdated "in sync" or "rolled out" must not count.
+  const isAtRest = listed === undefined ? progressing === 0 : !listed.isProgressing;
+  if (!isAtRest || child.inSync) return false;
+  return child.rollout === "incomplete" || rolledOut > inSync;
+}

@@ -1,0 +1,77 @@
+import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { declaresChildren } from "../../../core/config/children/tree.ts";
+import { uniqueBy } from "../../../core/model/base/collections.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { Parsed } from "../../../core/model/base/problem.ts";
+import type { PreviewSource } from "../../arguments/command.ts";
+import { type DeclaredStacks, findDeclared } from "../../context/children/declared.ts";
+import type { CommandContext } from "../../context/command-context.ts";
+
+export async function withStacksByRef<Result>(
+  config: AgentConfig,
+  context: CommandContext,
+  use: (stacksByRef: StacksByRef) => Promise<Result>,
+): Promise<Result> {
+  const stacksByRef = new StacksByRef(config, context);
+  try {
+    return await use(stacksByRef);
+  } finally {
+    await stacksByRef.close();
+  }
+}
+
+/** The stacks at each commit that roles must cover. Each commit may declare other children. */
+export class StacksByRef {
+  readonly config: AgentConfig;
+  readonly #context: CommandContext;
+  readonly #declared = new Map<string | undefined, Promise<DeclaredStacks>>();
+
+  constructor(config: AgentConfig, context: CommandContext) {
+    this.config = config;
+    this.#context = context;
+  }
+
+  /** @param ref `undefined` for the tip. @throws {ClusterError} */
+  async at(ref: string | undefined): Promise<DeclaredStacks> {
+    const search = { previewOf: () => (ref === undefined ? {} : { ref }) };
+    const declared = this.#declared.get(ref) ?? findDeclared(this.config, search, this.#context);
+    this.#declared.set(ref, declared);
+    return declared;
+  }
+
+  /**
+   * A stack's settings at a ref, and what it reads there.
+   * @throws {SourceError} `not-found` for a child that the ref does not declare.
+   */
+  async find(
+    wanted: StackConfig,
+    ref: string | undefined,
+  ): Promise<Parsed<{ readonly stack: StackConfig; readonly preview: PreviewSource }>> {
+    const { name, parent } = wanted;
+    if (parent === undefined && !declaresChildren(wanted)) {
+      return { ok: true, value: { stack: wanted, preview: ref === undefined ? {} : { ref } } };
+    }
+    const { tree, failures, previews } = await this.at(ref);
+    const stack = tree.byName.get(name);
+    if (stack === undefined) throw new SourceError("not-found", `stack ${name} is not declared`);
+    const failure = failures.get(name);
+    if (failure instanceof SourceError) throw failure;
+    const problems = failure ?? tree.children.get(name)?.rejected ?? [];
+    if (problems.length > 0) return { ok: false, problems };
+    return { ok: true, value: { stack, preview: previews.get(name) ?? {} } };
+  }
+
+  /** The stacks at the tip, and the children that only one of `refs` declares. @throws {ClusterError} */
+  async list(refs: readonly string[]): Promise<readonly StackConfig[]> {
+    if (!this.config.stacks.some(declaresChildren)) return this.config.stacks;
+    const stacks: StackConfig[] = [];
+    for (const ref of [undefined, ...refs]) stacks.push(...(await this.at(ref)).tree.stacks);
+    return uniqueBy(stacks, ({ name }) => name);
+  }
+
+  async close(): Promise<void> {
+    for (const result of await Promise.allSettled(this.#declared.values())) {
+      if (result.status === "fulfilled") await result.value.close();
+    }
+  }
+}

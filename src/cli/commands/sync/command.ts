@@ -1,0 +1,183 @@
+import { confirmPrune, confirmReset } from "../../../agent/operations/controls.ts";
+import {
+  identityOfStack,
+  requireStackInCluster,
+} from "../../../agent/operations/stack-identity.ts";
+import {
+  type SyncOptions,
+  syncStack,
+  waitForAgent,
+  withTimeout,
+} from "../../../agent/operations/sync.ts";
+import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
+import { declaresChildren } from "../../../core/config/children/tree.ts";
+import type { Problem } from "../../../core/model/base/problem.ts";
+import { durationText } from "../../../core/model/base/text.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import type { CommandOf } from "../../arguments/command.ts";
+import { needsOneStack } from "../../arguments/problems.ts";
+import type { CommandContext, OpenedStack } from "../../context/command-context.ts";
+import type { LoadedConfig } from "../../context/config.ts";
+import { printContext } from "../../context/kube-context.ts";
+import { withAllStacks } from "../../context/stacks.ts";
+import { showDocument } from "../../output/document.ts";
+import { showValidationErrors } from "../../output/errors.ts";
+import { chooseExitCode } from "../../output/exit-code.ts";
+import { type Progress, startProgress } from "../../progress/display.ts";
+import { renderClusterStatus } from "../../status/overview.ts";
+import { renderStatus } from "../../status/report.ts";
+import {
+  openManagedSync,
+  readStatusesBelow,
+  requireNoNewerRevision,
+  withoutRunningChildren,
+} from "./children.ts";
+
+export async function syncStacks(
+  command: CommandOf<"sync">,
+  selection: LoadedConfig,
+  context: CommandContext,
+): Promise<number> {
+  const loaded = withoutRunningChildren(selection);
+  const problems = findConfirmProblems(command, loaded);
+  if (problems.length > 0) return showValidationErrors(command, problems, context);
+  const progress = startProgress(context);
+  const stacks = await withAllStacks(loaded, context, async (opened) => {
+    const setups = opened.map(({ stack }) => stack.setup);
+    // `loadAdHocConfig` has already printed the context for a source on the command line.
+    if (setups[0] !== undefined && loaded.preview?.adHoc === undefined) {
+      await withTimeout(printContext(loaded.config, context), command.timeoutMs, setups[0]);
+    }
+    const isConfirming = (command.confirmedPrune ?? command.confirmedReset) !== undefined;
+    if (isConfirming) await requireStackInCluster(setups.map(identityOfStack));
+    const run = { command, context, progress };
+    if (loaded.config.stacks.some(declaresChildren)) return syncWithChildren(opened, loaded, run);
+    return Promise.all(
+      opened.map(
+        async (each) =>
+          (await prepare(each.stack, command)) ?? syncStack(each.stack, optionsOf(each, run)),
+      ),
+    );
+  }).finally(() => progress.end());
+  showDocument(command, { stacks }, context, (document, view) => {
+    const timeouts = stacks
+      .filter(({ timedOut }) => timedOut === true)
+      .map(({ name }) => `${name}: timed out after ${durationText(command.timeoutMs)}\n`);
+    const render = stacks.some(({ parent }) => parent !== undefined)
+      ? renderClusterStatus
+      : renderStatus;
+    return render(document, view) + timeouts.join("");
+  });
+  return chooseExitCode({ stacks });
+}
+
+interface Run {
+  readonly command: CommandOf<"sync">;
+  readonly context: CommandContext;
+  readonly progress: Progress;
+}
+
+/** Runs the stacks as an agent does, because only a running parent starts and removes children. */
+async function syncWithChildren(
+  opened: readonly OpenedStack[],
+  loaded: LoadedConfig,
+  run: Run,
+): Promise<readonly StackStatus[]> {
+  const { command, context, progress } = run;
+  const sync = await openManagedSync(command, loaded, context, progress);
+  async function start(each: OpenedStack): Promise<readonly StackStatus[]> {
+    const { stack, lease } = each;
+    const failure = await prepare(stack, command);
+    if (failure !== undefined) return [failure];
+    const status = await waitForAgent(stack, optionsOf(each, run));
+    if (status !== undefined) {
+      return [status, ...(await readStatusesBelow(stack.setup.config, loaded, context))];
+    }
+    await requireNoNewerRevision(stack, loaded, context).catch(async (error: unknown) => {
+      await stack.elector.release(lease);
+      throw error;
+    });
+    await sync.start(stack);
+    return [];
+  }
+  try {
+    const notRunHere = await Promise.all(opened.map(start));
+    return [...notRunHere.flat(), ...(await sync.finish())];
+  } finally {
+    await sync.close();
+  }
+}
+
+/** Records the user's confirmations. @returns a status if the stack must not be synced. */
+async function prepare(
+  stack: Reconciler,
+  { confirmedPrune, confirmedReset, timeoutMs }: CommandOf<"sync">,
+): Promise<StackStatus | undefined> {
+  if (confirmedPrune !== undefined && !(await confirmPrune(stack, confirmedPrune))) {
+    return withWrongCommit(stack, confirmedPrune, "--confirm-prune");
+  }
+  if (confirmedReset !== undefined && !(await confirmReset(stack, confirmedReset))) {
+    return withWrongCommit(stack, confirmedReset, "--confirm-reset");
+  }
+  if (await isNewAndUnreachable(stack, timeoutMs)) {
+    // `refusals` is the status field for API and Git errors.
+    return { ...stack.status, inSync: false, refusals: stack.errors.list() };
+  }
+  return undefined;
+}
+
+function optionsOf({ lease }: OpenedStack, { command, context, progress }: Run): SyncOptions {
+  return {
+    signal: context.signal,
+    schedule: context.schedule,
+    lease,
+    isOnePass: command.isOnePass,
+    timeoutMs: command.timeoutMs,
+    hasConfirmedPrune: command.confirmedPrune !== undefined,
+    onStatus: (next, outcome) => {
+      progress.show(next, undefined, outcome?.steps);
+    },
+  };
+}
+
+/**
+ * Whether the stack has no state in the cluster and its repository cannot be read. A wrong URL or
+ * token must not create a Namespace, a Lease and a ConfigMap.
+ */
+async function isNewAndUnreachable(
+  { setup, source, errors }: Reconciler,
+  timeoutMs: number,
+): Promise<boolean> {
+  const read = setup.ports.agentCluster.read({ id: setup.stateId, apiVersion: "v1" });
+  const state = await withTimeout(read, timeoutMs, setup);
+  if (state.kind !== "absent") return false;
+  await source.fetch();
+  return errors.has("source");
+}
+
+/**
+ * Requires `--confirm-prune` to select one stack. A commit can be the tip of several stacks, but
+ * the user has reviewed the deletions of only one.
+ */
+function findConfirmProblems(
+  { confirmedPrune, stack }: CommandOf<"sync">,
+  { config }: LoadedConfig,
+): readonly Problem[] {
+  const count = config.stacks.filter(({ parent }) => parent === undefined).length;
+  if (confirmedPrune === undefined || stack !== undefined || count === 1) return [];
+  return [needsOneStack("--confirm-prune", count, "whose deletions to confirm")];
+}
+
+/**
+ * The stack's status, with an error that the confirmed commit is not the tip. The branch may have
+ * moved since the user reviewed it.
+ */
+function withWrongCommit(
+  { status, source: { tip }, setup }: Reconciler,
+  commit: string,
+  where: string,
+): StackStatus {
+  const what = `${commit} is not the latest commit of the stack ${setup.config.name}, nothing was confirmed`;
+  const expected = tip === "" ? "a reachable repository" : tip;
+  return { ...status, inSync: false, problems: [{ where, what, expected }] };
+}

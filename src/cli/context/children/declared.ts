@@ -1,0 +1,81 @@
+import { discoverChildren } from "../../../agent/children/discovery.ts";
+import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import type { Declarations } from "../../../core/config/children/declarations.ts";
+import type { StackTree } from "../../../core/config/children/tree.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+import type { PreviewSource } from "../../arguments/command.ts";
+import { checkOutForCluster, checkOutOffline } from "../checkouts.ts";
+import type { CommandContext } from "../command-context.ts";
+
+/** The stacks that Git declares, with each parent held at the commit that declares its children. */
+export interface DeclaredStacks {
+  readonly tree: StackTree;
+  /** What each parent and child reads, by name. */
+  readonly previews: ReadonlyMap<string, PreviewSource>;
+  /** Why a parent's children are unknown, by its name. */
+  readonly failures: ReadonlyMap<string, SourceError | readonly Problem[]>;
+  /** Until this is called, the children share their parents' clones. */
+  readonly close: () => Promise<void>;
+}
+
+export interface GitSearch {
+  /** Whether to render without the cluster's variables, APIs and objects. */
+  readonly isOffline?: boolean;
+  readonly apiVersions?: readonly string[];
+  /** What to read instead of a configured stack's tip. */
+  readonly previewOf?: (configured: StackConfig) => PreviewSource;
+}
+
+/** Renders every parent, level by level. @throws {ClusterError} */
+export async function findDeclared(
+  config: AgentConfig,
+  { isOffline, apiVersions, previewOf }: GitSearch,
+  context: CommandContext,
+): Promise<DeclaredStacks> {
+  const previews = new Map<string, PreviewSource>();
+  const failures = new Map<string, SourceError | readonly Problem[]>();
+  const sources: SourcePort[] = [];
+  async function close(): Promise<void> {
+    await Promise.all(sources.map(async (each) => each.close()));
+  }
+  function inheritedBy(stack: StackConfig): PreviewSource {
+    if (stack.parent === undefined) return previewOf?.(stack) ?? {};
+    return (stack.parent.sharesCommit ? previews.get(stack.parent.name) : undefined) ?? {};
+  }
+  async function render(
+    parent: StackConfig,
+  ): Promise<Parsed<{ readonly declarations?: Declarations | undefined }>> {
+    const inherited = inheritedBy(parent);
+    const source = context.openSource(config, parent, inherited);
+    sources.push(source);
+    const preview = { ...inherited, tip: await source.findTip() };
+    previews.set(parent.name, preview);
+    return isOffline === true
+      ? checkOutOffline(parent, config, context, { preview, apiVersions })
+      : checkOutForCluster(parent, config, context, preview);
+  }
+  const tree = await discoverChildren(config, async (parent) => {
+    try {
+      const result = await render(parent);
+      if (result.ok) return result.value.declarations;
+      failures.set(parent.name, result.problems);
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      // If a second attempt succeeded, the parent would be shown as if it had no children.
+      previews.set(parent.name, { ...inheritedBy(parent), tip: error });
+      failures.set(parent.name, error);
+    }
+    return undefined;
+  }).catch(async (error: unknown) => {
+    await close();
+    throw error;
+  });
+  for (const stack of tree.stacks) {
+    if (stack.parent !== undefined && !previews.has(stack.name)) {
+      previews.set(stack.name, inheritedBy(stack));
+    }
+  }
+  return { tree, previews, failures, close };
+}

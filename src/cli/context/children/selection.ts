@@ -1,0 +1,142 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
+import type { CommandOptions, PreviewSource } from "../../arguments/command.ts";
+import { showValidationErrors } from "../../output/errors.ts";
+import type { CommandContext } from "../command-context.ts";
+import { type LoadedConfig, loadConfig, selectStacks } from "../config.ts";
+import { previewOfOtherStack } from "../stacks.ts";
+import { type DeclaredStacks, findDeclared, type GitSearch } from "./declared.ts";
+import { findRecorded, listChildStates } from "./recorded.ts";
+
+/** Where a command looks for child stacks. */
+export interface ChildSearch {
+  readonly git?: Omit<GitSearch, "previewOf">;
+  /** Whether children are also found from their state in the cluster, which needs no Git. */
+  readonly readsState?: boolean;
+  /** Whether the command finds the children of configured stacks itself, unless one must be selected. */
+  readonly isOnlyForSelection?: boolean;
+  /** Replaces the tip of the configured stacks that are selected, or that have a selected child. */
+  readonly preview?: PreviewSource;
+}
+
+/**
+ * Loads the configuration, adds the child stacks, and calls `use` with those that the command selects.
+ * @returns the exit code.
+ * @throws {AgentError}
+ */
+export async function withSelection(
+  options: CommandOptions & { readonly isConfigOptional?: boolean },
+  search: ChildSearch,
+  context: CommandContext,
+  use: (loaded: LoadedConfig) => Promise<number>,
+): Promise<number> {
+  const parsed = await loadConfig({ ...options, stack: undefined, namespace: undefined }, context);
+  if (!parsed.ok) return showValidationErrors(options, parsed.problems, context);
+  const { value: loaded } = parsed;
+  const { config } = loaded;
+  const { git, readsState, isOnlyForSelection, preview = {} } = search;
+  const named = config.stacks.filter(({ name }) => name === options.stack);
+  const mayNameChild =
+    options.namespace !== undefined || (options.stack !== undefined && named.length === 0);
+  // With a cluster, a plan depends on the children of the other stacks too.
+  const needsOthers = git !== undefined && git.isOffline !== true;
+  const parents = (named.length === 0 || needsOthers ? config.stacks : named).filter(
+    declaresChildren,
+  );
+  const hasParents = parents.length > 0 && (isOnlyForSelection !== true || mayNameChild);
+  const childStates =
+    hasParents && readsState === true ? await listChildStates(config, context) : undefined;
+
+  async function run(targets: readonly StackConfig[]): Promise<number> {
+    const declared =
+      hasParents && git !== undefined
+        ? await findDeclared(config, { ...git, previewOf: previewFor(targets, preview) }, context)
+        : undefined;
+    try {
+      const known = declared?.tree.stacks ?? config.stacks;
+      const recorded = findRecorded(known, childStates ?? new Map(), config.agent.namespace);
+      const all = [...known, ...(declared ? explainUndeclared(recorded) : recorded)];
+      const selected = selectAmong(all, options, declared?.failures);
+      if (!selected.ok) return showValidationErrors(options, selected.problems, context);
+      const roots = new Set(selected.value.map(rootNameOf));
+      const isPreviewed = (preview.ref ?? preview.folder) !== undefined;
+      // It is only known now which configured stacks the preview is for.
+      if (isPreviewed && targets.some((each) => declaresChildren(each) && !roots.has(each.name))) {
+        return await run(config.stacks.filter(({ name }) => roots.has(name)));
+      }
+      return await use({
+        ...loaded,
+        config: { ...config, stacks: all },
+        stacks: selected.value,
+        children: declared?.tree.children,
+        childStates,
+        preview: { ...preview, byStack: declared?.previews },
+      });
+    } finally {
+      await declared?.close();
+    }
+  }
+  return run(named.length > 0 ? named : config.stacks);
+}
+
+/**
+ * Marks the children that have state, but whose declaration cannot be read. Their state lacks the
+ * settings for rendering, so they must not be compared with Git.
+ */
+function explainUndeclared(recorded: readonly StackConfig[]): readonly StackConfig[] {
+  return recorded.map((stack) => {
+    const { name, parent } = stack;
+    if (parent === undefined) return stack;
+    const problem = {
+      where: parent.file,
+      what: `the declaration of stack ${name} cannot be read`,
+      expected: `a valid commit of its parent, stack ${parent.name}`,
+    };
+    const invalid = { problems: [problem], hasLastGood: false };
+    return { ...stack, parent: { ...parent, invalid } };
+  });
+}
+
+function previewFor(
+  targets: readonly StackConfig[],
+  preview: PreviewSource,
+): (configured: StackConfig) => PreviewSource {
+  return (configured) =>
+    targets.includes(configured)
+      ? preview
+      : (targets
+          .map((stack) => previewOfOtherStack(configured, { stack, preview }))
+          .find(({ ref }) => ref !== undefined) ?? {});
+}
+
+/**
+ * Like `selectStacks`, but a stack that is not found may be the child of a parent that cannot be
+ * read, so that parent's errors are reported too.
+ * @throws {SourceError}
+ */
+export function selectAmong(
+  stacks: readonly StackConfig[],
+  options: CommandOptions,
+  failures: DeclaredStacks["failures"] = new Map(),
+): Parsed<readonly StackConfig[]> {
+  const selected = selectStacks(stacks, options);
+  if (selected.ok) return selected;
+  const problems = [...failures.values()].flatMap((failure) => {
+    if (failure instanceof SourceError) throw failure;
+    return failure;
+  });
+  return { ok: false, problems: [...problems, ...selected.problems] };
+}
+
+/** The declarations of the selected parents that are no stack at all. */
+export function findRejected({ stacks, children }: LoadedConfig): readonly Problem[] {
+  return stacks.flatMap(({ name }) => children?.get(name)?.rejected ?? []);
+}
+
+/** The stacks whose parent is not among them. */
+export function topStacks(stacks: readonly StackConfig[]): readonly StackConfig[] {
+  const names = new Set(stacks.map(({ name }) => name));
+  return stacks.filter(({ parent }) => parent === undefined || !names.has(parent.name));
+}

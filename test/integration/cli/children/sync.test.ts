@@ -1,0 +1,70 @@
+import { rename } from "node:fs/promises";
+import { expect, test } from "vitest";
+import { stackDocument } from "../../../support/agent/child-stacks.ts";
+import { openFamilyWorkspace, settings } from "../../../support/cli/children-workspace.ts";
+import { startLockstep } from "../../../support/cli/run-lockstep.ts";
+import { commitFiles } from "../../../support/git/git-repository.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+
+const ALL = ["db", "prod", "shop", "team", "web"];
+
+test("sync applies children and grandchildren, or one child, and status finds them without Git", async () => {
+  const { commit, repository, run, runJson } = await openFamilyWorkspace();
+  expect(await runJson("sync")).toMatchObject({ code: 0, names: ALL });
+
+  await commit({
+    "apps/web/settings.yaml": settings("2"),
+    "apps/shop/settings.yaml": settings("2"),
+  });
+  expect(await runJson("sync web")).toMatchObject({ code: 0, names: ["web"] });
+  const plan = await run("plan");
+  expect(plan.stdout).toMatch(/children: 2 of 3 unchanged; see shop[^]*shop: what a sync/);
+  expect(plan.stdout).not.toContain("web: what a sync");
+
+  await rename(repository, `${repository}.away`);
+  expect(await runJson("status")).toMatchObject({ code: 0, names: ALL });
+  expect(await runJson("status team")).toMatchObject({ code: 0, names: ["db", "team"] });
+}, 60_000);
+
+test("plan --ref plans the children of that ref, and a broken one hides no other", async () => {
+  const { firstCommit, repository, runJson } = await openFamilyWorkspace();
+  const topic = await commitFiles(repository, {
+    branch: "topic",
+    from: firstCommit,
+    files: {
+      "apps/new/settings.yaml": settings("new"),
+      "clusters/prod/key.yaml": stackDocument("key", { verify: {} }),
+      "team/taken.yaml": stackDocument("prod", {}),
+    },
+  });
+  const { code, stacks } = await runJson("plan --ref topic");
+  expect(code).toBe(2);
+  expect(stacks).toMatchObject({
+    new: { revision: topic, objects: [{ id: "Namespace/new" }, { id: "ConfigMap/new/settings" }] },
+    db: { revision: topic },
+    key: { problems: [{ where: expect.stringContaining("clusters/prod/key.yaml:1") }] },
+    team: { children: { rejected: [{ where: expect.stringContaining("team/taken.yaml:1") }] } },
+  });
+  expect(await runJson("plan new --ref topic")).toMatchObject({ code: 1, names: ["new"] });
+}, 60_000);
+
+test("sync and wait follow a running agent, also for a child that the commit does not touch", async () => {
+  const { commit, folder, run, runJson } = await openFamilyWorkspace();
+  const agent = startLockstep(["run"], { folder });
+  await eventually("in sync", async () => agent.output().includes("prod: in sync"));
+  const tip = await commit({ "apps/shop/settings.yaml": settings("2") });
+  const [all, child, waited] = await Promise.all([
+    runJson("sync --timeout 20s"),
+    runJson("sync db --timeout 20s"),
+    run(`wait db --commit ${tip} --timeout 20s`),
+  ]);
+  expect(all).toMatchObject({ code: 0, names: ALL, stacks: { shop: { revision: tip } } });
+  expect(child).toMatchObject({ code: 0, names: ["db"] });
+  expect(child.stacks["db"]?.revision).not.toBe(tip);
+  expect(waited).toMatchObject({ code: 0 });
+
+  const broken = await commit({ "apps/web/settings.yaml": "kind: [" });
+  expect(await run(`wait web --commit ${broken} --timeout 2s`)).toMatchObject({ code: 1 });
+  agent.signal("SIGTERM");
+  await agent.exited;
+}, 60_000);

@@ -1,0 +1,73 @@
+import { mkdir, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { expect, test } from "vitest";
+import { stackDocument } from "../../../support/agent/child-stacks.ts";
+import {
+  FAMILY_FILES,
+  openFamilyWorkspace,
+  settings,
+} from "../../../support/cli/children-workspace.ts";
+import { runInProcess } from "../../../support/cli/run-in-process.ts";
+
+async function openCheckout(changes: Readonly<Record<string, string>> = {}) {
+  const { folder } = await openFamilyWorkspace();
+  await mkdir(join(folder, "checkout/.git"), { recursive: true });
+  for (const [path, text] of Object.entries({ ...FAMILY_FILES, ...changes })) {
+    await mkdir(dirname(join(folder, "checkout", path)), { recursive: true });
+    await writeFile(join(folder, "checkout", path), text);
+  }
+  return async (commandLine: string) => runInProcess(commandLine.split(" "), { folder });
+}
+
+test.for([
+  ["validate checkout", "6 objects in 5 stacks"],
+  ["validate checkout/clusters/prod", "6 objects in 5 stacks"],
+  ["validate checkout --stack team", "2 objects in 2 stacks"],
+  ["validate checkout --stack db", "2 objects in 1 stack"],
+  ["validate checkout -n web", "2 objects in 1 stack"],
+] as const)("%s covers %s, with their created namespaces", async ([commandLine, counts]) => {
+  const run = await openCheckout();
+  expect(await run(commandLine)).toMatchObject({ code: 0, stdout: `${counts}, no errors\n` });
+});
+
+test("each broken declaration is reported with its place, and hides no other child", async () => {
+  const run = await openCheckout({
+    "clusters/prod/key.yaml": stackDocument("key", { verify: {} }),
+    "clusters/prod/lost.yaml": stackDocument("lost", { source: { path: "nowhere" } }),
+    "team/taken.yaml": stackDocument("prod", { source: { path: "values/db" } }),
+    "apps/web/settings.yaml": `${settings("web")}  - x\n`,
+  });
+  const { code, stderr } = await run("validate checkout");
+  expect(code).toBe(2);
+  expect(stderr).toMatch(/clusters\/prod\/key.yaml:1.*cannot set "spec.verify"/);
+  expect(stderr).toMatch(/clusters\/prod\/lost.yaml.*has no folder or file nowhere/);
+  expect(stderr).toMatch(/team\/taken.yaml:1.*the name prod is used/);
+  expect(stderr).toContain("apps/web/settings.yaml:");
+  expect(await run("validate checkout --stack shop")).toMatchObject({ code: 0 });
+});
+
+test("an unknown name suggests a child", async () => {
+  const run = await openCheckout();
+  const { code, stderr } = await run("validate checkout --stack shpo");
+  expect(code).toBe(2);
+  expect(stderr).toContain("unknown stack shpo; did you mean shop?");
+});
+
+test("a child of an invalid parent is reported with the parent's errors", async () => {
+  const run = await openCheckout({ "team/broken.yaml": "kind: [" });
+  const { code, stderr } = await run("validate checkout --stack db");
+  expect(code).toBe(2);
+  expect(stderr).toContain("team/broken.yaml:");
+});
+
+test.for([
+  ["run --stack web", "a child runs only with its parent"],
+  ["init . --children /apps/**", "is not a valid folder pattern"],
+  ["init --from flux --children /apps/*", "cannot be combined with --from"],
+] as const)("%s is rejected", async ([commandLine, message]) => {
+  const run = await openCheckout();
+  expect(await run(commandLine)).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining(message),
+  });
+});
