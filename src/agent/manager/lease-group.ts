@@ -46,6 +46,10 @@ export class LeaseGroups {
       .map(({ root }) => `the lease loop of stack ${root}`);
   }
 
+  holds(name: string): boolean {
+    return this.#groups.get(name)?.isHeld === true;
+  }
+
   claim(stack: StackConfig): LeaseClaim {
     const name = leaseNameOf(stack);
     const group = this.#groups.get(name) ?? new LeaseGroup(stack, this.#parts);
@@ -90,6 +94,10 @@ class LeaseGroup {
       },
     });
     this.#elector.stepDown();
+  }
+
+  get isHeld(): boolean {
+    return this.#elector.isLeader;
   }
 
   claim(): LeaseClaim {

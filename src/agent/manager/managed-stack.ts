@@ -9,6 +9,7 @@ import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
+import { yieldToEarlierLease } from "./earlier-lease.ts";
 import type { LeaseClaim, LeaseGroups } from "./lease-group.ts";
 import { runStack } from "./loop.ts";
 import type { WebhookRouter } from "./webhooks.ts";
@@ -135,7 +136,8 @@ export class ManagedStack {
       : webhooks.add(stack, () => previews?.refresh());
     try {
       await joined;
-      await runStack(stack, {
+      const { ended } = await yieldToEarlierLease(stack, leases, signal);
+      const run = runStack(stack, {
         signal,
         schedule,
         lease: undefined,
@@ -144,6 +146,7 @@ export class ManagedStack {
           previews?.onPassEnded();
         },
       });
+      await Promise.all([run, ended]);
     } finally {
       removeRoute?.();
       // Release first: the publishers may take longer than a shutdown is given.

@@ -63,6 +63,7 @@ export class LeaderElector {
   #leadsUntilMs: number | undefined = Number.POSITIVE_INFINITY;
   #otherHolder: string | undefined;
   #otherExpiresAtMs = Number.POSITIVE_INFINITY;
+  #isSuspended = false;
   #term = 0;
   #nextAttemptDelayMs = RENEW_MS;
 
@@ -72,6 +73,7 @@ export class LeaderElector {
   }
 
   get isLeader(): boolean {
+    if (this.#isSuspended) return false;
     return this.#group?.isLeader ?? this.#options.clock.now() < (this.#leadsUntilMs ?? 0);
   }
 
@@ -102,6 +104,16 @@ export class LeaderElector {
       this.#group = undefined;
       this.#leadsUntilMs = group.#leadsUntilMs;
       this.#otherHolder = group.#otherHolder;
+    };
+  }
+
+  /** Does not lead, whoever holds the Lease. @returns a function that ends the suspension. */
+  suspend(): () => void {
+    this.#isSuspended = true;
+    this.#report("lost");
+    return () => {
+      this.#isSuspended = false;
+      if (this.isLeader) this.#report("acquired");
     };
   }
 

@@ -13,8 +13,12 @@ const GROUP_PREFIX = "lockstep.children.";
 
 /** The Lease that decides who writes a stack: its own, or for a child that of its group. */
 export function leaseNameOf(stack: Pick<StackConfig, "name" | "parent">): string {
-  if (stack.parent === undefined) return stackObjectName(stack.name);
-  return groupName(rootNameOf(stack), hash(stack.name) % GROUP_COUNT);
+  return recordedLeaseNameOf(stack.name, stack.parent && rootNameOf(stack));
+}
+
+/** The same, from the root that a state ConfigMap records. A configured stack has none. */
+export function recordedLeaseNameOf(stack: string, root: string | undefined): string {
+  return root === undefined ? stackObjectName(stack) : groupName(root, hash(stack) % GROUP_COUNT);
 }
 
 /** The Leases of all stacks below a configured one. */

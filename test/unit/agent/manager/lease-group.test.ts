@@ -4,6 +4,7 @@ import { shareLeases } from "../../../../src/agent/state/shared-leases.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const GROUPS = ["lockstep.children.prod.0", "lockstep.children.prod.1"] as const;
 
@@ -80,6 +81,29 @@ describe("children", () => {
     expect([agent.manager.health.length, agent.manager.isReady]).toEqual([3, true]);
     opening.fire();
   });
+});
+
+test("a configured stack that becomes a child waits while another replica holds its old Lease", async () => {
+  const agent = runFakeManager();
+  const source = { url: "https://git.example/team/prod", path: "apps/app-0" };
+  agent.repository("prod").commit(apps(1));
+  await agent.install({ "app-0": { source, namespace: "app-0" } });
+  const leaseKey = keyFrom("Lease.coordination.k8s.io/agents/lockstep-app-0");
+  const renewTime = new Date(agent.clock.now()).toISOString();
+  agent.cluster.objects.set(leaseKey, {
+    apiVersion: "coordination.k8s.io/v1",
+    kind: "Lease",
+    metadata: { name: "lockstep-app-0", namespace: "agents" },
+    spec: { holderIdentity: "other", leaseDurationSeconds: 3_600, renewTime },
+  });
+  agent.repository("prod").commit({ "apps/app-0/a.yaml": configMapText("a", "2") });
+  agent.declare({ prod: { children: { folders: ["apps/*"] } } });
+  await agent.clock.advance(60_000);
+  expect(agent.events).toContain("release lockstep-app-0");
+  expect(agent.cluster.writes().filter((line) => line.includes("app-0"))).toEqual([]);
+  agent.cluster.objects.delete(leaseKey);
+  await agent.clock.advance(20_000);
+  expect(agent.statusOf("app-0")).toMatchObject({ inSync: true, parent: "prod" });
 });
 
 test("the children of a one-off command release their Lease when the last has finished", async () => {
