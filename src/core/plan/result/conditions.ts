@@ -101,6 +101,8 @@ function unmarkedConditions(item: ObjectState, decision: Decision): readonly Con
   const isUnenforced =
     mode.mode !== "enforce" || skipStatus.skip !== undefined || owner.kind === "other";
   if (live === undefined || isUnenforced || lastApplied.kind !== "known") return [];
+  // The namespace of `createNamespace` belongs to no stack.
+  if (item.manifest.isImplicit === true) return [];
   // A label that was removed later is restored, and reported as drift.
   const isBeingRestored = decision.step !== undefined || decision.drift.found.length > 0;
   if (isBeingRestored || labelOf(live, CONTROL_KEYS.partOf) !== undefined) return [];
