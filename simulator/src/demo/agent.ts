@@ -1,55 +1,83 @@
-import { runStack } from "../../../src/agent/manager/loop.ts";
-import type { CommandContext, OpenedStack } from "../../../src/cli/context/command-context.ts";
+import { StackManager } from "../../../src/agent/manager/manager.ts";
+import type { StackSetup } from "../../../src/agent/runtime/setup.ts";
+import type { CommandContext } from "../../../src/cli/context/command-context.ts";
+import type { AgentConfig } from "../../../src/core/config/agent-config.ts";
+import { invariant } from "../../../src/core/model/base/invariant.ts";
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { GraphDocument } from "../../../src/core/rollout/graph/document.ts";
+import type { ClockPort } from "../../../src/ports/clock-port.ts";
 
 /** The real agent, which the demo starts during the first act. */
 export interface DemoAgent {
+  readonly clock: ClockPort;
   start(): void;
+  /** The settings and ports of a stack that is running. */
+  setupOf(stack: string): StackSetup;
+  /** The dependencies between the objects of all stacks. */
+  readEdges(): GraphDocument["edges"];
   /** Rejects with the error if the agent fails. It never resolves. */
   waitForFailure(): Promise<never>;
-  /** Stops the agent, if it was started. */
   stop(): Promise<void>;
 }
 
-export function openDemoAgent(
-  { stack, lease }: OpenedStack,
+export async function openDemoAgent(
+  config: AgentConfig,
   { feed, context }: { readonly feed: StatusFeed; readonly context: CommandContext },
-): DemoAgent {
+): Promise<DemoAgent> {
   const stopController = new AbortController();
-  const failureController = new AbortController();
-  let runPromise: Promise<void> = Promise.resolve();
-  return {
-    start() {
-      runPromise = runStack(stack, {
-        signal: stopController.signal,
-        schedule: context.schedule,
-        lease,
-        onStatus: (status) => {
-          feed.publish(status);
-        },
-      });
-      runPromise.catch((error: unknown) => {
-        failureController.abort(error);
-      });
+  const setups = new Map<string, StackSetup>();
+  const ports = await context.openManagerPorts(config);
+  const manager: StackManager = new StackManager({
+    ...ports,
+    clusterName: config.cluster.name,
+    agentNamespace: config.agent.namespace,
+    signal: stopController.signal,
+    open: async (stack, stacks) => context.openStack(config, stack, {}, stacks),
+    refresh: async () => undefined,
+    onStatus({ setup }) {
+      setups.set(setup.config.name, setup);
+      const [parent, ...children] = manager.view.read().stacks.map(({ status }) => status);
+      if (parent !== undefined) feed.publish(mergeChildren(parent, children));
     },
-    waitForFailure: async () =>
-      new Promise((_resolve, reject) => {
-        // The agent may have failed between two acts.
-        if (failureController.signal.aborted) reject(failureController.signal.reason);
-        failureController.signal.addEventListener("abort", () =>
-          reject(failureController.signal.reason),
-        );
-      }),
+    onStartError(_, error) {
+      throw error;
+    },
+    onStopped: () => undefined,
+  });
+  const run = manager.run();
+  // The agent may fail between two acts, while nothing waits for it.
+  const ended = Promise.allSettled([run]);
+  return {
+    clock: ports.clock,
+    start: () => manager.setStacks(config.stacks),
+    setupOf(stack) {
+      const setup = setups.get(stack);
+      invariant(setup, `the demo's stack ${stack} is running`);
+      return setup;
+    },
+    readEdges: () => manager.view.read().stacks.flatMap(({ edges }) => edges),
+    waitForFailure: async () => run.then(async () => new Promise<never>(() => undefined)),
     async stop() {
       stopController.abort();
-      await runPromise;
+      await ended;
+      await run;
     },
+  };
+}
+
+/** The demo tells the story of a parent and its children as that of one stack. */
+function mergeChildren(parent: StackStatus, children: readonly StackStatus[]): StackStatus {
+  return {
+    ...parent,
+    inSync: parent.inSync && children.every(({ inSync }) => inSync),
+    objects: children.flatMap(({ objects }) => objects),
+    drift: children.flatMap(({ drift }) => drift),
   };
 }
 
 type Listener = (status: StackStatus) => void;
 
-/** A stream of a running stack's statuses. */
+/** A stream of the statuses of the parent and its children together. */
 export interface StatusFeed {
   publish(status: StackStatus): void;
   /** The latest status. */

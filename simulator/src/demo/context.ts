@@ -1,4 +1,3 @@
-import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { DemoEnvironment } from "../../../src/ports/demo-environment.ts";
 import type { DemoAgent, StatusFeed } from "./agent.ts";
@@ -11,8 +10,6 @@ export interface DemoContext {
   /** The path of the example Git repository. */
   readonly repository: string;
   readonly kubeconfig: string;
-  /** The reconciler of the example stack. */
-  readonly stack: Reconciler;
   readonly agent: DemoAgent;
   readonly feed: StatusFeed;
   readonly narrator: Narrator;

@@ -4,6 +4,9 @@ import type { ObjectRef } from "../../../src/core/model/object/object-id.ts";
 import { reportPaths } from "../../../src/core/report/plan.ts";
 import { type DemoContext, narrateUntil } from "./context.ts";
 
+/** The child stack that the edited object belongs to. */
+const SHOP_STACK = "shop";
+
 const EDIT_MANAGER = "kubectl-edit";
 
 const EDIT_INTRO = [
@@ -135,8 +138,8 @@ const WEB_DEPLOYMENT_REF: ObjectRef = {
 };
 
 /** The live spec of the Deployment `web`, or `undefined` if it does not exist. */
-async function readWebSpec({ stack }: DemoContext): Promise<JsonObject | undefined> {
-  const observed = await stack.setup.ports.cluster.read(WEB_DEPLOYMENT_REF);
+async function readWebSpec({ agent }: DemoContext): Promise<JsonObject | undefined> {
+  const observed = await agent.setupOf(SHOP_STACK).ports.cluster.read(WEB_DEPLOYMENT_REF);
   return observed.kind === "present" ? objectAt(observed.object, "spec") : undefined;
 }
 
@@ -151,7 +154,7 @@ interface DriftReportFile {
 
 /** Waits until the report names a field manager. Only the act's time-out limits the wait. */
 async function readReport(demo: DemoContext, manager: string): Promise<DriftReportFile> {
-  const { config, clusterName, ports } = demo.stack.setup;
+  const { config, clusterName, ports } = demo.agent.setupOf(SHOP_STACK);
   const { branch, path } = config.reports;
   // `markdown` is the path of the Markdown report on the branch.
   const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });

@@ -3,7 +3,7 @@ import type {
   ObjectStatus,
   StackStatus,
 } from "../../../src/core/report/documents/status-document.ts";
-import { describeGraph, type GraphDocument } from "../../../src/core/rollout/graph/document.ts";
+import type { GraphDocument } from "../../../src/core/rollout/graph/document.ts";
 import {
   compareVersions,
   highestOf,
@@ -15,7 +15,7 @@ import type { EditedFile } from "../../../src/ports/demo-environment.ts";
 import { type DemoContext, narrateUntil } from "./context.ts";
 
 const INSTALL_INTRO = [
-  "The agent starts on an empty cluster. The repository contains two small applications; an arrow means “depends on”:",
+  "The agent starts on an empty cluster. It is configured with one stack, which makes a child stack of each application's folder, shop and elastic. An arrow means “depends on”:",
 ];
 
 const DEPENDENCY_DIAGRAM = [
@@ -55,7 +55,7 @@ const UPGRADE_INTRO = [
 export async function runUpgrade(demo: DemoContext): Promise<string | undefined> {
   const { environment, narrator, repository, feed } = demo;
   await narrator.printParagraphs(UPGRADE_INTRO);
-  const edges = edgesOf(demo);
+  const edges = demo.agent.readEdges();
   const skewedIds = new Set<string>();
   let checkCount = 0;
   const stop = feed.watch((status) => {
@@ -80,10 +80,6 @@ export async function runUpgrade(demo: DemoContext): Promise<string | undefined>
     `In ${checkCount} checks of the running versions, no object was ahead of its dependencies. A downgrade runs in the reverse order.`,
   ]);
   return undefined;
-}
-
-function edgesOf({ stack }: DemoContext): GraphDocument["edges"] {
-  return stack.source.desired === undefined ? [] : describeGraph(stack.source.desired.graph).edges;
 }
 
 /**

@@ -1,6 +1,5 @@
 import { once } from "node:events";
 import type { CommandContext } from "../../../src/cli/context/command-context.ts";
-import { withStacks } from "../../../src/cli/context/stacks.ts";
 import type { AgentConfig, StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";
@@ -56,39 +55,23 @@ export async function runDemoActs(
   const { branch, url: repository } = stack.source;
   await environment.createRepository({ repository, branch });
   const { kubeconfig } = await context.openEmbedded(config);
-  const [failure] = await withStacks({ config, stacks: [stack] }, context, async (opened) => {
-    const feed = openStatusFeed();
-    const agent = openDemoAgent(opened, { feed, context });
-    const pause = createAbortablePause(context.signal, opened.stack.setup.ports.clock);
-    const narrator = openNarrator({
-      print: context.stdout,
-      palette: context.palette,
-      columns: columnsOf(context),
-      now: context.now,
-      pause: isFast ? async () => Promise.resolve() : pause,
-    });
-    const { now } = context;
-    const { stack: reconciler } = opened;
-    try {
-      return await runActs(
-        {
-          environment,
-          repository,
-          kubeconfig,
-          stack: reconciler,
-          agent,
-          feed,
-          narrator,
-          now,
-          pause,
-        },
-        context.signal,
-      );
-    } finally {
-      await agent.stop();
-    }
+  const feed = openStatusFeed();
+  const agent = await openDemoAgent(config, { feed, context });
+  const pause = createAbortablePause(context.signal, agent.clock);
+  const { now, signal } = context;
+  const narrator = openNarrator({
+    print: context.stdout,
+    palette: context.palette,
+    columns: columnsOf(context),
+    now,
+    pause: isFast ? async () => Promise.resolve() : pause,
   });
-  return failure;
+  try {
+    const demo = { environment, repository, kubeconfig, agent, feed, narrator, now, pause };
+    return await runActs(demo, signal);
+  } finally {
+    await agent.stop();
+  }
 }
 
 async function runActs(demo: DemoContext, signal: AbortSignal): Promise<string | undefined> {
@@ -113,9 +96,9 @@ async function runActs(demo: DemoContext, signal: AbortSignal): Promise<string |
 
 const STOPPED_MESSAGE = "The demo was stopped and its temporary files were removed.";
 
-async function actTimeout({ feed, stack }: DemoContext): Promise<string> {
+async function actTimeout({ agent, feed }: DemoContext): Promise<string> {
   await new Promise<void>((resolve) => {
-    stack.setup.ports.clock.after(ACT_MS_MAX, resolve);
+    agent.clock.after(ACT_MS_MAX, resolve);
   });
   const status = feed.current();
   const state =
@@ -165,6 +148,7 @@ export function demoConfig({
       {
         name: "example",
         source: { url: `${folder}/repository` },
+        children: { folders: ["elastic", "shop"] },
         // Drift must reach the report before the next act.
         reports: { every: "1s" },
         // Shortens the first backoff, which is normally a minute.

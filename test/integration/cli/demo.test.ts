@@ -40,7 +40,7 @@ describe.concurrent("`lockstep demo`", () => {
     expect(upgrade).toContain("no object was ahead of its dependencies");
     expect(edit).toMatch(/\d+ ms after the edit, the Deployment matched Git again/);
     expect(edit).toMatch(/drift +Deployment\/shop\/web: kubectl-edit/);
-    expect(edit).toContain("│ # Drift of example on demo");
+    expect(edit).toContain("│ # Drift of shop on demo");
     expect(edit).toContain("│ | State | Difference: Git → cluster | Who, when |");
     expect(
       fight.match(/night-scaler sets replicas to 1; reverted to 3 after \d+ ms/g),
