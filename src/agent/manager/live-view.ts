@@ -1,4 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
+import { type ForgeAddress, isApiOfSource } from "../../core/config/values/forge-address.ts";
 import type { AgentError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
@@ -35,16 +37,16 @@ export interface LiveViewStore {
 
 export function openLiveViewStore(cluster: string): LiveViewStore {
   let views = new Map<string, PageStack>();
-  let configs: ReadonlySet<StackConfig> = new Set();
+  let configs: ReadonlyMap<string, StackConfig> = new Map();
   const listeners = new Set<() => void>();
   const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
   function notify(): void {
     for (const onChange of listeners) onChange();
   }
-  function viewOf(config: StackConfig): PageStack {
+  function viewOf(config: StackConfig, root: StackConfig): PageStack {
     const previous = views.get(config.name);
-    if (previous !== undefined && configs.has(config)) return previous;
-    return { ...initialView(config), passes: previous?.passes ?? [] };
+    if (previous !== undefined && configs.get(config.name) === config) return previous;
+    return { ...initialView(config, root), passes: previous?.passes ?? [] };
   }
   return {
     view: {
@@ -58,21 +60,27 @@ export function openLiveViewStore(cluster: string): LiveViewStore {
     },
     get: (name) => views.get(name),
     setStacks(stacks) {
-      views = new Map(stacks.map((each) => [each.name, viewOf(each)]));
-      configs = new Set(stacks);
+      const next = new Map(stacks.map((each) => [each.name, each]));
+      views = new Map(
+        stacks.map((each) => [each.name, viewOf(each, next.get(rootNameOf(each)) ?? each)]),
+      );
+      configs = next;
       notify();
     },
     showStartError(name, { code, message }) {
       const previous = views.get(name);
       if (previous === undefined) return;
       const refusals = [{ id: "", code, message: `the stack cannot start: ${message}` }];
-      views.set(name, { ...previous, status: { ...emptyStatus(name), refusals } });
+      views.set(name, {
+        ...previous,
+        status: { ...initialStatus(configs.get(name) ?? { name }), refusals },
+      });
       notify();
     },
     update(stack, outcome) {
-      const { name } = stack.setup.config;
-      const previous = views.get(name) ?? initialView(stack.setup.config);
-      views.set(name, {
+      const { config } = stack.setup;
+      const previous = views.get(config.name) ?? initialView(config, config);
+      views.set(config.name, {
         ...previous,
         status: stack.status,
         edges: stack.source.desired === undefined ? [] : edgesOf(stack.source.desired.graph),
@@ -86,9 +94,27 @@ export function openLiveViewStore(cluster: string): LiveViewStore {
   };
 }
 
-function initialView({ name, mode, source }: StackConfig): PageStack {
+function initialStatus({
+  name,
+  parent,
+}: Pick<StackConfig, "name" | "parent">): PageStack["status"] {
+  return { ...emptyStatus(name), ...(parent && { parent: parent.name }) };
+}
+
+/** The forge that the root's settings name, without its credentials. It may host a child's repository too. */
+function forgeOf({ source }: StackConfig, root: StackConfig): ForgeAddress | undefined {
+  const settings = root.previews ?? root.reports.pullRequest;
+  if (settings === undefined) return undefined;
+  const { forge, api, repository } = settings;
+  if (source.url === root.source.url) return { forge, api, repository };
+  return isApiOfSource(source.url, settings) ? { forge, api } : undefined;
+}
+
+function initialView(config: StackConfig, root: StackConfig): PageStack {
+  const { mode, source } = config;
   return {
-    status: emptyStatus(name),
+    status: initialStatus(config),
+    forge: forgeOf(config, root),
     mode,
     source: {
       url: maskCredentials(source.url),

@@ -34,12 +34,19 @@ interface FrameView extends View {
 export function progressFrame(stacks: readonly StackStatus[], view: FrameView): readonly string[] {
   const rowsMax = Math.max(1, view.rows - 1);
   const rowsPerStack = Math.max(1, Math.floor(rowsMax / Math.max(1, stacks.length)));
+  // If not all stacks fit, those that are in sync are left out first, and only counted.
+  const ordered =
+    stacks.length > rowsMax
+      ? stacks.toSorted((a, b) => Number(a.inSync) - Number(b.inSync))
+      : stacks;
   return truncateRows(
-    stacks.flatMap((stack) =>
-      truncateRows(
-        frameOf(withoutRepeatedErrors(stack), { ...view, rows: rowsPerStack }),
-        rowsPerStack,
-      ),
+    ordered.flatMap((stack, index) =>
+      index >= rowsMax
+        ? [[]]
+        : truncateRows(
+            frameOf(withoutRepeatedErrors(stack), { ...view, rows: rowsPerStack }),
+            rowsPerStack,
+          ),
     ),
     rowsMax,
   ).map((line) => paintLine(fitLine(line, Math.max(1, view.columns - 1)), view.palette));

@@ -24,6 +24,7 @@ import { findingLine } from "./summary.ts";
 const GROUPS: Readonly<Record<StackGroup, { readonly tone: Tone; readonly rowsMax: number }>> = {
   failing: { tone: "bad", rowsMax: 50 },
   progressing: { tone: "wait", rowsMax: 10 },
+  waiting: { tone: "wait", rowsMax: 10 },
   paused: { tone: "wait", rowsMax: 10 },
   "in-sync": { tone: "good", rowsMax: 0 },
 };
@@ -38,7 +39,7 @@ const NAMES_MAX = 5;
 export function renderClusterStatus(document: StatusDocument, view: View): string {
   const { stacks } = document;
   if (stacks.length <= DETAILED_STACKS_MAX) return renderStatus(document, view);
-  const members = groupStacks(stacks, (stack) => stack);
+  const members = groupStacks(stacks.map((status) => ({ status })));
   const groups = STACK_GROUPS.filter((group) => members[group].length > 0);
   const totals: Line = groups.flatMap((group, index) => [
     index === 0 ? ": " : ", ",
@@ -52,7 +53,13 @@ export function renderClusterStatus(document: StatusDocument, view: View): strin
     ],
     ...groups
       .filter((group) => GROUPS[group].rowsMax > 0)
-      .map((group) => listGroup(group, members[group], view.nowMs)),
+      .map((group) =>
+        listGroup(
+          group,
+          members[group].map(({ status }) => status),
+          view.nowMs,
+        ),
+      ),
     [[{ text: "For the details of a stack, run lockstep status <stack>", tone: "faint" }]],
   ];
   return paintSections(sections, view.palette);
@@ -96,7 +103,7 @@ function listGroup(
 }
 
 function explainStack(stack: StackStatus): string {
-  const { state, cause } = assessStack(stack);
+  const { state, cause } = assessStack({ status: stack });
   if (cause === "") return state;
   return stack.notEnforcing === undefined ? cause : `not enforcing: ${cause}`;
 }

@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import { Memos } from "../../core/model/base/memoize.ts";
 import type { PageDocument } from "../../core/report/page-document.ts";
 import type { PageChild, PageNode } from "../html/node.ts";
 import { type Page, renderRoute } from "../views/page.ts";
@@ -29,10 +30,11 @@ export function openFrameSeries(
   route: Route,
   seriesId: string,
 ): FrameSeries {
+  const memos = new Memos();
   let renderCount = 0;
   let frame = render();
   function render(): Frame {
-    return { id: `${seriesId}-${renderCount}`, ...renderRoute(read(), route) };
+    return { id: `${seriesId}-${renderCount}`, ...renderRoute(read(), route, memos) };
   }
   return {
     frame: () => frame,

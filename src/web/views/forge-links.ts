@@ -1,5 +1,4 @@
 import { inferForge } from "../../core/config/values/forge-address.ts";
-import { memoize } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { type Content, element, joinWith, type PageNode } from "../html/node.ts";
@@ -55,7 +54,10 @@ function pageUrl(
 }
 
 /** The repository's web page. An unknown forge has none, because its paths would be a guess. */
-const locateRepository = memoize((source: PageStack["source"], settings: PageStack["forge"]) => {
+function locateRepository(
+  source: PageStack["source"],
+  settings: PageStack["forge"],
+): { readonly forge: keyof typeof PATHS; readonly url: string } | undefined {
   // The user of an SSH URL is masked, and would not parse.
   const sourceUrl = webUrl(source.url) ?? source.url.replace(/(?<=:\/\/)[^/]*@/, "");
   const { forge, api, repository } = inferForge(sourceUrl, settings ?? {});
@@ -66,4 +68,4 @@ const locateRepository = memoize((source: PageStack["source"], settings: PageSta
     .replace(/\/api\/v\d+$/, "");
   const url = webUrl(`${site}/${repository}`);
   return url === undefined ? undefined : { forge, url };
-});
+}

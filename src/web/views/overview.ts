@@ -19,6 +19,7 @@ import { GROUP_LOOKS, renderListing, renderStackNames, renderStackRows } from ".
 const PAGE_SIZES: Readonly<Record<StackGroup, number>> = {
   failing: 50,
   progressing: 25,
+  waiting: 25,
   paused: 25,
   "in-sync": 200,
 };
@@ -29,7 +30,7 @@ type Groups = Readonly<Record<StackGroup, readonly PageStack[]>>;
 
 /** The totals, and the first page of each group, the most urgent first. */
 export function renderOverview(stacks: readonly PageStack[]): Content {
-  const groups = groupStacks(stacks, ({ status }) => status);
+  const groups = groupStacks(stacks);
   return [
     renderTotals(stacks, groups, undefined),
     STACK_GROUPS.map((group) => [
@@ -44,7 +45,7 @@ export function renderGroupPage(
   stacks: readonly PageStack[],
   { group, page }: { readonly group: StackGroup; readonly page: number },
 ): Content {
-  const groups = groupStacks(stacks, ({ status }) => status);
+  const groups = groupStacks(stacks);
   return [renderTotals(stacks, groups, group), renderGroup(group, groups[group], page)];
 }
 
@@ -62,6 +63,7 @@ function renderTotals(
       {},
       STACK_GROUPS.map((group) => {
         const count = groups[group].length;
+        if (group === "waiting" && count === 0) return undefined;
         const { tone, icon: iconName } = GROUP_LOOKS[group];
         return element(
           "li",

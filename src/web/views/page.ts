@@ -1,12 +1,10 @@
+import type { Memos } from "../../core/model/base/memoize.ts";
 import { countText } from "../../core/model/base/text.ts";
-import {
-  assessStack,
-  DETAILED_STACKS_MAX,
-  type StackGroup,
-} from "../../core/report/messages/overview.ts";
+import { DETAILED_STACKS_MAX, groupStacks } from "../../core/report/messages/overview.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
 import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { renderChildren } from "./children.ts";
 import { renderGroupPage, renderOverview } from "./overview.ts";
 import type { Route } from "./route.ts";
 import { renderSearch, renderSearchForm } from "./search.ts";
@@ -22,9 +20,13 @@ export interface Page {
   readonly main: PageNode;
 }
 
-/** Renders a route. Ages are timestamps here, so the result does not depend on the clock. */
-export function renderRoute({ cluster, stacks }: PageDocument, route: Route): Page {
-  const { summary, content, isFound = true } = renderContent(stacks, route);
+/**
+ * Renders a route. Ages are timestamps here, so the result does not depend on the clock.
+ *
+ * @param memos Keeps the stacks that have not changed from being rendered again.
+ */
+export function renderRoute({ cluster, stacks }: PageDocument, route: Route, memos: Memos): Page {
+  const { summary, content, isFound = true } = renderContent(stacks, route, memos);
   const main = element(
     "main",
     { id: "main", tabindex: "-1" },
@@ -39,10 +41,14 @@ export function renderRoute({ cluster, stacks }: PageDocument, route: Route): Pa
 function renderContent(
   stacks: readonly PageStack[],
   route: Route,
+  memos: Memos,
 ): { readonly summary: string; readonly content: Content; readonly isFound?: boolean } {
+  function renderInFull(stack: PageStack): PageNode {
+    return memos.call(renderStack, stack, ...renderChildren(stack, stacks));
+  }
   switch (route.kind) {
     case "home":
-      return { summary: summarizeStacks(stacks), content: renderHome(stacks) };
+      return { summary: summarizeStacks(stacks), content: renderHome(stacks, renderInFull) };
     case "group":
       return { summary: summarizeStacks(stacks), content: renderGroupPage(stacks, route) };
     case "search":
@@ -51,15 +57,18 @@ function renderContent(
       const stack = stacks.find(({ status }) => status.name === route.name);
       return stack === undefined
         ? { summary: "No such stack", content: renderMissingStack(route.name), isFound: false }
-        : { summary: summarizeStacks([stack]), content: renderStack(stack) };
+        : { summary: summarizeStacks([stack]), content: renderInFull(stack) };
     }
   }
 }
 
-function renderHome(stacks: readonly PageStack[]): Content {
+function renderHome(
+  stacks: readonly PageStack[],
+  renderInFull: (stack: PageStack) => PageNode,
+): Content {
   if (stacks.length === 0) return renderNoStacks();
   if (stacks.length > DETAILED_STACKS_MAX) return renderOverview(stacks);
-  return [renderContents(stacks), stacks.map((stack) => renderStack(stack))];
+  return [renderContents(stacks), stacks.map(renderInFull)];
 }
 
 function renderNavigation(route: Route): PageNode {
@@ -76,12 +85,9 @@ function summarizeStacks(stacks: readonly PageStack[]): string {
   const [firstStack] = stacks;
   if (firstStack === undefined) return "No stacks";
   if (stacks.length === 1) return `${firstStack.status.name}: ${stackState(firstStack).text}`;
-  function countOf(group: StackGroup): number {
-    return stacks.filter(({ status }) => assessStack(status).group === group).length;
-  }
-  const failingCount = countOf("failing");
-  const failingText = failingCount === 0 ? "" : `, ${failingCount} failing`;
-  return `${countOf("in-sync")} of ${countText(stacks.length, "stack")} in sync${failingText}`;
+  const { failing, "in-sync": inSync } = groupStacks(stacks);
+  const failingText = failing.length === 0 ? "" : `, ${failing.length} failing`;
+  return `${inSync.length} of ${countText(stacks.length, "stack")} in sync${failingText}`;
 }
 
 /** Links to the stacks further down the page. */

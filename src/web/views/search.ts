@@ -1,4 +1,3 @@
-import { memoize } from "../../core/model/base/memoize.ts";
 import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
@@ -51,7 +50,7 @@ export function renderSearch(
   const counts = `${countText(foundStacks.length, "stack")} and ${countText(foundObjects.length, "object")}`;
   const summary = words.length === 0 ? "Search" : `${counts} match “${query}”`;
   const hint =
-    "Every word must occur in a stack's name, path, commit or state, or in an object's kind, namespace, name, phase or version.";
+    "Every word must occur in a stack's name, parent, path, commit or state, or in an object's kind, namespace, name, phase or version.";
   return {
     summary,
     content: [
@@ -86,19 +85,19 @@ function renderResults(heading: Parameters<typeof renderListing>[0], list: PageN
 /** A stack with exactly the name that was searched for comes first. */
 function findStacks(stacks: readonly PageStack[], words: readonly string[]): readonly PageStack[] {
   const matches = stacks.filter((stack) => hasWords(stackText(stack), words));
-  const groups = groupStacks(matches, ({ status }) => status);
+  const groups = groupStacks(matches);
   return STACK_GROUPS.flatMap((group) => groups[group]).toSorted(
     (a, b) => Number(words.includes(b.status.name)) - Number(words.includes(a.status.name)),
   );
 }
 
-const stackText = memoize(({ status, source }: PageStack): string => {
-  const { group, state, cause } = assessStack(status);
-  const { name, revision, tip } = status;
-  return [name, source.path, revision, tip, GROUP_NAMES[group], state, cause]
+function stackText(stack: PageStack): string {
+  const { group, state, cause } = assessStack(stack);
+  const { name, parent = "", revision, tip } = stack.status;
+  return [name, parent, stack.source.path, revision, tip, GROUP_NAMES[group], state, cause]
     .join(" ")
     .toLowerCase();
-});
+}
 
 interface FoundObject {
   readonly status: StackStatus;
@@ -128,13 +127,13 @@ function findObjects(
   return [...found.stalled, ...found.held, ...found.moving, ...found.ready];
 }
 
-const objectText = memoize((object: ObjectStatus): string => {
+function objectText(object: ObjectStatus): string {
   const { id, phase, version } = object;
   // Messages name an object without its API group.
   const shortId = id.replace(/^([^./]+)[^/]*/, "$1");
   const { label } = appearanceOf(object);
   return [id, shortId, label, phase, version.declared, ...version.running].join(" ").toLowerCase();
-});
+}
 
 function hasWords(text: string, words: readonly string[]): boolean {
   return words.every((word) => text.includes(word));

@@ -1,4 +1,3 @@
-import { memoize } from "../../core/model/base/memoize.ts";
 import { assessStack, type StackGroup } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
@@ -14,6 +13,7 @@ export const GROUP_LOOKS: Readonly<
 > = {
   failing: { icon: "alert", tone: "bad" },
   progressing: { icon: "rolling", tone: "moving" },
+  waiting: { icon: "dash", tone: "quiet" },
   paused: { icon: "pause", tone: "held" },
   "in-sync": { icon: "ready", tone: "good" },
 };
@@ -27,9 +27,9 @@ export function renderStackRows(stacks: readonly PageStack[]): PageNode {
   );
 }
 
-const renderRow = memoize((stack: PageStack): PageNode => {
+function renderRow(stack: PageStack): PageNode {
   const { name, revision, tip } = stack.status;
-  const { group, cause } = assessStack(stack.status);
+  const { group, cause } = assessStack(stack);
   const state = stackState(stack).text;
   const isTipOther = tip !== revision && tip !== "";
   return element(
@@ -52,7 +52,7 @@ const renderRow = memoize((stack: PageStack): PageNode => {
       ),
     ),
   );
-});
+}
 
 /** A list of names, for stacks about which there is nothing else to say. */
 export function renderStackNames(stacks: readonly PageStack[]): PageNode {
@@ -63,10 +63,13 @@ export function renderStackNames(stacks: readonly PageStack[]): PageNode {
   );
 }
 
-const renderName = memoize(
-  ({ status: { name } }: PageStack): PageNode =>
-    element("li", { id: elementId("name", name) }, element("a", { href: stackPath(name) }, name)),
-);
+function renderName({ status: { name } }: PageStack): PageNode {
+  return element(
+    "li",
+    { id: elementId("name", name) },
+    element("a", { href: stackPath(name) }, name),
+  );
+}
 
 /** A titled part of the overview or of the search results. */
 export function renderListing(

@@ -1,5 +1,4 @@
 import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
-import { memoize } from "../../core/model/base/memoize.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
@@ -12,6 +11,7 @@ import { renderBoard } from "./board.ts";
 import { renderFindings } from "./findings.ts";
 import { commitLink } from "./forge-links.ts";
 import { renderPasses } from "./passes.ts";
+import { stackPath } from "./route.ts";
 import { createStackContext, objectLink, type StackContext } from "./stack-context.ts";
 
 const ICONS: Readonly<Record<StateSummary["tone"], IconName>> = {
@@ -42,8 +42,12 @@ export function stateLine(stack: PageStack): Content {
   );
 }
 
-/** Renders a stack in full. One that has not changed is not rendered again. */
-export const renderStack: (stack: PageStack) => PageNode = memoize((stack: PageStack) => {
+/** Renders a stack in full, with its children: those that need attention before its objects, the others after. */
+export function renderStack(
+  stack: PageStack,
+  unsyncedChildren: Content,
+  syncedChildren: Content,
+): PageNode {
   const { name } = stack.status;
   const headingId = elementId("stack-name", name);
   const context = createStackContext(stack);
@@ -58,7 +62,9 @@ export const renderStack: (stack: PageStack) => PageNode = memoize((stack: PageS
       renderFacts(stack),
     ),
     renderErrors(context),
+    unsyncedChildren,
     renderObjects(context),
+    syncedChildren,
     element(
       "div",
       { class: "columns" },
@@ -66,10 +72,10 @@ export const renderStack: (stack: PageStack) => PageNode = memoize((stack: PageS
       element("div", { class: "column" }, renderPasses(context)),
     ),
   );
-});
+}
 
 function renderObjects(context: StackContext): PageNode | undefined {
-  const { notEnforcing, objects, refusals } = context.stack.status;
+  const { children, notEnforcing, objects, refusals } = context.stack.status;
   if (notEnforcing !== undefined) {
     return emptyNote(
       "Not enforcing",
@@ -80,16 +86,20 @@ function renderObjects(context: StackContext): PageNode | undefined {
   if (context.stack.lastPassAt === "" && objects.length === 0 && refusals.length > 0) {
     return undefined;
   }
+  if (objects.length === 0 && (children?.total ?? 0) > 0) return undefined;
   return objects.length === 0 ? renderEmpty(context.stack) : renderBoard(context);
 }
 
 function renderFacts(stack: PageStack): PageNode {
   const { status, source, mode, lastPassAt } = stack;
   // `revision` is the active commit, and `tip` the newest one, which may be invalid.
-  const { revision, tip, writes } = status;
+  const { parent, revision, tip, writes } = status;
   return element(
     "dl",
     { class: "facts" },
+    parent === undefined
+      ? undefined
+      : fact("Parent", element("a", { href: stackPath(parent) }, parent)),
     fact("Commit", commitLink(stack, revision)),
     tip === revision || tip === ""
       ? undefined
@@ -104,7 +114,11 @@ function renderFacts(stack: PageStack): PageNode {
       : fact("Helm revision", String(status.helmRevision)),
     mode === "enforce" ? undefined : fact("Mode", mode, ...modeNote(mode, status)),
     fact("Writes since startup", String(writes)),
-    fact("Last checked", ...(lastPassAt === "" ? ["not yet"] : [timeElement(lastPassAt), " ago"])),
+    // A child has no pass until something concerns it.
+    fact(
+      parent === undefined ? "Last checked" : "Last pass",
+      ...(lastPassAt === "" ? ["not yet"] : [timeElement(lastPassAt), " ago"]),
+    ),
   );
 }
 
@@ -151,12 +165,15 @@ function emptyNote(title: string, text: string): PageNode {
 /** The most errors that the page shows. `/status.json` has all of them. */
 const ERRORS_MAX = 50;
 
-/** Lists API and Git errors (`refusals`), validation errors (`problems`) and cycles. */
+/** Lists API and Git errors (`refusals`), validation errors (`problems`), rejected children and cycles. */
 function renderErrors(context: StackContext): PageNode | undefined {
-  const { name, refusals, problems, cycles } = context.stack.status;
+  const { name, children, refusals, problems, cycles } = context.stack.status;
   const errors: readonly (readonly [string, Content])[] = [
     ...describeApiErrors(refusals).map((text) => ["Error", text] as const),
     ...problems.map((each) => ["Invalid", describeValidationError(each)] as const),
+    ...(children?.rejected ?? []).map(
+      (each) => ["Rejected", describeValidationError(each)] as const,
+    ),
     ...cycles.map((ids) => ["Cycle", cycleText(ids, context)] as const),
   ];
   if (errors.length === 0) return undefined;

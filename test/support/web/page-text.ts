@@ -1,3 +1,4 @@
+import { Memos } from "../../../src/core/model/base/memoize.ts";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import type { PageChild, PageNode } from "../../../src/web/html/node.ts";
 import { renderHtml } from "../../../src/web/html/serializer.ts";
@@ -7,7 +8,7 @@ import { NOW_MS } from "../documents/status-builder.ts";
 
 /** The main element of a route. */
 export function renderPage(document: PageDocument, route: Route = HOME): PageNode {
-  return renderRoute(document, route).main;
+  return renderRoute(document, route, new Memos()).main;
 }
 
 /** Elements that are rendered on their own line. */

@@ -1,4 +1,4 @@
-import { memoize } from "../../model/base/memoize.ts";
+import type { Mode } from "../../model/base/mode.ts";
 import { compareUtf16, countText, truncate } from "../../model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
@@ -14,18 +14,22 @@ import { describeApiError, describeValidationError } from "./errors.ts";
 import { nameObjects, type ObjectNamer, PHASE_NAMES } from "./objects.ts";
 import { explainOrphan } from "./outcomes.ts";
 import { explainPromotion } from "./promotion.ts";
-import { describeState } from "./stack-state.ts";
+import { describeState, type StateSummary, waitsOnlyForChildren } from "./stack-state.ts";
 
 /** With more stacks than this, the status page and `lockstep status` show an overview. */
 export const DETAILED_STACKS_MAX = 8;
 
-/** The groups of an overview, the most urgent first. Each stack is in exactly one. */
-export const STACK_GROUPS = ["failing", "progressing", "paused", "in-sync"] as const;
+/**
+ * The groups of an overview, the most urgent first. Each stack is in exactly one. A parent is `waiting`
+ * if only its children keep it out of sync, so that their problems count once.
+ */
+export const STACK_GROUPS = ["failing", "progressing", "waiting", "paused", "in-sync"] as const;
 export type StackGroup = (typeof STACK_GROUPS)[number];
 
 export const GROUP_NAMES: Readonly<Record<StackGroup, string>> = {
   failing: "failing",
   progressing: "in progress",
+  waiting: "waiting for children",
   paused: "suspended or off",
   "in-sync": "in sync",
 };
@@ -39,17 +43,25 @@ export interface Assessment {
   readonly cause: string;
 }
 
-const CAUSE_LENGTH_MAX = 300;
+const CAUSE_LENGTH_MAX = 200;
 
-/** Sorts a stack into a group and finds out why. Only a new status is assessed again. */
-export const assessStack: (stack: StackStatus) => Assessment = memoize((stack: StackStatus) => {
+/** A status, and the configured mode if it is known. */
+interface ListedStack {
+  readonly status: StackStatus;
+  readonly mode?: Mode;
+}
+
+/** Sorts a stack into a group and finds out why. */
+export function assessStack(listed: ListedStack): Assessment {
+  const stack = listed.status;
   const { text: state, tone } = describeState(stack);
-  if (tone === "wait" && (stack.suspended !== undefined || isStackOff(stack))) {
-    return { group: "paused", state, cause: "" };
-  }
+  if (isPaused(listed, tone)) return { group: "paused", state, cause: "" };
   const name = nameObjects(stack);
   const fault = findFault(stack, name);
   if (fault === undefined && tone === "good") return { group: "in-sync", state, cause: "" };
+  if (fault === undefined && stack.notEnforcing === undefined && waitsOnlyForChildren(stack)) {
+    return { group: "waiting", state, cause: "" };
+  }
   // The objects of a stack that is not enforced are as last seen, so they explain nothing.
   const cause = fault ?? (stack.notEnforcing === undefined ? findDelay(stack, name) : "") ?? "";
   return {
@@ -57,21 +69,27 @@ export const assessStack: (stack: StackStatus) => Assessment = memoize((stack: S
     state,
     cause: truncate(cause.replaceAll(/\s+/g, " "), CAUSE_LENGTH_MAX),
   };
-});
+}
+
+function isPaused({ status, mode }: ListedStack, tone: StateSummary["tone"]): boolean {
+  // A status shows its mode only on its objects, and a parent may have none.
+  if (tone === "good") return mode === "off";
+  return tone === "wait" && (status.suspended !== undefined || isStackOff(status));
+}
 
 /** The stacks of each group, by name. */
-export function groupStacks<Stack>(
+export function groupStacks<Stack extends ListedStack>(
   stacks: readonly Stack[],
-  statusOf: (stack: Stack) => StackStatus,
 ): Readonly<Record<StackGroup, readonly Stack[]>> {
   const groups: Record<StackGroup, Stack[]> = {
     failing: [],
     progressing: [],
+    waiting: [],
     paused: [],
     "in-sync": [],
   };
-  for (const stack of stacks.toSorted((a, b) => compareUtf16(statusOf(a).name, statusOf(b).name))) {
-    groups[assessStack(statusOf(stack)).group].push(stack);
+  for (const stack of stacks.toSorted((a, b) => compareUtf16(a.status.name, b.status.name))) {
+    groups[assessStack(stack).group].push(stack);
   }
   return groups;
 }
@@ -93,7 +111,8 @@ function findFault(stack: StackStatus, name: ObjectNamer): string | undefined {
   if (refusal !== undefined) return describeApiError(refusal);
   const objectFault = notEnforcing === undefined ? findObjectFault(stack, name) : undefined;
   if (objectFault !== undefined) return objectFault;
-  if (problem !== undefined) return describeValidationError(problem);
+  const invalid = problem ?? stack.children?.rejected[0];
+  if (invalid !== undefined) return describeValidationError(invalid);
   const [cycle] = cycles;
   if (cycle !== undefined) return [...cycle, ...cycle.slice(0, 1)].map(name).join(" waits for ");
   return promotion?.state === "failed" ? explainPromotion(promotion) : undefined;

@@ -87,10 +87,13 @@ function findStall(stack: StackStatus): StateSummary | undefined {
   return { text: `stalled at ${shortCommit(stack.revision)}, ${subject} no progress`, tone: "bad" };
 }
 
-function findErrors({ refusals, problems, revision }: StackStatus): StateSummary | undefined {
+function findErrors(stack: StackStatus): StateSummary | undefined {
+  const { children, refusals, problems, revision } = stack;
+  const rejectedCount = children?.rejected.length ?? 0;
   const parts = [
     ...(refusals.length === 0 ? [] : [countText(refusals.length, "error")]),
     ...(problems.length === 0 ? [] : [countText(problems.length, "validation error")]),
+    ...(rejectedCount === 0 ? [] : [countText(rejectedCount, "rejected declaration")]),
   ];
   if (parts.length === 0) return undefined;
   return { text: `${shortCommit(revision)} is active with ${parts.join(" and ")}`, tone: "bad" };
@@ -140,10 +143,26 @@ function summarizeProgress(stack: StackStatus): StateSummary {
     const counts = `${readyCount} of ${countText(objects.length, "object")} ready${heldText}${skippedNote}`;
     return { text: `${commit} is rolling out, ${counts}`, tone: "wait" };
   }
+  if (stack.children !== undefined && waitsOnlyForChildren(stack)) {
+    const { inSync: inSyncCount, progressing, total } = stack.children;
+    const text = `out of sync at ${commit}, ${inSyncCount} of ${total} children in sync`;
+    return { text, tone: inSyncCount + progressing === total ? "wait" : "bad" };
+  }
   const openDriftCount = drift.filter(isOpenDrift).length;
   const why =
     openDriftCount === 0 ? "" : ` with ${countText(openDriftCount, "unresolved difference")}`;
   return { text: `out of sync at ${commit}${why}${skippedNote}`, tone: "bad" };
+}
+
+/** Whether children are not in sync, while the parent's own objects have nothing left to do. */
+export function waitsOnlyForChildren({ children, objects, drift, orphans }: StackStatus): boolean {
+  return (
+    children !== undefined &&
+    children.inSync < children.total &&
+    withoutReady(objects).every(isSettled) &&
+    !drift.some(isOpenDrift) &&
+    orphans.every(({ action }) => action === "keep")
+  );
 }
 
 /** Counts the objects that have a skip label or mode `off`. */

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { Memos } from "../../../../src/core/model/base/memoize.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import type { PageDocument } from "../../../../src/core/report/page-document.ts";
 import { renderRoute } from "../../../../src/web/views/page.ts";
@@ -32,7 +33,7 @@ test.each([
   ["one stack", heldPage(), "elastic: 1a2b3c4 is rolling out, 3 of 8 objects ready, 4 held"],
   ["several stacks", newStacksPage(), "1 of 3 stacks in sync, 1 failing"],
 ])("the summary of %s", (_, document, text) => {
-  expect(renderRoute(document, HOME).title).toBe(`${text} – Lockstep`);
+  expect(renderRoute(document, HOME, new Memos()).title).toBe(`${text} – Lockstep`);
   // The class `unseen` marks text for screen readers only.
   expect(textOfClass(document, "unseen")[0]).toBe(text);
 });

@@ -22,9 +22,20 @@ const action = { type: "ActionRequired", since: "", message: "delete pod db-0" }
 const outage = { id: "", code: "unreachable", message: "no route" };
 const suspended = { reason: "", until: "", since: "" };
 const problems = [{ where: "a.yaml:1:1", what: "is broken", expected: "" }];
+const notInSync = [{ name: "db", isProgressing: false }];
+const children = { total: 2, inSync: 1, rolledOut: 1, progressing: 0, notInSync, rejected: [] };
 
 test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
   ["in sync", {}, "in-sync", /^$/],
+  ["a parent of a failing child", { inSync: false, children }, "waiting", /^$/],
+  ["a parent that rolls out too", { objects: [rolling], children }, "progressing", /rolling out$/],
+  ["a parent with a stall of its own", { objects: [stalled], children }, "failing", /CrashLoop/],
+  [
+    "a parent that rejects a declaration",
+    { inSync: false, children: { ...children, rejected: problems } },
+    "failing",
+    /^a\.yaml:1:1: is broken/,
+  ],
   ["not started", { revision: "", inSync: false }, "progressing", /^$/],
   [
     "rolling out",
@@ -80,9 +91,9 @@ test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
   ["suspended", { objects: [stalled], suspended }, "paused", /^$/],
   ["suspended and cut off", { suspended, refusals: [outage] }, "failing", /^no route/],
   ["off", { objects: [objectStatus(WEB, { phase: "Skipped", mode: "off" })] }, "paused", /^$/],
-  ["verbose", { refusals: [{ ...outage, message: "x".repeat(999) }] }, "failing", /^x{299}…$/],
+  ["verbose", { refusals: [{ ...outage, message: "x".repeat(999) }] }, "failing", /^x{199}…$/],
 ])("the group and cause of a stack that is %s", (...[, status, group, pattern]) => {
-  const assessment = assessStack(stackStatus(status));
+  const assessment = assessStack({ status: stackStatus(status) });
   expect(assessment.group).toBe(group);
   expect(assessment.cause).toMatch(pattern);
 });

@@ -1,0 +1,45 @@
+import { groupStacks, STACK_GROUPS } from "../../core/report/messages/overview.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { elementId } from "../html/elements.ts";
+import { type Content, element, type PageNode } from "../html/node.ts";
+import { renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";
+
+/** The most children that are listed with their state, and by name only. */
+const ROWS_MAX = 50;
+const NAMES_MAX = 200;
+
+/** A parent's direct children, the most urgent first. A list without entries is `undefined`. */
+export function renderChildren(
+  parent: PageStack,
+  stacks: readonly PageStack[],
+): readonly [notInSync: Content, inSync: Content] {
+  const { name } = parent.status;
+  const children = stacks.filter(({ status }) => status.parent === name);
+  const groups = groupStacks(children);
+  const others = STACK_GROUPS.flatMap((group) => (group === "in-sync" ? [] : groups[group]));
+  return [
+    renderPart(
+      { id: elementId("children", name), title: "Children not in sync", count: others.length },
+      renderStackRows(others.slice(0, ROWS_MAX)),
+    ),
+    renderPart(
+      {
+        id: elementId("synced-children", name),
+        title: "Children in sync",
+        count: groups["in-sync"].length,
+      },
+      renderStackNames(groups["in-sync"].slice(0, NAMES_MAX)),
+    ),
+  ];
+}
+
+function renderPart(heading: Parameters<typeof renderListing>[0], list: PageNode): Content {
+  if (heading.count === 0) return undefined;
+  const omittedCount = heading.count - list.children.length;
+  const hint = `${omittedCount} more; use the search to find one`;
+  return renderListing(
+    heading,
+    list,
+    omittedCount === 0 ? undefined : element("p", { class: "hint" }, hint),
+  );
+}

@@ -1,0 +1,55 @@
+import { expect, test } from "vitest";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { linkTargets, pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
+
+const FILES = {
+  "apps/a/a.yaml": configMapText("a", "1"),
+  "apps/b/b.yaml": "kind: [",
+  "clusters/prod/c.yaml": stackDocument("c", { noSuchKey: true }),
+};
+
+test("a parent's page lists its children, the failing ones with their cause", async () => {
+  const { manager } = await runParent(FILES);
+  const page = renderPage(manager.view.read(), { kind: "stack", name: "prod" });
+  expect(withClass(page, "state").flatMap(pageLines)).toEqual([
+    expect.stringMatching(/^out of sync at \w+, 1 of 3 children in sync$/),
+  ]);
+  expect(withClass(page, "listing").map(linkTargets)).toEqual([
+    ["/stacks/b", "/stacks/c"],
+    ["/stacks/a"],
+  ]);
+  expect(withClass(page, "row-text").map((each) => pageLines(each)[0])).toEqual([
+    expect.stringContaining("apps/b/b.yaml"),
+    expect.stringContaining("noSuchKey"),
+  ]);
+  expect(withClass(page, "empty")).toEqual([]);
+});
+
+test("a rejected declaration is an error of the parent", async () => {
+  const { manager } = await runParent({ "apps/prod/a.yaml": configMapText("a", "1") });
+  const page = renderPage(manager.view.read(), { kind: "stack", name: "prod" });
+  expect(withClass(page, "faults").flatMap(pageLines)).toEqual([
+    "1 error to fix",
+    expect.stringMatching(/^Rejected apps\/prod: the name prod is used by another stack/),
+  ]);
+});
+
+test("a child's page links to its parent, and to the configured forge", async () => {
+  const pullRequest = { forge: "gitea", tokenEnv: "TOKEN" };
+  const { manager } = await runParent(FILES, { reports: { pullRequest } });
+  const document = manager.view.read();
+  const api = "https://git.example/api/v1";
+  expect(document.stacks.map(({ forge }) => forge)).toEqual(
+    Array.from({ length: 4 }, () => ({ forge: "gitea", api, repository: "team/prod" })),
+  );
+  const page = renderPage(document, { kind: "stack", name: "a" });
+  expect(withClass(page, "facts").flatMap(linkTargets)).toContain("/stacks/prod");
+});
+
+test("a child's page has no warning about the namespace that was created for it", async () => {
+  const { manager } = await runParent(FILES);
+  const page = renderPage(manager.view.read(), { kind: "stack", name: "a" });
+  expect(withClass(page, "card")).toHaveLength(2);
+  expect(pageLines(page).join("\n")).not.toContain("Unmarked");
+});
