@@ -13,7 +13,10 @@ import { Memos } from "../../core/model/base/memoize.ts";
  * @param read Checks out a parent. It returns `undefined` if that fails.
  */
 export async function discoverChildren(
-  { agent, stacks }: Pick<AgentConfig, "agent" | "stacks">,
+  {
+    agent,
+    stacks,
+  }: Pick<AgentConfig, "stacks"> & { readonly agent: { readonly namespace: string } },
   read: (parent: StackConfig) => Promise<Declarations | undefined>,
 ): Promise<StackTree> {
   const known = new Map<string, Declarations | undefined>();

@@ -1,22 +1,22 @@
 import { mayOverlap, mayReadStack } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { kindKey, type ObjectKey } from "../../core/model/object/object-id.ts";
 import { keysOf, type OtherStack, type OtherStackLists } from "../../core/plan/model/snapshot.ts";
+import type { Doubt, DoubtedStack } from "../../core/plan/stacks/reach.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isAtRest } from "../../core/report/status/at-rest.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import type { SourcePort } from "../../ports/source-port.ts";
 import { scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
+import { findSuspicion, UNKNOWN_CHILDREN } from "./doubts.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
-import { StackCheckout } from "./stack-checkout.ts";
+import { StackReader } from "./stack-reader.ts";
 
 const NO_MANIFESTS: OtherStack["manifests"] = [];
 const EMPTY_MAP: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
@@ -44,12 +44,7 @@ export class OtherStacks {
   readonly #setup: StackSetup;
   readonly #registry: StackRegistry;
   readonly #planReadOnly: PlanReadOnly;
-  /** Like the other caches, this is keyed by settings, so that nothing outlives a change of them. */
-  readonly #sources = new Map<StackConfig, SourcePort>();
-  /**
-   * The checkouts that pruning uses. It needs the current tip, so each `refresh` fetches it again.
-   */
-  readonly #checkouts = new Map<StackConfig, StackCheckout>();
+  readonly #reader: StackReader;
   /** The cached tips for `dependsOn`, which is checked every few seconds. */
   readonly #tips = new WeakMap<StackConfig, CachedTip>();
   /** Whether the other stacks' secrets have been read since this stack's last commit. */
@@ -59,13 +54,14 @@ export class OtherStacks {
     this.#setup = setup;
     this.#registry = registry;
     this.#planReadOnly = planReadOnly;
+    this.#reader = new StackReader(setup, registry);
   }
 
   /** Describes the other stacks from cached data. It sends no request. */
   describe(orphans: ReadonlySet<ObjectKey>): OtherStackLists {
     const { config, stacks } = this.#setup;
     return {
-      all: once(() => this.#setup.otherStacks().map((other) => this.#describe(other, orphans))),
+      all: once(() => this.#describeAll(orphans)),
       referring: once(() =>
         [...this.#registry.referringStacks]
           .toSorted()
@@ -81,7 +77,10 @@ export class OtherStacks {
    * seen that commit yet.
    */
   async refresh(): Promise<void> {
-    await this.#refreshAll(this.#setup.otherStacks());
+    await this.#reader.refresh();
+    const { config } = this.#setup;
+    const stacks = [...this.#reader.list(), ...(declaresChildren(config) ? [config] : [])];
+    await Promise.all(stacks.map(async (each) => this.#readReach(each)));
   }
 
   /**
@@ -91,10 +90,9 @@ export class OtherStacks {
   async readSecrets(): Promise<void> {
     if (!this.#hasReadSecrets && this.#setup.isUnmerged !== true) {
       this.#hasReadSecrets = true;
-      const unreadStacks = this.#setup
-        .otherStacks()
-        .filter(({ name }) => this.#registry.get(name)?.cache.rollouts === undefined);
-      await this.#refreshAll(unreadStacks);
+      await this.#reader.refresh(
+        (each) => this.#reader.localOf(each)?.cache.rollouts === undefined,
+      );
     }
     this.#registry.collectSecrets();
   }
@@ -105,18 +103,12 @@ export class OtherStacks {
    */
   invalidate(): void {
     this.#hasReadSecrets = false;
-    for (const checkout of this.#checkouts.values()) checkout.invalidate();
+    this.#reader.invalidate();
   }
 
   /** Closes what was opened for stacks that have since been changed or removed. */
   async closeOutdated(): Promise<void> {
-    const { current } = this.#setup.stacks;
-    const outdated = [...this.#sources].filter(([stack]) => current.get(stack.name) !== stack);
-    for (const [stack] of outdated) {
-      this.#sources.delete(stack);
-      this.#checkouts.delete(stack);
-    }
-    await Promise.all(outdated.map(async ([, source]) => source.close()));
+    await this.#reader.closeOutdated();
   }
 
   /**
@@ -166,7 +158,7 @@ export class OtherStacks {
     const nowMs = this.#setup.ports.clock.now();
     const cached = this.#tips.get(stack);
     if (cached?.key === key && nowMs < cached.untilMs) return cached.tip;
-    const tip = await this.#registry.children.findTip(stack, this.#sourceOf(stack));
+    const tip = await this.#registry.children.findTip(stack, this.#reader.sourceOf(stack));
     this.#tips.set(stack, { tip, key, untilMs: nowMs + TIP_TTL_MS });
     const localSource = this.#registry.get(stack.name)?.source;
     if (localSource?.tip !== tip) localSource?.fetchTrigger.fire();
@@ -182,26 +174,52 @@ export class OtherStacks {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#sources.values()].map(async (each) => each.close()));
+    await this.#reader.close();
   }
 
-  #sourceOf(stack: StackConfig): SourcePort {
-    const source = this.#sources.get(stack) ?? this.#setup.openOtherSource(stack);
-    this.#sources.set(stack, source);
-    return source;
+  #describeAll(orphans: ReadonlySet<ObjectKey>): readonly DoubtedStack[] {
+    const { config } = this.#setup;
+    const others = this.#reader.list().map((other) => this.#describe(other, orphans));
+    const doubt = this.#findOwnDoubt();
+    if (doubt === undefined) return others;
+    const { applySetId, earlierApplySetIds } = this.#setup.idsOf(config);
+    const children = { keys: undefined, manifests: NO_MANIFESTS, associations: [], doubt };
+    return [
+      ...others,
+      { name: config.name, applySetId, earlierApplySetIds, ...children, ...NOT_OBSERVED },
+    ];
   }
 
-  #describe(stack: StackConfig, orphans: ReadonlySet<ObjectKey>): OtherStack {
+  /** This stack's orphans may be moving to a child of its own that is not a stack yet. */
+  #findOwnDoubt(): Doubt | undefined {
+    const { config } = this.#setup;
+    if (!declaresChildren(config)) return undefined;
+    const { isAtTip } = this.#reader.read(config);
+    return this.#findDoubt(config) ?? (isAtTip ? undefined : { reason: UNKNOWN_CHILDREN });
+  }
+
+  #findDoubt(stack: StackConfig): Doubt | undefined {
+    const suspicion = findSuspicion(stack, this.#reader);
+    if (suspicion === undefined) return undefined;
+    const { reason, search } = suspicion;
+    return { reason, reach: search && this.#registry.reaches.get(stack, search.clues) };
+  }
+
+  async #readReach(stack: StackConfig): Promise<void> {
+    const search = findSuspicion(stack, this.#reader)?.search;
+    if (search === undefined) return;
+    const { clues, origin } = search;
+    await this.#registry.reaches.read(stack, clues, () =>
+      origin === this.#setup.config ? this.#setup.ports.source : this.#reader.sourceOf(origin),
+    );
+  }
+
+  #describe(stack: StackConfig, orphans: ReadonlySet<ObjectKey>): DoubtedStack {
     const { name, associations } = stack;
     const { applySetId, earlierApplySetIds } = this.#setup.idsOf(stack);
-    const localStack = this.#registry.get(name);
-    const checkout =
-      localStack === undefined ? this.#checkouts.get(stack)?.checkout : localStack.source.active;
-    const areKeysKnown =
-      checkout !== undefined &&
-      !this.#registry.isInTransition(name) &&
-      (localStack === undefined || (isAtTip(localStack) && this.#isPassedOn(stack, localStack))) &&
-      !hasGuessedKeys(checkout, orphans);
+    const localStack = this.#reader.localOf(stack);
+    const { checkout, isAtTip } = this.#reader.read(stack);
+    const areKeysKnown = checkout !== undefined && isAtTip && !hasGuessedKeys(checkout, orphans);
     // For a stack that this one may not see, use only the object keys, so that an object which
     // moves there is not pruned.
     const isVisible = mayReadStack(this.#setup.config, stack);
@@ -216,6 +234,7 @@ export class OtherStacks {
       keys: areKeysKnown
         ? this.#registry.memos.call(keysOf, checkout.desired.manifests)
         : undefined,
+      doubt: this.#findDoubt(stack),
       rollouts,
       referring,
       waiting,
@@ -234,71 +253,6 @@ export class OtherStacks {
         : EMPTY_MAP,
     };
   }
-
-  /** Whether a follower has the commit that its parent's tip calls for. */
-  #isPassedOn(stack: StackConfig, { source }: RegisteredStack): boolean {
-    const { children } = this.#registry;
-    if (stack.parent === undefined || !children.isFollower(stack)) return true;
-    const family = children.familyOf(stack.parent.name);
-    return family.isAtTip && family.tipOf(stack.name) === source.tip;
-  }
-
-  /** Refreshes each stack once, and after its parent, which passes its commits on. */
-  async #refreshAll(stacks: readonly StackConfig[]): Promise<void> {
-    // This stack has passed its commit on before it planned it.
-    const started = new Map([[this.#setup.config.name, Promise.resolve()]]);
-    const refresh = async (stack: StackConfig | undefined): Promise<void> => {
-      if (stack === undefined) return;
-      const parent = stack.parent && this.#setup.stacks.current.get(stack.parent.name);
-      const done =
-        started.get(stack.name) ?? refresh(parent).then(async () => this.#refresh(stack));
-      started.set(stack.name, done);
-      await done;
-    };
-    await Promise.all(stacks.map(refresh));
-  }
-
-  /** A follower that has its commit is left alone: a fetch would make an error of its parent its own. */
-  async #fetch(stack: StackConfig, localStack: RegisteredStack): Promise<void> {
-    const { children } = this.#registry;
-    const { source } = localStack;
-    if (stack.parent !== undefined && children.isFollower(stack)) {
-      if (!children.familyOf(stack.parent.name).isAtTip) return;
-      if (!this.#isPassedOn(stack, localStack)) await source.fetch();
-      else if (isAtTip(localStack) && !declaresChildren(stack)) return;
-    } else if (declaresChildren(stack)) {
-      await children.familyOf(stack.name).refresh();
-      return;
-    } else await source.fetch();
-    // A stack that has stopped meanwhile must not open watches again.
-    if (this.#registry.get(stack.name) !== localStack) return;
-    try {
-      await source.activate();
-    } catch (error) {
-      // That stack's own pass reports the error.
-      if (!(error instanceof ClusterError)) throw error;
-    }
-  }
-
-  async #refresh(stack: StackConfig): Promise<void> {
-    const { name } = stack;
-    const { clock } = this.#setup.ports;
-    if (!(await this.#registry.waitForTransition(name, this.#setup.config.name, clock))) return;
-    const localStack = this.#registry.get(name);
-    if (localStack === undefined) {
-      const checkout =
-        this.#checkouts.get(stack) ?? new StackCheckout(this.#setup, stack, this.#registry.secrets);
-      this.#checkouts.set(stack, checkout);
-      await checkout.refresh(() => this.#sourceOf(stack));
-      return;
-    }
-    await this.#fetch(stack, localStack);
-    await this.#registry.waitForFirstObservation(name, clock);
-  }
-}
-
-function isAtTip({ source, errors }: RegisteredStack): boolean {
-  return source.isCurrent(source.tip) && !errors.has("source") && !source.chart.isUnresolved;
 }
 
 /**

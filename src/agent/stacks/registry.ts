@@ -15,6 +15,7 @@ import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
+import { ReachReader } from "./reach-reader.ts";
 import { SecretCollector } from "./secrets.ts";
 
 /** What the stacks of one process see of each other. */
@@ -24,6 +25,7 @@ export interface RegisteredStack extends Pick<Relative, "health"> {
     | "tip"
     | "active"
     | "isTipRejected"
+    | "problems"
     | "observeTip"
     | "fetch"
     | "fetchTrigger"
@@ -36,7 +38,7 @@ export interface RegisteredStack extends Pick<Relative, "health"> {
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasLoopStopped">;
   readonly state: Pick<StateStore, "allowsWrites">;
-  readonly errors: Pick<StackErrors, "has">;
+  readonly errors: Pick<StackErrors, "get" | "has">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly status: StackStatus;
   /** The status without the stack's children. */
@@ -62,6 +64,7 @@ export class StackRegistry {
   /** Caches values that every stack needs about the others, such as their object keys. */
   readonly memos = new Memos();
   readonly secrets = new SecretCollector();
+  readonly reaches = new ReachReader();
   readonly children = new ChildStacks((name) => this.get(name));
   readonly #stacks = new Map<string, RegisteredStack>();
   readonly #waits = new Map<string, StackWaits>();

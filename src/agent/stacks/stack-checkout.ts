@@ -24,6 +24,12 @@ import { VariableSources } from "../source/variable-sources.ts";
 import { readStateObject } from "../state/store.ts";
 import type { SecretCollector } from "./secrets.ts";
 
+/** Why a stack's tip has no checkout. Each continues "stack db, ". */
+export const FAULTS = {
+  invalid: "whose newest commit is invalid",
+  unreadable: "whose repository or chart cannot be read",
+};
+
 /** The checkout of a stack that is in the configuration but does not run in this process. */
 export class StackCheckout {
   readonly #setup: StackSetup;
@@ -32,6 +38,8 @@ export class StackCheckout {
   readonly #secrets: SecretCollector;
   readonly #cache = openSourceCache();
   #checkout: Checkout | undefined;
+  #tip = "";
+  #fault: string | undefined;
   #inputs: StackInputs | undefined;
   #lastWarning = "";
 
@@ -47,7 +55,18 @@ export class StackCheckout {
     return this.#checkout;
   }
 
+  /** Empty if it has never been read. */
+  get tip(): string {
+    return this.#tip;
+  }
+
+  /** Why the last refresh gave no checkout. */
+  get fault(): string | undefined {
+    return this.#fault;
+  }
+
   invalidate(): void {
+    this.#fault = undefined;
     this.#checkout = undefined;
   }
 
@@ -57,14 +76,17 @@ export class StackCheckout {
     try {
       const source = openSource();
       const tip = await source.findTip();
+      this.#tip = tip;
       const isReusable =
         previous?.desired.revision === tip &&
         previous.unknownKinds.length === 0 &&
         this.#stack.substitute === undefined &&
         !hasVersionRange(this.#stack.helm.chart);
       this.#checkout = isReusable ? previous : await this.#read(source, tip);
+      this.#fault = this.#checkout === undefined ? FAULTS.invalid : undefined;
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
+      this.#fault = FAULTS.unreadable;
       this.#warn(error.code, error.message);
     }
   }

@@ -1,5 +1,11 @@
+import type { JsonObject } from "../../../model/object/json.ts";
+import { idOf } from "../../../model/object/live-object.ts";
+import { kindKey } from "../../../model/object/object-id.ts";
+import type { StackRules } from "../../model/snapshot.ts";
+import { findDataLoss } from "../../policy/data-loss.ts";
+import { type DoubtedStack, isWithinReach } from "../../stacks/reach.ts";
 import { holdWith, PASS } from "../rule.ts";
-import type { PruneCheck, PruneSubject } from "./subject.ts";
+import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
 
 /** How often another stack is checked while its manifests or live objects are not loaded. */
 const RECHECK_MS = 30_000;
@@ -8,30 +14,49 @@ const RECHECK_MS = 30_000;
  * Holds a prune until the other stacks' repositories were checked in this pass. One commit may move an object to another stack,
  * which may not have fetched that commit yet.
  */
-export function checkOtherStacks({ orphan: { key, ref }, context }: PruneSubject): PruneCheck {
-  const { otherStacks, stackChecks, nowMs } = context.snapshot;
+export function checkOtherStacks({ orphan, context }: PruneSubject): PruneCheck {
+  const { otherStacks, stackChecks, nowMs, rules } = context.snapshot;
   if (otherStacks.all().length === 0) return PASS;
-  const lastCheck = stackChecks.get(key);
-  const unloadedStack = otherStacks
-    .all()
-    .find(({ keys, rollouts }) => keys === undefined || rollouts === undefined);
+  const lastCheck = stackChecks.get(orphan.key);
+  const hold = findHold(orphan.object, otherStacks.all(), rules);
   // A check from an earlier pass can keep the hold, but not end it.
   if (
     lastCheck === undefined ||
-    !(
-      lastCheck.isFromThisPass ||
-      (unloadedStack !== undefined && nowMs - lastCheck.atMs < RECHECK_MS)
-    )
+    !(lastCheck.isFromThisPass || (hold !== undefined && nowMs - lastCheck.atMs < RECHECK_MS))
   ) {
     return holdWith({ reason: "checking whether another stack uses it" }, "event", [
-      { type: "other-stacks", ref },
+      { type: "other-stacks", ref: orphan.ref },
     ]);
   }
-  if (unloadedStack === undefined) return PASS;
-  const { name, keys } = unloadedStack;
+  return hold === undefined ? PASS : holdWith(hold, lastCheck.atMs + RECHECK_MS);
+}
+
+/** A broken stack is named before one that is loading, which may only be waiting for it. */
+function findHold(
+  object: JsonObject,
+  otherStacks: readonly DoubtedStack[],
+  rules: StackRules,
+): PruneHold | undefined {
+  const doubtful = otherStacks.find(
+    ({ doubt }) =>
+      doubt !== undefined &&
+      (doubt.reach === undefined || isWithinReach(object, doubt.reach) || hasData(object, rules)),
+  );
+  const other =
+    doubtful ??
+    otherStacks.find(({ doubt, keys, rollouts }) =>
+      keys === undefined ? doubt === undefined : rollouts === undefined,
+    );
+  if (other === undefined) return undefined;
+  const { name, keys } = other;
   const reason =
-    keys === undefined
-      ? `it may be moving to stack ${name}, whose manifests are not loaded yet`
-      : `it may be used by stack ${name}, which has not read the cluster yet`;
-  return holdWith({ reason, blockingStacks: [name] }, lastCheck.atMs + RECHECK_MS);
+    doubtful === undefined && keys !== undefined
+      ? `it may be used by stack ${name}, which has not read the cluster yet`
+      : `it may be moving to stack ${name}, ${other.doubt?.reason ?? "whose manifests are not loaded yet"}`;
+  return { reason, blockingStacks: [name] };
+}
+
+/** A stack's reach is a guess, which is not good enough for these. */
+function hasData(object: JsonObject, rules: StackRules): boolean {
+  return kindKey(idOf(object)) === "StatefulSet.apps" || findDataLoss(object, rules) !== undefined;
 }

@@ -1,0 +1,93 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { type Declaration, declaredPathOf } from "../../core/config/children/declarations.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
+import type { Clues } from "./reach-reader.ts";
+import type { StackReader, StackReading } from "./stack-reader.ts";
+
+export const UNKNOWN_CHILDREN = "whose children are not known yet";
+
+/** Why a stack may have manifests that are not known, and how to find out which. */
+export interface Suspicion {
+  /** Continues "stack db, ". It quotes nothing, because other tenants see it. */
+  readonly reason: string;
+  /** Absent if it may concern any object. `origin` is the stack whose repository has the files. */
+  readonly search?: { readonly clues: Clues; readonly origin: StackConfig } | undefined;
+}
+
+/**
+ * `undefined` for a stack that is sound, or only loading. A broken child holds what it could
+ * plausibly receive. A broken parent or configured stack holds everything.
+ */
+export function findSuspicion(stack: StackConfig, reader: StackReader): Suspicion | undefined {
+  const reading = reader.read(stack);
+  const reason =
+    stack.parent?.invalid === undefined ? reading.fault : "whose declaration is invalid";
+  if (reason === undefined) {
+    return reading.isAtTip ? findUnreadParts(stack, reading, reader) : undefined;
+  }
+  return declaresChildren(stack) ? { reason } : { reason, search: planSearch(stack, reader) };
+}
+
+/** `undefined` for a configured stack. */
+function planSearch(stack: StackConfig, reader: StackReader): Suspicion["search"] {
+  const parent = reader.parentOf(stack);
+  if (stack.parent === undefined || parent === undefined) return undefined;
+  const { invalid, isChartOnly, sharesCommit } = stack.parent;
+  const [reading, parentReading] = [reader.read(stack), reader.read(parent)];
+  const declared = cluesOf(
+    parentReading.checkout?.declarations?.children.filter(({ name }) => name === stack.name) ?? [],
+  );
+  const hasPath = isChartOnly !== true && invalid?.hasLastGood !== false;
+  const isInParent = sharesCommit || invalid !== undefined;
+  const namespaces = reading.checkout?.desired.manifests.map(({ id }) => id.namespace) ?? [];
+  const clues = {
+    commit: (isInParent ? parentReading : reading).tip,
+    paths: [...declared.paths, ...(hasPath ? [stack.source.path] : [])],
+    declarations: declared.declarations,
+    namespaces: [...new Set([stack.namespace, ...namespaces])],
+    isOtherRepository: !isInParent,
+  };
+  return { clues, origin: isInParent ? parent : stack };
+}
+
+/** What a valid commit leaves out: rejected declarations, and files that do not parse. */
+function findUnreadParts(
+  stack: StackConfig,
+  { checkout, tip }: StackReading,
+  reader: StackReader,
+): Suspicion | undefined {
+  const isParent = declaresChildren(stack);
+  if (!isParent && stack.parent === undefined) return undefined;
+  const children = isParent ? reader.childrenOf(stack) : { stacks: [], rejected: [] };
+  if (children === undefined) return { reason: UNKNOWN_CHILDREN };
+  const unparsed = (checkout?.skippedInputs ?? []).flatMap(({ where, fault }) =>
+    fault === null ? [] : [where.replace(/(?::\d+)+$/, "")],
+  );
+  if (unparsed.length + children.rejected.length === 0) return undefined;
+  const names = new Set(children.stacks.map(({ name }) => name));
+  const { paths, declarations } = cluesOf(
+    checkout?.declarations?.children.filter(({ name }) => !names.has(name)) ?? [],
+  );
+  const clues = {
+    commit: tip,
+    paths: [...paths, ...unparsed],
+    declarations,
+    namespaces: [stack.namespace],
+    isOtherRepository: false,
+  };
+  const reason =
+    unparsed.length > 0
+      ? "which has a file that does not parse"
+      : "which declares a child that is rejected";
+  return { reason, search: { clues, origin: stack } };
+}
+
+/** A file may declare many stacks, so it is searched only if the declaration has no usable `spec`. */
+function cluesOf(declarations: readonly Declaration[]): Pick<Clues, "declarations" | "paths"> {
+  return {
+    paths: declarations.flatMap((each) =>
+      each.problems.length > 0 ? [each.file] : (declaredPathOf(each) ?? []),
+    ),
+    declarations: declarations.map(({ file, spec }) => ({ file, text: JSON.stringify(spec) })),
+  };
+}

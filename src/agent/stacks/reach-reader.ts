@@ -1,0 +1,136 @@
+import { posix } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import {
+  folderOf,
+  normalizeFolder,
+  SourceTree,
+  type TreeEntry,
+} from "../../core/manifests/files/source-tree.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { namespacesIn, type Reach, wordsOf } from "../../core/plan/stacks/reach.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+
+/** A stack with more files or bytes than this is taken to reach everything. */
+const FILES_MAX = 2_000;
+const BYTES_MAX = 16 * 1024 * 1024;
+
+/** Files whose words may be paths of further files. */
+const BUILD_FILE = /(?:^|\/)(?:kustomization(?:\.ya?ml)?|Chart\.yaml)$/i;
+
+/** Where the search for a stack's reach begins. */
+export interface Clues {
+  readonly commit: string;
+  /** Files and folders, from the repository's root. */
+  readonly paths: readonly string[];
+  /** The text of declarations. Any word may be a namespace or a path, because its key may be misspelled. */
+  readonly declarations: readonly { readonly file: string; readonly text: string }[];
+  readonly namespaces: readonly string[];
+  /** Whether the files come from another repository than the parent's. No commit moves an object there. */
+  readonly isOtherRepository: boolean;
+}
+
+interface Search {
+  readonly clues: Clues;
+  readonly found: Promise<Reach | undefined>;
+  reach?: Reach | undefined;
+}
+
+/** Finds the reach of broken stacks, once for all stacks of the process. */
+export class ReachReader {
+  readonly #searches = new WeakMap<StackConfig, Search>();
+
+  /** `undefined` unless `read` has found it for the same clues. */
+  get(stack: StackConfig, clues: Clues): Reach | undefined {
+    return this.#searchOf(stack, clues)?.reach;
+  }
+
+  async read(stack: StackConfig, clues: Clues, openSource: () => SourcePort): Promise<void> {
+    const search: Search = this.#searchOf(stack, clues) ?? {
+      clues,
+      found: findReach(clues, openSource),
+    };
+    this.#searches.set(stack, search);
+    try {
+      search.reach = await search.found;
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      if (this.#searches.get(stack) === search) this.#searches.delete(stack);
+    }
+  }
+
+  #searchOf(stack: StackConfig, clues: Clues): Search | undefined {
+    const search = this.#searches.get(stack);
+    return isDeepStrictEqual(search?.clues, clues) ? search : undefined;
+  }
+}
+
+/** @throws {SourceError} */
+async function findReach(clues: Clues, openSource: () => SourcePort): Promise<Reach | undefined> {
+  const words = new Set(clues.declarations.flatMap(({ text }) => wordsOf(text)));
+  const namespaces = new Set([...clues.namespaces, ...words]);
+  const texts = await readTexts(clues, openSource).catch((error: unknown) => {
+    if (error instanceof SourceError && clues.isOtherRepository) return [];
+    throw error;
+  });
+  if (texts === undefined) return undefined;
+  for (const text of texts) {
+    for (const word of wordsOf(text)) words.add(word);
+    for (const namespace of namespacesIn(text)) namespaces.add(namespace);
+  }
+  return { namespaces, words };
+}
+
+/** The files that the clues name, and those that they refer to. @returns `undefined` over a limit. */
+async function readTexts(
+  { commit, paths, declarations }: Clues,
+  openSource: () => SourcePort,
+): Promise<readonly string[] | undefined> {
+  if (commit === "") throw new SourceError("unreachable", "no commit has been fetched");
+  const source = openSource();
+  const entries = await source.readRepositoryTree(commit);
+  const links = new Map<string, string>();
+  for (const { kind, oid, path } of entries) {
+    if (kind === "symlink") links.set(path, await source.readText(oid));
+  }
+  const tree = new SourceTree(entries, (link) => links.get(link));
+  const files = new Set<TreeEntry>();
+  const pending = new Set([
+    ...paths,
+    ...declarations.flatMap(({ file, text }) => pathsIn(text, [".", folderOf(file)])),
+  ]);
+  const texts: string[] = [];
+  let byteCount = 0;
+  for (const path of pending) {
+    for (const entry of entriesAt(tree, path)) {
+      if (entry.kind === "symlink") pending.add(entry.path);
+      if (entry.kind !== "file" || files.has(entry)) continue;
+      const bytes = await source.readBytes(entry.oid);
+      byteCount += bytes.length;
+      if (files.add(entry).size > FILES_MAX || byteCount > BYTES_MAX) return undefined;
+      const text = new TextDecoder().decode(bytes);
+      texts.push(text);
+      for (const each of referencesOf(entry.path, text)) pending.add(each);
+    }
+  }
+  return texts;
+}
+
+function entriesAt(tree: SourceTree, path: string): readonly TreeEntry[] {
+  const found = tree.resolve(path);
+  if (found.kind === "folder") return tree.list(found.path);
+  return found.kind === "file" ? [found.entry] : [];
+}
+
+function referencesOf(file: string, text: string): readonly string[] {
+  if (/lockstep\.dev\/v\d/.test(text)) return pathsIn(text, [".", folderOf(file)]);
+  return BUILD_FILE.test(file) ? pathsIn(text.replaceAll("file://", ""), [folderOf(file)]) : [];
+}
+
+/** Every word as a path from each of the folders. Most of them do not exist. */
+function pathsIn(text: string, folders: readonly string[]): readonly string[] {
+  const candidates = [...new Set(text.match(/[\w./@+-]+/g))];
+  return folders.flatMap((folder) =>
+    candidates.map((each) => normalizeFolder(posix.join(folder, each))),
+  );
+}

@@ -1,0 +1,267 @@
+import { isDeepStrictEqual } from "node:util";
+import { mayOverlap } from "../../core/config/access/policy.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { Declarations } from "../../core/config/children/declarations.ts";
+import { type Children, declaresChildren } from "../../core/config/children/tree.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import { discoverChildren } from "../children/discovery.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { Checkout } from "../source/checkout.ts";
+import type { RegisteredStack, StackRegistry } from "./registry.ts";
+import { FAULTS, StackCheckout } from "./stack-checkout.ts";
+
+/** What is known about a stack's source, without a request. */
+export interface StackReading {
+  /** Empty if unknown. */
+  readonly tip: string;
+  /** The last valid checkout. */
+  readonly checkout: Checkout | undefined;
+  /** Whether `checkout` is that of the tip. */
+  readonly isAtTip: boolean;
+  /** Why the tip has no checkout; `undefined` if it has one, or is still loading. */
+  readonly fault: string | undefined;
+}
+
+const LOADING: StackReading = { tip: "", checkout: undefined, isAtTip: false, fault: undefined };
+
+/** The children of the parents that no manager in this process runs. */
+interface Discovery {
+  /** Those that the set of stacks lacks, or has with other settings. */
+  readonly stacks: ReadonlyMap<string, StackConfig>;
+  readonly children: ReadonlyMap<string, Children>;
+  /** By parent: what it declared at the time. */
+  readonly declarations: ReadonlyMap<string, Declarations | undefined>;
+}
+
+type Refresh = (stack: StackConfig) => Promise<void>;
+
+/**
+ * Reads the sources of the other stacks for one stack. A stack that runs in this process is read
+ * from the registry, and any other from Git, together with the children that it declares.
+ */
+export class StackReader {
+  readonly #setup: StackSetup;
+  readonly #registry: StackRegistry;
+  /** Keyed by settings, so that nothing outlives a change of them. */
+  readonly #sources = new Map<StackConfig, SourcePort>();
+  readonly #checkouts = new Map<StackConfig, StackCheckout>();
+  #discovery: Discovery | undefined;
+
+  constructor(setup: StackSetup, registry: StackRegistry) {
+    this.#setup = setup;
+    this.#registry = registry;
+  }
+
+  /** The other stacks whose namespaces may overlap with this one's. */
+  list(): readonly StackConfig[] {
+    const configured = this.#setup.otherStacks();
+    const discovered = this.#discovery?.stacks;
+    if (discovered === undefined) return configured;
+    return [
+      ...configured.filter(
+        ({ name }) => !discovered.has(name) || this.#registry.get(name) !== undefined,
+      ),
+      ...[...discovered.values()].filter((each) => mayOverlap(this.#setup.config, each)),
+    ];
+  }
+
+  /** `undefined` unless the stack runs in this process with these settings. */
+  localOf(stack: StackConfig): RegisteredStack | undefined {
+    return this.#isDiscovered(stack) ? undefined : this.#registry.get(stack.name);
+  }
+
+  parentOf({ parent }: StackConfig): StackConfig | undefined {
+    if (parent === undefined) return undefined;
+    const { config, stacks } = this.#setup;
+    if (parent.name === config.name) return config;
+    return this.#discovery?.stacks.get(parent.name) ?? stacks.current.get(parent.name);
+  }
+
+  /** `undefined` unless `list` has the children of the parent's tip. */
+  childrenOf(parent: StackConfig): Children | undefined {
+    const { children } = this.#registry;
+    const { name } = parent;
+    if (this.#isManaged(parent)) {
+      return children.familyOf(name).isAtTip ? children.tree.children.get(name) : undefined;
+    }
+    const isCurrent = this.#discovery?.declarations.get(name) === this.#declarationsOf(parent);
+    return isCurrent ? this.#discovery?.children.get(name) : undefined;
+  }
+
+  read(stack: StackConfig): StackReading {
+    const localStack = this.localOf(stack);
+    if (localStack === undefined) {
+      const remote = this.#checkouts.get(stack);
+      if (remote === undefined || this.#isInTransition(stack)) return LOADING;
+      const { tip, checkout, fault } = remote;
+      return { tip, checkout, isAtTip: checkout !== undefined, fault };
+    }
+    const { tip, active: checkout } = localStack.source;
+    if (!this.#isPassedOn(stack, localStack)) return { ...LOADING, checkout };
+    return { tip, checkout, isAtTip: isAtTip(localStack), fault: faultOf(localStack) };
+  }
+
+  /** Fetches and checks out the stacks for which `isWanted` holds, and their parents. */
+  async refresh(isWanted: (stack: StackConfig) => boolean = () => true): Promise<void> {
+    const started = new Map<StackConfig, Promise<void>>();
+    const refresh: Refresh = async (stack) => {
+      // This stack has passed its commit on before it planned it.
+      if (stack.name === this.#setup.config.name) return;
+      const parent = this.parentOf(stack);
+      const done =
+        started.get(stack) ??
+        Promise.resolve(parent && refresh(parent)).then(async () => this.#refresh(stack));
+      started.set(stack, done);
+      await done;
+    };
+    await this.#discover(refresh);
+    await Promise.all(this.list().filter(isWanted).map(refresh));
+  }
+
+  /** Discards the checkouts of the stacks that do not run in this process. */
+  invalidate(): void {
+    for (const checkout of this.#checkouts.values()) checkout.invalidate();
+  }
+
+  /** @throws {SourceError} */
+  sourceOf(stack: StackConfig): SourcePort {
+    const source = this.#sources.get(stack) ?? this.#setup.openOtherSource(stack);
+    this.#sources.set(stack, source);
+    return source;
+  }
+
+  /** Closes what was opened for stacks that have since been changed or removed. */
+  async closeOutdated(): Promise<void> {
+    const { current } = this.#setup.stacks;
+    const outdated = [...this.#sources].filter(
+      ([stack]) => current.get(stack.name) !== stack && !this.#isDiscovered(stack),
+    );
+    for (const [stack] of outdated) {
+      this.#sources.delete(stack);
+      this.#checkouts.delete(stack);
+    }
+    await Promise.all(outdated.map(async ([, source]) => source.close()));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#sources.values()].map(async (each) => each.close()));
+  }
+
+  #isDiscovered(stack: StackConfig): boolean {
+    return this.#discovery?.stacks.get(stack.name) === stack;
+  }
+
+  #isInTransition(stack: StackConfig): boolean {
+    return !this.#isDiscovered(stack) && this.#registry.isInTransition(stack.name);
+  }
+
+  /** Whether a manager keeps the parent's children in the set of stacks. */
+  #isManaged(parent: StackConfig): boolean {
+    return (
+      this.#registry.children.onChange !== undefined &&
+      (this.localOf(parent) !== undefined || this.#isInTransition(parent))
+    );
+  }
+
+  #declarationsOf(parent: StackConfig): Declarations | undefined {
+    const reading = this.read(parent);
+    return reading.isAtTip ? reading.checkout?.declarations : undefined;
+  }
+
+  async #discover(refresh: Refresh): Promise<void> {
+    const { agentNamespace, config, stacks } = this.#setup;
+    const parents = [config, ...this.#setup.otherStacks()].filter(declaresChildren);
+    if (parents.every((each) => this.#isManaged(each))) {
+      this.#discovery = undefined;
+      return;
+    }
+    const declarations = new Map<string, Declarations | undefined>();
+    const found = new Map<string, StackConfig>();
+    const unmanaged = new Set<string>();
+    /** The instance that has these settings already, if any. */
+    const intern = (stack: StackConfig): StackConfig => {
+      const { name, parent } = stack;
+      if (name === config.name) return config;
+      const current = stacks.current.get(name);
+      const isDeclared = parent !== undefined && unmanaged.has(parent.name);
+      if (!isDeclared || isDeepStrictEqual(current, stack)) return current ?? stack;
+      const known = found.get(name) ?? this.#discovery?.stacks.get(name);
+      found.set(name, known !== undefined && isDeepStrictEqual(known, stack) ? known : stack);
+      return found.get(name) ?? stack;
+    };
+    const configured = stacks.current.all.filter(({ parent }) => parent === undefined);
+    const tree = await discoverChildren(
+      { agent: { namespace: agentNamespace }, stacks: configured },
+      async (each) => {
+        const parent = intern(each);
+        if (!mayOverlap(config, parent)) return undefined;
+        await refresh(parent);
+        if (found.has(parent.name) || !this.#isManaged(parent)) unmanaged.add(parent.name);
+        declarations.set(parent.name, this.#declarationsOf(parent));
+        return declarations.get(parent.name);
+      },
+    );
+    for (const each of tree.stacks) intern(each);
+    this.#discovery = { stacks: found, children: tree.children, declarations };
+  }
+
+  /** False for a follower that lacks the commit that its parent's tip calls for. */
+  #isPassedOn(stack: StackConfig, { source }: RegisteredStack): boolean {
+    const { children } = this.#registry;
+    if (stack.parent === undefined || !children.isFollower(stack)) return true;
+    const family = children.familyOf(stack.parent.name);
+    return family.isAtTip && family.tipOf(stack.name) === source.tip;
+  }
+
+  async #refresh(stack: StackConfig): Promise<void> {
+    const { name } = stack;
+    const { config, ports } = this.#setup;
+    if (!(await this.#registry.waitForTransition(name, config.name, ports.clock))) return;
+    const localStack = this.localOf(stack);
+    if (localStack === undefined) {
+      const checkout =
+        this.#checkouts.get(stack) ?? new StackCheckout(this.#setup, stack, this.#registry.secrets);
+      this.#checkouts.set(stack, checkout);
+      await checkout.refresh(() => this.sourceOf(stack));
+      return;
+    }
+    await this.#fetch(stack, localStack);
+    await this.#registry.waitForFirstObservation(name, ports.clock);
+  }
+
+  /** A follower that has its commit is left alone: a fetch would make an error of its parent its own. */
+  async #fetch(stack: StackConfig, localStack: RegisteredStack): Promise<void> {
+    const { children } = this.#registry;
+    const { source } = localStack;
+    if (stack.parent !== undefined && children.isFollower(stack)) {
+      if (!children.familyOf(stack.parent.name).isAtTip) return;
+      if (!this.#isPassedOn(stack, localStack)) await source.fetch();
+      else if (isAtTip(localStack) && !declaresChildren(stack)) return;
+    } else if (declaresChildren(stack)) {
+      await children.familyOf(stack.name).refresh();
+      return;
+    } else await source.fetch();
+    // A stack that has stopped meanwhile must not open watches again.
+    if (this.#registry.get(stack.name) !== localStack) return;
+    try {
+      await source.activate();
+    } catch (error) {
+      // That stack's own pass reports the error.
+      if (!(error instanceof ClusterError)) throw error;
+    }
+  }
+}
+
+function isAtTip({ source, errors }: RegisteredStack): boolean {
+  return source.isCurrent(source.tip) && !errors.has("source") && !source.chart.isUnresolved;
+}
+
+function faultOf(stack: RegisteredStack): string | undefined {
+  const { source, errors } = stack;
+  if (isAtTip(stack)) return undefined;
+  const code = errors.get("source")?.code;
+  if (code !== undefined) return code === "held-by-parent" ? undefined : FAULTS.unreadable;
+  if (source.chart.isUnresolved && errors.has("chart")) return FAULTS.unreadable;
+  return source.isTipRejected && source.problems.length > 0 ? FAULTS.invalid : undefined;
+}

@@ -1,0 +1,209 @@
+import { describe, expect, test } from "vitest";
+import { CONTROL_KEYS } from "../../../../src/core/model/base/control-keys.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { labelOf } from "../../../../src/core/model/object/live-object.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+type Agent = Awaited<ReturnType<typeof runParent>>;
+type Files = Readonly<Record<string, string>>;
+
+const MOVED = JSON.stringify({
+  apiVersion: "v1",
+  kind: "ConfigMap",
+  metadata: { name: "moved", namespace: "common" },
+});
+
+const INVALID = "apiVersion: v1\nkind: Secret\ndata: [";
+
+function declare(name: string, spec: JsonObject = {}, folder = "clusters/prod"): Files {
+  return { [`${folder}/${name}.yaml`]: stackDocument(name, { source: { path: name }, ...spec }) };
+}
+
+const PARENT = { children: { from: ["lockstep"] } };
+
+const FILES = {
+  "apps/a/a.yaml": configMapText("a", "1"),
+  "apps/b/b.yaml": configMapText("b", "1"),
+  "infra/infra.yaml": configMapText("infra", "1"),
+  "clusters/prod/common.yaml": "{apiVersion: v1, kind: Namespace, metadata: {name: common}}",
+  "clusters/prod/own.yaml": configMapText("own", "1"),
+};
+
+const FOLDERS: Files = { prod: "clusters/prod", infra: "infra", a: "apps/a", b: "apps/b" };
+
+/** Runs `prod` and the configured stack `infra`, which reads the same repository. */
+async function run(files: Files, selected?: readonly string[]): Promise<Agent> {
+  const agent = await runParent({ ...FILES, ...files });
+  const infra = { source: { ...agent.prod.source, path: "infra" } };
+  await agent.install({ prod: agent.prod, infra }, selected);
+  expect(["prod", "infra"].map((name) => agent.statusOf(name)?.inSync)).toEqual([true, true]);
+  return agent;
+}
+
+function ownerOf({ cluster }: Agent, id = "common/moved"): string | undefined {
+  const object = cluster.objects.get(keyFrom(`ConfigMap/${id}`));
+  return object && labelOf(object, CONTROL_KEYS.stack);
+}
+
+function deletesOf({ cluster }: Agent): readonly string[] {
+  return cluster.writes().filter((line) => line.startsWith("delete"));
+}
+
+const RECEIVERS: readonly (readonly [string, string, Files])[] = [
+  ["the parent", "prod", { "clusters/prod/moved.yaml": MOVED }],
+  ["a configured stack", "infra", { "infra/moved.yaml": MOVED }],
+  ["a child", "b", { "apps/b/moved.yaml": MOVED }],
+  ["a new child", "c", { "apps/c/moved.yaml": MOVED }],
+  [
+    "a new grandchild",
+    "db",
+    { ...declare("team", PARENT), ...declare("db", {}, "team"), "db/moved.yaml": MOVED },
+  ],
+];
+
+const DB = { ...declare("db", { namespace: "db" }), "db/moved.yaml": MOVED };
+
+/** Each is fixed by deleting `db/x.yaml` and committing `DB`. */
+const BROKEN: readonly (readonly [string, Files, string])[] = [
+  ["an invalid file", { ...DB, "db/x.yaml": INVALID }, "db, whose newest commit is invalid"],
+  [
+    "a misspelled key",
+    { ...DB, "clusters/prod/db.yaml": stackDocument("db", { sorce: { path: "db" } }) },
+    "db, whose declaration is invalid",
+  ],
+  [
+    "a misspelled kind",
+    {
+      ...DB,
+      "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" } }).replace(
+        "Stack",
+        "Stak",
+      ),
+    },
+    "db, whose declaration is invalid",
+  ],
+  [
+    "an invalid name",
+    { ...DB, "clusters/prod/db.yaml": stackDocument("a.b", { source: { path: "db" } }) },
+    "prod, which declares a child that is rejected",
+  ],
+  [
+    "a file that does not parse",
+    { ...DB, "db/db.yaml": configMapText("db", "1"), "db/moved.yaml": "name: [moved" },
+    "db, which has a file that does not parse",
+  ],
+];
+
+describe.each(["prod", "infra", "a"])("an object that leaves stack %s", (from) => {
+  const path = `${FOLDERS[from]}/moved.yaml`;
+
+  test.each(RECEIVERS.filter(([, to]) => to !== from))(
+    "is taken over by %s",
+    async (_, to, files) => {
+      const agent = await run({ [path]: MOVED });
+      await agent.push({ [path]: null, ...files });
+      expect(deletesOf(agent)).toEqual([]);
+      expect(ownerOf(agent)).toBe(to);
+      expect(agent.statusOf("prod")?.inSync).toBe(true);
+    },
+  );
+
+  test.each(BROKEN)("waits for a new child with %s", async (_, files, reason) => {
+    const agent = await run({ [path]: MOVED });
+    await agent.push({ [path]: null, ...files });
+    expect(agent.statusOf(from)?.orphans).toMatchObject([
+      { action: "hold", reason: `it may be moving to stack ${reason}` },
+    ]);
+    await agent.push({ ...DB, "db/x.yaml": null });
+    expect(deletesOf(agent)).toEqual([]);
+    expect(ownerOf(agent)).toBe("db");
+  });
+});
+
+describe("a parent that this process does not run", () => {
+  const GONE = { "infra/gone.yaml": configMapText("gone", "1") };
+
+  test.each([
+    ...RECEIVERS.filter(([, to]) => to !== "infra").map(
+      ([title, , files]) => [title, files] as const,
+    ),
+    ...BROKEN.slice(0, 3).map(([title, files]) => [`a child with ${title}`, files] as const),
+  ])("keeps an object that moves to %s", async (_, files) => {
+    const agent = await run({ "infra/moved.yaml": MOVED }, ["infra"]);
+    await agent.push({ "infra/moved.yaml": null, ...files });
+    expect(deletesOf(agent)).toEqual([]);
+    expect(agent.statusOf("infra")?.orphans[0]?.reason).toMatch(/moving to stack/);
+  });
+
+  test("holds no other prune", async () => {
+    const agent = await run(GONE, ["infra"]);
+    await agent.push({ "infra/gone.yaml": null });
+    expect(ownerOf(agent, "shop/gone")).toBeUndefined();
+  });
+
+  test("gives up an object that leaves its child", async () => {
+    const agent = await run({ "apps/a/moved.yaml": MOVED }, ["infra"]);
+    await agent.push({ "apps/a/moved.yaml": null, "infra/moved.yaml": MOVED });
+    expect(ownerOf(agent)).toBe("infra");
+  });
+});
+
+describe("a broken child", () => {
+  const GONE = { "apps/a/gone.yaml": configMapText("gone", "1") };
+  const REMOVED = { "apps/a/gone.yaml": null };
+
+  test.each(BROKEN)("with %s holds no prune that it cannot concern", async (_, files) => {
+    const agent = await run({ ...GONE });
+    await agent.push({ ...files, ...REMOVED });
+    expect(ownerOf(agent, "a/gone")).toBeUndefined();
+  });
+
+  test.each<[string, Files]>([
+    ["is in its namespace", declare("db", { namespace: "a" })],
+    ["is in a namespace that it names", { "db/y.tpl": "namespace: a" }],
+    ["is named in its files", { "db/y.tpl": "url: http://gone.a.svc" }],
+    [
+      "is named in a base of its kustomization",
+      { "db/x/kustomization.yaml": "resources: [../../base]", "base/y.tpl": "name: gone" },
+    ],
+    ["may move to a child of its own", declare("db", { namespace: "db", ...PARENT })],
+  ])("holds an orphan that %s", async (_, files) => {
+    const agent = await run(GONE);
+    await agent.push({ ...DB, ...REMOVED, "db/x.yaml": INVALID, ...files });
+    expect(agent.statusOf("a")?.orphans[0]?.reason).toMatch(/moving to stack db, whose/);
+  });
+
+  test("whose repository is unreachable holds only its namespace", async () => {
+    const source = { url: "https://git.example/team/db" };
+    const children = {
+      folders: ["/apps/*"],
+      from: ["lockstep"],
+      allow: { repositories: [source.url] },
+    };
+    const agent = await runParent(
+      { ...FILES, ...GONE, "apps/b/gone.yaml": GONE["apps/a/gone.yaml"] },
+      { children },
+    );
+    agent.repository("db").error = new SourceError("unreachable", "no route");
+    await agent.push({
+      ...declare("db", { namespace: "b", source }),
+      ...REMOVED,
+      "apps/b/gone.yaml": null,
+    });
+    expect(ownerOf(agent, "a/gone")).toBeUndefined();
+    expect(agent.statusOf("b")?.orphans[0]?.reason).toBe(
+      "it may be moving to stack db, whose repository or chart cannot be read",
+    );
+  });
+});
+
+test("a broken configured stack holds every prune, and says why", async () => {
+  const agent = await run({ "apps/a/gone.yaml": configMapText("gone", "1") });
+  await agent.push({ "apps/a/gone.yaml": null, "infra/x.yaml": INVALID });
+  expect(agent.statusOf("a")?.orphans[0]?.reason).toBe(
+    "it may be moving to stack infra, whose newest commit is invalid",
+  );
+});
