@@ -77,7 +77,12 @@ export class ChildStacks {
     stack: Relative,
   ): { readonly findTip: () => Promise<string>; readonly onActivated: () => Promise<void> } {
     return {
-      findTip: async () => this.findTip(config, ports.source),
+      findTip: async () => {
+        const tip = await this.findTip(config, ports.source);
+        // The new commit may be the one that changed or removed the child's declaration.
+        const isOutdated = config.parent !== undefined && this.#running(config.name) !== stack;
+        return isOutdated ? stack.source.tip : tip;
+      },
       onActivated: async () => {
         if (declaresChildren(config)) await this.familyOf(config.name).follow(stack, ports.source);
       },

@@ -81,7 +81,7 @@ export class Family {
     if (this.#parts.running(this.#name) !== parent || parent.source.active !== active) return;
     // After a restart of the parent, the revision that it falls back to may be older than ours.
     if (active !== undefined && (isValid || this.#declarations === undefined)) {
-      if (isValid) this.#commit = tip;
+      if (isValid) [this.#commit, this.#rejectedTip] = [tip, ""];
       this.#declare(active.declarations);
     }
     if (step !== undefined) this.#passOn(step, isValid);
@@ -149,7 +149,7 @@ export class Family {
 
   /** Gives a valid commit to the children that it touches. An invalid one makes them report that they are held. */
   #passOn(step: Step, isValid: boolean): void {
-    this.#rejectedTip = isValid ? "" : step.commit;
+    if (!isValid) this.#rejectedTip = step.commit;
     const followers = new Map(this.#parts.followers().map((each) => [each.name, each]));
     for (const name of this.#tips.keys()) {
       const config = followers.get(name);

@@ -1,0 +1,160 @@
+import { dequal } from "dequal";
+import { expect, test } from "vitest";
+import { pause } from "../../../../src/agent/runtime/timers.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import { type Random, seededRandom } from "../../../property/simulation/random.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { suiteSize } from "../../../support/runner/soak.ts";
+
+type Agent = Awaited<ReturnType<typeof runParent>>;
+
+/** `a` and `b` are folders, `db` and `team` are documents, and `web` is a child of `team`. */
+const STACKS = ["prod", "a", "b", "db", "team", "web"] as const;
+type Name = (typeof STACKS)[number];
+
+const STEPS = 14;
+
+/** What one commit says. */
+interface Git {
+  readonly objects: ReadonlyMap<string, { readonly stack: Name; readonly value: string }>;
+  /** `db` and `web` are in a new folder after each change of this. */
+  readonly layout: number;
+  readonly broken?: { readonly stack: Name; readonly part: "file" | "declaration" } | undefined;
+}
+
+function folderOf(stack: Name, { layout }: Git): string {
+  if (stack === "prod") return "clusters/prod";
+  if (stack === "a" || stack === "b") return `apps/${stack}`;
+  return stack === "team" ? stack : `${stack}-${layout}`;
+}
+
+/** A child exists while it has objects. `team` also exists for `web`. */
+function filesOf(git: Git): Record<string, string> {
+  const files: Record<string, string> = {};
+  const stacks = new Set([...git.objects.values()].map(({ stack }) => stack));
+  if (stacks.has("web")) stacks.add("team");
+  for (const [name, { stack, value }] of git.objects) {
+    const metadata = { name, namespace: "shop" };
+    const object = { apiVersion: "v1", kind: "ConfigMap", metadata, data: { x: value } };
+    files[`${folderOf(stack, git)}/${name}.yaml`] = JSON.stringify(object);
+  }
+  for (const stack of stacks) {
+    const path = folderOf(stack, git);
+    const part = git.broken?.stack === stack ? git.broken.part : undefined;
+    if (part === "file") files[`${path}/x.yaml`] = "apiVersion: v1\nkind: Secret\ndata: [";
+    if (!["db", "team", "web"].includes(stack)) continue;
+    files[`${stack === "web" ? "team" : "clusters/prod"}/${stack}.yaml`] = stackDocument(stack, {
+      [part === "declaration" ? "sorce" : "source"]: { path },
+      ...(stack === "team" && { children: { from: ["lockstep"] } }),
+    });
+  }
+  return files;
+}
+
+function change(git: Git, random: Random, step: number): Git {
+  const objects = new Map(git.objects);
+  // Each child keeps its first object, so that none is removed.
+  const names = [...objects.keys()].filter((each) => !each.endsWith("-first"));
+  const name = names[random.int(names.length)] ?? `new-${step}`;
+  const stack = random.pick(STACKS);
+  const value = String(step);
+  if (![...objects.values()].some((each) => each.stack === stack)) {
+    objects.set(`${stack}-first`, { stack, value });
+  }
+  return random.pick<() => Git>([
+    () => ({ ...git, objects: objects.set(`new-${step}`, { stack, value }) }),
+    () => ({ ...git, objects: objects.set(name, { stack, value }) }),
+    () => ({ ...git, objects: objects.set(name, { value, ...objects.get(name), stack }) }),
+    () => ({ ...git, objects: objects.set(name, { stack, ...objects.get(name), value }) }),
+    () => ({ ...git, objects: new Map([...objects].filter(([each]) => each !== name)) }),
+    () => ({ ...git, layout: step }),
+    () => ({ ...git, broken: { stack, part: random.pick(["file", "declaration"]) } }),
+    () => ({ ...git, broken: undefined }),
+  ])();
+}
+
+function liveValues({ cluster }: Agent): Record<string, string | undefined> {
+  const objects = [...cluster.objects].filter(([key]) => key.includes("ConfigMap/shop/"));
+  return Object.fromEntries(
+    objects.map(([key, object]) => [key.replace(/.*\//, ""), textAt(object, "data", "x")]),
+  );
+}
+
+function valuesOf({ objects }: Git): Record<string, string> {
+  return Object.fromEntries([...objects].map(([name, { value }]) => [name, value]));
+}
+
+/** Checks that each object only moves forward through the history. An absent one has no value. */
+function followHistory(agent: Agent, history: readonly Git[], errors: string[]): () => void {
+  const positions = new Map<string, number>();
+  return () => {
+    const live = liveValues(agent);
+    for (const name of new Set([...positions.keys(), ...Object.keys(live)])) {
+      const from = positions.get(name) ?? 0;
+      const found = history.findIndex(
+        ({ objects }, index) => index >= from && objects.get(name)?.value === live[name],
+      );
+      if (found === -1) errors.push(`${name} is ${live[name]}, which no commit from ${from} says`);
+      else positions.set(name, found);
+    }
+  };
+}
+
+const SEEDS = Array.from({ length: suiteSize({ sample: 4, soak: 150 }) }, (_, index) => index);
+
+test.each(SEEDS)("random commits, restarts and failovers lose nothing: seed %i", async (seed) => {
+  const random = seededRandom(seed);
+  let git: Git = {
+    layout: 0,
+    objects: new Map([
+      ["a-first", { stack: "a", value: "0" }],
+      ["db-first", { stack: "db", value: "0" }],
+      ["one", { stack: "db", value: "0" }],
+      ["two", { stack: "prod", value: "0" }],
+    ]),
+  };
+  const agent = await runParent(filesOf(git));
+  const { clock, cluster } = agent;
+  const source = agent.repository("prod");
+  const history = [git];
+  const errors: string[] = [];
+  const check = followHistory(agent, history, errors);
+  async function delay(): Promise<void> {
+    check();
+    if (random.chance(0.1)) await pause(clock, random.int(200));
+  }
+  function commit(next: Git): void {
+    const removed = Object.keys(filesOf(git)).map((path) => [path, null] as const);
+    git = next;
+    history.push(git);
+    agent.commit({ ...Object.fromEntries(removed), ...filesOf(git) });
+  }
+  cluster.onRequest = delay;
+  source.onRequest = delay;
+
+  for (let step = 1; step <= STEPS; step += 1) {
+    // An earlier tree has its earlier commit id, as after a force-push.
+    const earlier = random.chance(0.1) ? history.at(-2) : undefined;
+    const isReset = earlier !== undefined && earlier.objects.size === git.objects.size;
+    commit(isReset ? earlier : change(change(git, random, step), random, step));
+    if (random.chance(0.15)) agent.heldLeases.clear();
+    if (random.chance(0.15)) {
+      agent.declare({ prod: { ...agent.prod, gates: { progressDeadline: `${step + 10}m` } } });
+    }
+    for (let ticks = random.pick([1, 4, 20]); ticks > 0; ticks -= 1) {
+      await clock.advance(random.int(300));
+      const status = agent.statusOf("prod");
+      const isClaimed = status?.inSync === true && status.tip === source.tip;
+      if (isClaimed && !dequal(liveValues(agent), valuesOf(git))) {
+        errors.push(`in sync too early in step ${step}`);
+      }
+    }
+  }
+  commit({ ...git, broken: undefined });
+  cluster.onRequest = check;
+  source.onRequest = check;
+  await clock.advance(45_000);
+  expect([...new Set(errors)]).toEqual([]);
+  expect(liveValues(agent)).toEqual(valuesOf(git));
+  expect(agent.statusOf("prod")).toMatchObject({ inSync: true, revision: source.tip });
+});
