@@ -75,12 +75,16 @@ export class AgentProcess {
   }
 
   async untilInSync(stacks: number): Promise<void> {
-    await this.until(async () => {
-      const metrics = await fetch(`http://127.0.0.1:${this.#options.probesPort}/metrics`)
-        .then(async (response) => response.text())
-        .catch(() => "");
-      return metrics.match(/^lockstep_passes_total.*"in-sync".* [1-9]/gm)?.length === stacks;
-    }, 250);
+    await this.until(
+      async () => {
+        const metrics = await fetch(`http://127.0.0.1:${this.#options.probesPort}/metrics`)
+          .then(async (response) => response.text())
+          .catch(() => "");
+        return metrics.match(/^lockstep_passes_total.*"in-sync".* [1-9]/gm)?.length === stacks;
+        // A scrape costs the agent more with each stack.
+      },
+      250 + 4 * stacks,
+    );
   }
 
   /** Waits until the agent uses less than a fifth of a core, for at most 50 intervals. */

@@ -6,16 +6,33 @@ import pLimit from "p-limit";
 import { Agent, request } from "undici";
 import { type JsonObject, textAt } from "../../src/core/model/object/json.ts";
 import { KubeClient } from "../support/cluster/kube-client.ts";
-import type { ClusterAddress } from "../support/real/cluster-address.ts";
+import type { ClusterAddress, SpareUser } from "../support/real/cluster-address.ts";
 import { freePorts } from "../support/real/free-ports.ts";
 import { startControlPlane } from "../support/real/start-control-plane.ts";
 import { writeKubeconfig } from "../support/real/write-kubeconfig.ts";
 import { type AgentOptions, AgentProcess } from "./agent-process.ts";
-import { NAMESPACE, objectsOf, range, type Size } from "./workload.ts";
+import {
+  namespaceObject,
+  namespaceOf,
+  newNamespacesOf,
+  objectsOf,
+  parseSize,
+  range,
+  type Size,
+  stacksOf,
+} from "./workload.ts";
 
 const CONNECTIONS = 16;
-export const CONFIG_MAPS = `/api/v1/namespaces/${NAMESPACE}/configmaps`;
-const DEPLOYMENTS = `/apis/apps/v1/namespaces/${NAMESPACE}/deployments`;
+const WARM_UP = parseSize("200");
+
+/** One request of the agent, from the audit log. */
+export interface LoggedRequest {
+  /** When it ended or, for a watch, began. On the scale of `performance.now()`. */
+  readonly atMs: number;
+  /** The verb and the resource, such as `list pods`. */
+  readonly what: string;
+  readonly isCreateOfApp: boolean;
+}
 
 export interface Scenario extends Pick<AgentOptions, "main" | "profilePrefix"> {
   readonly size: Size;
@@ -26,6 +43,7 @@ export interface Scenario extends Pick<AgentOptions, "main" | "profilePrefix"> {
 export class BenchCluster {
   readonly address: ClusterAddress;
   readonly admin: KubeClient;
+  readonly #user: SpareUser;
   readonly #agents: AgentProcess[] = [];
 
   /** Runs `work` against a new, empty server that was warmed up by dry runs. */
@@ -33,9 +51,9 @@ export class BenchCluster {
     const plane = await startControlPlane({ hasControllers: false });
     const cluster = new BenchCluster(plane.address);
     try {
-      const metadata = { name: NAMESPACE };
-      await cluster.admin.create({ apiVersion: "v1", kind: "Namespace", metadata });
-      await cluster.applyRaw(20, "&dryRun=All");
+      await cluster.admin.create(namespaceObject(namespaceOf(WARM_UP, 0)));
+      await cluster.#grantEverything();
+      await cluster.applyRaw(WARM_UP, "&dryRun=All");
       return await work(cluster);
     } finally {
       for (const agent of cluster.#agents) await agent.stop();
@@ -47,48 +65,71 @@ export class BenchCluster {
   constructor(address: ClusterAddress) {
     this.address = address;
     this.admin = new KubeClient(address, "bench/1");
+    [this.#user] = address.spareUsers.filter(({ isAdmin }) => !isAdmin);
+  }
+
+  /** Gives the agent the role of `lockstep install --rbac cluster`. */
+  async #grantEverything(): Promise<void> {
+    const apiGroup = "rbac.authorization.k8s.io";
+    const common = { apiVersion: `${apiGroup}/v1`, metadata: { name: "lockstep" } };
+    const rules = [{ apiGroups: ["*"], resources: ["*"], verbs: ["*"] }];
+    await this.admin.create({ ...common, kind: "ClusterRole", rules });
+    await this.admin.create({
+      ...common,
+      kind: "ClusterRoleBinding",
+      roleRef: { apiGroup, kind: "ClusterRole", name: "lockstep" },
+      subjects: [{ apiGroup, kind: "User", name: this.#user.name }],
+    });
   }
 
   /** The baseline: server-side applies and nothing else. Returns the milliseconds taken. */
-  async applyRaw(files: number, query = ""): Promise<number> {
+  async applyRaw(size: Size, query = ""): Promise<number> {
     const { url, ca, token } = this.address;
-    const objects = range(files).flatMap((file) => objectsOf(file));
+    const objects = range(size.files).flatMap((file) =>
+      objectsOf(file, undefined, namespaceOf(size, file)),
+    );
     const dispatcher = new Agent({ connect: { ca }, connections: CONNECTIONS });
     const headers = {
       authorization: `Bearer ${token}`,
       "content-type": "application/apply-patch+yaml",
     };
     const start = performance.now();
-    await pLimit(CONNECTIONS).map(objects, async (object: JsonObject) => {
-      const path = `${object.kind === "ConfigMap" ? CONFIG_MAPS : DEPLOYMENTS}/${textAt(object, "metadata", "name")}`;
+    async function apply(object: JsonObject): Promise<void> {
       const response = await request(
-        `${url}${path}?fieldManager=raw&force=true&fieldValidation=Strict${query}`,
+        `${url}${pathOf(object)}?fieldManager=raw&force=true&fieldValidation=Strict${query}`,
         { method: "PATCH", dispatcher, headers, body: JSON.stringify(object) },
       );
       const text = await response.body.text();
       if (response.statusCode >= 400) throw new Error(text);
-    });
+    }
+    await pLimit(CONNECTIONS).map(newNamespacesOf(size).map(namespaceObject), apply);
+    await pLimit(CONNECTIONS).map(objects, apply);
     const elapsedMs = performance.now() - start;
     await dispatcher.close();
     return elapsedMs;
   }
 
   /** Reports a Deployment as rolled out, as its controller would. */
-  async writeStatus(file: number, message: string): Promise<void> {
+  async writeStatus(size: Size, file: number, message: string): Promise<void> {
     const conditions = [
       { type: "Progressing", status: "True", reason: "NewReplicaSetAvailable" },
       { type: "Available", status: "True", reason: "MinimumReplicasAvailable", message },
     ];
     await this.admin.patch(
-      { apiVersion: "apps/v1", kind: "Deployment", namespace: NAMESPACE, name: `app-${file}` },
+      {
+        apiVersion: "apps/v1",
+        kind: "Deployment",
+        namespace: namespaceOf(size, file),
+        name: `app-${file}`,
+      },
       { merge: { status: { observedGeneration: 1, conditions } } },
       { as: "kube-controller-manager", subresource: "status" },
     );
   }
 
   async startAgent(scenario: Scenario, preflight: boolean): Promise<AgentProcess> {
-    const { folder, spareUsers } = this.address;
-    const user = { ...this.address, token: spareUsers[0].token };
+    const { folder } = this.address;
+    const user = { ...this.address, token: this.#user.token };
     const kubeconfig = await writeKubeconfig(join(folder, "agent.kubeconfig"), user);
     const [pagePort, probesPort] = await freePorts(2);
     const config = {
@@ -99,10 +140,8 @@ export class BenchCluster {
         // A restarted pod has an empty work directory.
         workDir: `work-${this.#agents.length}`,
       },
-      stacks: range(scenario.size.stacks).map((index) => ({
-        name: `stack-${index}`,
-        namespace: NAMESPACE,
-        source: { url: scenario.repository, path: `stack-${index}` },
+      stacks: stacksOf(scenario.size, scenario.repository).map((stack) => ({
+        ...stack,
         apply: { preflight },
       })),
     };
@@ -113,27 +152,46 @@ export class BenchCluster {
   }
 
   /**
-   * Collects the agent's requests from now on, as the times at which they ended. It searches the audit log as text, which
-   * takes little CPU from the agent.
+   * Collects the agent's requests from now on. It searches the audit log as text, which takes little
+   * CPU from the agent.
    */
-  async recordRequests(
-    matches: (line: string) => boolean,
-  ): Promise<() => Promise<readonly number[]>> {
-    const { auditLog, spareUsers } = this.address;
-    const user = `"username":"${spareUsers[0].name}"`;
+  async recordRequests(): Promise<() => Promise<readonly LoggedRequest[]>> {
+    const { auditLog } = this.address;
+    const user = `"username":"${this.#user.name}"`;
     let start = (await stat(auditLog)).size;
-    const timesMs: number[] = [];
+    const requests: LoggedRequest[] = [];
     return async () => {
       const bytes = await buffer(createReadStream(auditLog, { start }));
       const length = bytes.lastIndexOf("\n") + 1;
       start += length;
       for (const line of bytes.toString("latin1", 0, length).split("\n")) {
         const isEndOfWatch = line.includes('"verb":"watch"') && line.includes("ResponseComplete");
-        if (!line.includes(user) || isEndOfWatch || !matches(line)) continue;
-        const [, time] = /"stageTimestamp":"([^"]+)"/.exec(line) ?? [];
-        timesMs.push(Date.parse(time) - performance.timeOrigin);
+        if (line.includes(user) && !isEndOfWatch) requests.push(parseRequest(line));
       }
-      return timesMs;
+      return requests;
     };
   }
+}
+
+function parseRequest(line: string): LoggedRequest {
+  const [time, verb, resource = "discovery", uri] = [
+    "stageTimestamp",
+    "verb",
+    "resource",
+    "requestURI",
+  ].map((field) => new RegExp(`"${field}":"([^"]+)"`).exec(line)?.[1]);
+  const isDryRun = uri?.includes("dryRun") === true;
+  return {
+    atMs: Date.parse(time ?? "") - performance.timeOrigin,
+    what: `${isDryRun ? "dry-run" : verb} ${resource}`,
+    isCreateOfApp: !isDryRun && uri?.includes("/app-") === true && line.includes('"code":201'),
+  };
+}
+
+function pathOf(object: JsonObject): string {
+  const [namespace, name] = ["namespace", "name"].map((key) => textAt(object, "metadata", key));
+  if (object.kind === "Namespace") return `/api/v1/namespaces/${name}`;
+  return object.kind === "ConfigMap"
+    ? `/api/v1/namespaces/${namespace}/configmaps/${name}`
+    : `/apis/apps/v1/namespaces/${namespace}/deployments/${name}`;
 }

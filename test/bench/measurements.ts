@@ -1,32 +1,46 @@
 import { execFileSync } from "node:child_process";
 import { EventEmitter, once } from "node:events";
+import { copyFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import pLimit from "p-limit";
+import { WATCH_TIMES } from "../../src/adapters/kubernetes/watch/watch-stream.ts";
+import { groupBy } from "../../src/core/model/base/group-by.ts";
 import { textAt } from "../../src/core/model/object/json.ts";
 import { commitFiles, git } from "../support/git/git-repository.ts";
 import type { AgentProcess } from "./agent-process.ts";
-import { BenchCluster, CONFIG_MAPS, type Scenario } from "./cluster.ts";
+import { BenchCluster, type LoggedRequest, type Scenario } from "./cluster.ts";
 import { median } from "./median.ts";
 import { watchObjects } from "./watch-objects.ts";
-import { fileOf, NAMESPACE, OBJECTS_PER_FILE, range } from "./workload.ts";
+import { countStacks, fileOf, namespaceOf, OBJECTS_PER_FILE, range } from "./workload.ts";
 
 /** The rows of the result table: each row's name in `--rows`, and its title. */
 export const ROWS = {
+  idle: "Idle: share of a core",
+  "idle-requests": "Idle: requests a minute",
   status: "CPU at 5 status updates a second",
   revert: "Edit to reverted, median",
   commit: "Commit of one file to applied, median",
   raw: "Raw applies on 16 connections",
   sync: "Process start to all created",
+  "sync-cpu": "CPU per object in that time",
   "no-preflight": "The same without preflight",
   memory: "Peak resident memory",
   restart: "Requests after a restart",
 };
 
-type Row = keyof typeof ROWS;
+export type Row = keyof typeof ROWS;
+
+export interface Figure {
+  /** The number that targets are about. */
+  readonly value: number;
+  readonly text: string;
+  /** The requests behind the figure, by verb and resource. */
+  readonly requests?: string;
+}
 
 interface Run extends Scenario {
   readonly rows: ReadonlySet<string>;
-  readonly report: (row: Row, figure: string) => void;
+  readonly report: (row: Row, figure: Figure) => void;
 }
 
 interface ActiveRun extends Run {
@@ -34,7 +48,10 @@ interface ActiveRun extends Run {
   readonly agent: AgentProcess;
 }
 
+const CONFIG_MAPS = "/api/v1/configmaps";
 const SAMPLES = 11;
+/** One minute, so that every sample includes one scheduled poll of the repository. */
+const IDLE_MS = 60_000;
 /** One minute of updates, so that every sample includes one scheduled poll of the repository. */
 const STATUS_UPDATES = 300;
 const STATUS_INTERVAL_MS = 200;
@@ -44,34 +61,45 @@ export async function measureScenario(run: Run): Promise<void> {
   const { rows, size, report } = run;
   let rawMs: number | undefined;
   if (rows.has("raw")) {
-    rawMs = await BenchCluster.use(async (cluster) => cluster.applyRaw(size.files));
-    report("raw", seconds(rawMs));
+    rawMs = await BenchCluster.use(async (cluster) => cluster.applyRaw(size));
+    report("raw", { value: rawMs, text: seconds(rawMs) });
   }
   if (rows.has("no-preflight")) {
     await BenchCluster.use(async (cluster) =>
       measureFirstSync(run, cluster, "no-preflight", rawMs),
     );
   }
-  const needsSynced = ["status", "revert", "commit", "memory", "restart"].some((row) =>
-    rows.has(row),
-  );
-  if (!needsSynced && !rows.has("sync")) return;
+  const measuresIdle = rows.has("idle") || rows.has("idle-requests");
+  const needsSynced =
+    measuresIdle ||
+    ["status", "revert", "commit", "memory", "restart"].some((row) => rows.has(row));
+  if (!needsSynced && !rows.has("sync") && !rows.has("sync-cpu")) return;
   await BenchCluster.use(async (cluster) => {
+    const readRequests = await cluster.recordRequests();
     const agent = await measureFirstSync(run, cluster, "sync", rawMs);
     if (!needsSynced) return;
-    await pLimit(8).map(range(size.files), async (file) => cluster.writeStatus(file, "ready"));
-    await agent.untilInSync(size.stacks);
+    await pLimit(8).map(range(size.files), async (file) =>
+      cluster.writeStatus(size, file, "ready"),
+    );
+    await agent.untilInSync(countStacks(size));
+    if (measuresIdle) await measureIdle({ ...run, cluster, agent }, await readRequests());
     const steps = { status: measureStatusLoad, revert: measureReverts, commit: measureCommits };
     for (const row of ["status", "revert", "commit"] as const) {
       if (!rows.has(row)) continue;
       await agent.untilIdle(500);
       await agent.restartProfile();
-      report(row, await steps[row]({ ...run, cluster, agent }));
+      const readRowRequests = await cluster.recordRequests();
+      const figure = await steps[row]({ ...run, cluster, agent });
+      report(row, { ...figure, requests: describeRequests(await readRowRequests()) });
       await agent.restartProfile(row);
     }
-    report("memory", `${Math.round((await agent.usage()).peakMiB)} MiB`);
+    const { peakMiB } = await agent.usage();
+    report("memory", { value: peakMiB, text: `${Math.round(peakMiB)} MiB` });
     await agent.stop();
     if (rows.has("restart")) report("restart", await measureRestart(run, cluster));
+    if (run.profilePrefix !== undefined) {
+      await copyFile(cluster.address.auditLog, `${run.profilePrefix}-audit.log`);
+    }
   });
 }
 
@@ -81,48 +109,90 @@ async function measureFirstSync(
   row: Row,
   rawMs: number | undefined,
 ): Promise<AgentProcess> {
-  const readCreateTimes = await cluster.recordRequests(
-    (line) => line.includes('"code":201') && /"requestURI":"[^"]*\/app-(?![^"]*dryRun)/.test(line),
-  );
+  const objects = run.size.files * OBJECTS_PER_FILE;
+  const readRequests = await cluster.recordRequests();
+  async function readCreateTimes(): Promise<readonly number[]> {
+    return (await readRequests()).filter((each) => each.isCreateOfApp).map(({ atMs }) => atMs);
+  }
   const agent = await cluster.startAgent(run, row === "sync");
   // The times come from the audit log, because frequent polling would slow down the agent but not the raw applies.
-  await agent.until(
-    async () => (await readCreateTimes()).length >= run.size.files * OBJECTS_PER_FILE,
-    500,
-  );
+  await agent.until(async () => (await readCreateTimes()).length >= objects, 500);
+  const { cpuMs } = await agent.usage();
   const timesMs = (await readCreateTimes()).toSorted((a, b) => a - b);
   const [firstMs, elapsedMs] = [timesMs[0], timesMs[timesMs.length - 1]].map(
     (atMs) => atMs - agent.startedAtMs,
   );
-  const { cpuMs } = await agent.usage();
   await agent.restartProfile(row);
   const ratio = rawMs === undefined ? "" : `, ${(elapsedMs / rawMs).toFixed(1)} x raw`;
-  run.report(
-    row,
-    `${seconds(elapsedMs)}${ratio} (first after ${seconds(firstMs)}, CPU ${seconds(cpuMs)})`,
-  );
+  run.report(row, {
+    value: elapsedMs,
+    text: `${seconds(elapsedMs)}${ratio} (first after ${seconds(firstMs)}, CPU ${seconds(cpuMs)})`,
+    requests: describeRequests(await readRequests()),
+  });
+  const perObjectMs = cpuMs / objects;
+  const text = `${perObjectMs.toFixed(2)} ms`;
+  if (row === "sync") run.report("sync-cpu", { value: perObjectMs, text });
   return agent;
 }
 
-async function measureStatusLoad({ cluster, agent, size }: ActiveRun): Promise<string> {
+/** Watches are renewed less often than the measurement lasts, so their average rate is added. */
+async function measureIdle(
+  { cluster, agent, report }: ActiveRun,
+  earlierRequests: readonly LoggedRequest[],
+): Promise<void> {
+  // The last state writes follow within a second.
+  await agent.untilIdle(2_000);
+  await agent.restartProfile();
+  const readRequests = await cluster.recordRequests();
+  report("idle", await measureCpuShare(agent, async () => delay(IDLE_MS)));
+  const requests = (await readRequests()).filter((each) => !isWatch(each));
+  const watches = earlierRequests.filter(isWatch).length;
+  const value = Math.round(requests.length + (watches * 60) / (WATCH_TIMES.watchSeconds * 0.95));
+  const text = `${value} (${watches} watches)`;
+  report("idle-requests", { value, text, requests: describeRequests(requests) });
+  await agent.restartProfile("idle");
+}
+
+function isWatch({ what }: LoggedRequest): boolean {
+  return what.startsWith("watch ");
+}
+
+async function measureStatusLoad({ cluster, agent, size }: ActiveRun): Promise<Figure> {
+  return measureCpuShare(agent, async () => {
+    const start = performance.now();
+    for (const update of range(STATUS_UPDATES)) {
+      await cluster.writeStatus(size, update % size.files, `update ${update}`);
+      await delay(Math.max(0, start + (update + 1) * STATUS_INTERVAL_MS - performance.now()));
+    }
+  });
+}
+
+async function measureCpuShare(agent: AgentProcess, work: () => Promise<void>): Promise<Figure> {
   const before = await agent.usage();
   const start = performance.now();
-  for (const update of range(STATUS_UPDATES)) {
-    await cluster.writeStatus(update % size.files, `update ${update}`);
-    await delay(Math.max(0, start + (update + 1) * STATUS_INTERVAL_MS - performance.now()));
-  }
+  await work();
   const cpuMs = (await agent.usage()).cpuMs - before.cpuMs;
-  return `${((100 * cpuMs) / (performance.now() - start)).toFixed(1)}% (CPU ${seconds(cpuMs)})`;
+  const value = (100 * cpuMs) / (performance.now() - start);
+  return { value, text: `${value.toFixed(1)}% (CPU ${seconds(cpuMs)})` };
+}
+
+function describeRequests(requests: readonly LoggedRequest[]): string {
+  return [...groupBy(requests, ({ what }) => what)]
+    .toSorted(([, a], [, b]) => b.length - a.length)
+    .filter(([, group]) => group.length * 200 >= requests.length)
+    .map(([what, group]) => `${group.length} ${what}`)
+    .join(", ");
 }
 
 /**
  * Measures the time from an edit to its revert. Each edit targets another object, because repeated
  * edits are backed off as a fight.
  */
-async function measureReverts(activeRun: ActiveRun): Promise<string> {
+async function measureReverts(activeRun: ActiveRun): Promise<Figure> {
   return measureLatency(activeRun, async (file, sample) => {
     const name = `app-${file}-${1 + (sample % 7)}`;
-    const target = { apiVersion: "v1", kind: "ConfigMap", namespace: NAMESPACE, name };
+    const namespace = namespaceOf(activeRun.size, file);
+    const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name };
     const patch = { merge: { data: { mode: "edited" } } };
     return {
       awaited: `${name} initial`,
@@ -135,7 +205,7 @@ async function measureReverts(activeRun: ActiveRun): Promise<string> {
  * Measures the time from a commit to its apply. The commit is written beforehand, so timing starts
  * when the branch moves.
  */
-async function measureCommits(activeRun: ActiveRun): Promise<string> {
+async function measureCommits(activeRun: ActiveRun): Promise<Figure> {
   const { repository, size } = activeRun;
   return measureLatency(activeRun, async (file, sample) => {
     const files = Object.fromEntries([fileOf(size, file, `commit-${sample}`)]);
@@ -160,7 +230,7 @@ interface Change {
 async function measureLatency(
   { cluster, agent, size }: ActiveRun,
   prepare: (file: number, sample: number) => Promise<Change>,
-): Promise<string> {
+): Promise<Figure> {
   const list = await cluster.admin.request({ method: "GET", path: `${CONFIG_MAPS}?limit=1` });
   const path = `${CONFIG_MAPS}?watch=true&resourceVersion=${textAt(list.body, "metadata", "resourceVersion")}`;
   const events = new EventEmitter();
@@ -185,18 +255,24 @@ async function measureLatency(
   } finally {
     stop();
   }
-  return `${Math.round(median(wallMs))} ms (CPU ${Math.round(median(cpuMs))} ms)`;
+  const value = median(wallMs);
+  return { value, text: `${Math.round(value)} ms (CPU ${Math.round(median(cpuMs))} ms)` };
 }
 
-async function measureRestart(run: Run, cluster: BenchCluster): Promise<string> {
-  const readRequestTimes = await cluster.recordRequests(() => true);
+async function measureRestart(run: Run, cluster: BenchCluster): Promise<Figure> {
+  const readRequests = await cluster.recordRequests();
   const agent = await cluster.startAgent(run, true);
-  await agent.untilInSync(run.size.stacks);
+  await agent.untilInSync(countStacks(run.size));
   const elapsedMs = performance.now() - agent.startedAtMs;
-  await agent.untilIdle(500);
+  await agent.untilIdle(1_500);
   const { cpuMs, peakMiB } = await agent.usage();
   await agent.restartProfile("restart");
-  return `${(await readRequestTimes()).length} in ${seconds(elapsedMs)} (CPU ${seconds(cpuMs)}, ${Math.round(peakMiB)} MiB)`;
+  const requests = await readRequests();
+  return {
+    value: requests.length,
+    text: `${requests.length} in ${seconds(elapsedMs)} (CPU ${seconds(cpuMs)}, ${Math.round(peakMiB)} MiB)`,
+    requests: describeRequests(requests),
+  };
 }
 
 export function measureVersion(main: string): string {

@@ -2,37 +2,80 @@ import { stringify } from "yaml";
 import type { JsonObject } from "../../src/core/model/object/json.ts";
 import { deployment } from "../support/manifests/kube-manifests.ts";
 
-export const NAMESPACE = "bench";
 export const OBJECTS_PER_FILE = 10;
+
+/**
+ * How the folders become stacks. Except in `plain`, each folder has its own namespace.
+ * - `plain` and `stacks`: a configured stack for each folder.
+ * - `children`: one configured stack, with a child for each folder.
+ * - `merged`: one stack for all folders.
+ */
+const SHAPES = ["plain", "stacks", "children", "merged"] as const;
 
 export interface Size {
   readonly label: string;
-  readonly stacks: number;
-  /** The number of files in all stacks together. */
+  readonly shape: (typeof SHAPES)[number];
+  readonly folders: number;
+  /** The number of files in all folders together. */
   readonly files: number;
 }
 
-/** Parses a size: `4000` is one stack of 4,000 objects, and `200x20` is 200 stacks of 20. */
+/** Parses a size: `4000` is one folder of 4,000 objects, and `children:200x20` is 200 folders of 20. */
 export function parseSize(label: string): Size {
-  const [, stacks = "1", objects] = /^(?:([1-9]\d*)x)?([1-9]\d*0)$/.exec(label) ?? [];
-  if (objects === undefined) {
-    throw new Error(`--sizes: "${label}" is not OBJECTS or STACKSxOBJECTS, in multiples of 10`);
+  const [, name = "plain", folders = "1", objects] =
+    /^(?:(\w+):)?(?:([1-9]\d*)x)?([1-9]\d*0)$/.exec(label) ?? [];
+  const shape = SHAPES.find((each) => each === name);
+  if (shape === undefined || objects === undefined) {
+    throw new Error(`--sizes: "${label}" is not [SHAPE:][FOLDERSx]OBJECTS, in multiples of 10`);
   }
-  const files = (Number(stacks) * Number(objects)) / OBJECTS_PER_FILE;
-  return { label, stacks: Number(stacks), files };
+  const files = (Number(folders) * Number(objects)) / OBJECTS_PER_FILE;
+  return { label, shape, folders: Number(folders), files };
+}
+
+export function namespaceOf({ shape, folders }: Size, file: number): string {
+  return shape === "plain" ? "bench" : `team-${file % folders}`;
+}
+
+/** The namespaces that the agent creates. */
+export function newNamespacesOf(size: Size): readonly string[] {
+  return size.shape === "plain" ? [] : range(size.folders).map((each) => namespaceOf(size, each));
+}
+
+/** The number of stacks that the agent runs. */
+export function countStacks({ shape, folders }: Size): number {
+  if (shape === "merged") return 1;
+  return shape === "children" ? folders + 1 : folders;
+}
+
+/** The configured stacks. */
+export function stacksOf(size: Size, url: string): readonly JsonObject[] {
+  if (size.shape === "merged") return [{ name: "all", source: { url, path: "apps" } }];
+  if (size.shape === "children") {
+    return [{ name: "all", source: { url, path: "cluster" }, children: { folders: ["/apps/*"] } }];
+  }
+  return range(size.folders).map((folder) => ({
+    name: `team-${folder}`,
+    namespace: namespaceOf(size, folder),
+    source: { url, path: `apps/team-${folder}` },
+  }));
 }
 
 /**
  * The objects of one file: nine ConfigMaps, and a Deployment that uses the last ConfigMap. `mode`
  * is the first ConfigMap's `data.mode`.
  */
-export function objectsOf(file: number, mode = "initial"): readonly JsonObject[] {
+export function objectsOf(
+  file: number,
+  mode = "initial",
+  namespace?: string,
+): readonly JsonObject[] {
   const name = `app-${file}`;
   const labels = { "app.kubernetes.io/name": name };
+  const common = { ...(namespace !== undefined && { namespace }), labels };
   const configMaps = Array.from({ length: OBJECTS_PER_FILE - 1 }, (_, index) => ({
     apiVersion: "v1",
     kind: "ConfigMap",
-    metadata: { name: `${name}-${index}`, labels },
+    metadata: { name: `${name}-${index}`, ...common },
     data: {
       mode: index === 0 ? mode : "initial",
       "settings.yaml": `server:\n  port: 8080\n  workers: ${file}\nlog:\n  level: info\n`,
@@ -45,14 +88,34 @@ export function objectsOf(file: number, mode = "initial"): readonly JsonObject[]
     ports: [{ containerPort: 8080 }],
     resources: { requests: { cpu: "100m", memory: "64Mi" } },
   };
-  const more = { metadata: { labels }, spec: { replicas: 0 }, pod: { containers: [container] } };
+  const more = {
+    metadata: common,
+    spec: { replicas: 0 },
+    pod: { containers: [container] },
+  };
   return [...configMaps, deployment(name, more)];
 }
 
 /** The path and text of a file. */
 export function fileOf(size: Size, file: number, mode?: string): [string, string] {
-  const documents = objectsOf(file, mode).map((object) => stringify(object));
-  return [`stack-${file % size.stacks}/app-${file}.yaml`, documents.join("---\n")];
+  const documents = objectsOf(file, mode, namespaceOf(size, file)).map((object) =>
+    stringify(object),
+  );
+  return [`apps/team-${file % size.folders}/app-${file}.yaml`, documents.join("---\n")];
+}
+
+/** The files of the first commit. Children create their namespaces without a manifest. */
+export function filesOf(size: Size): Record<string, string> {
+  const namespaces = (size.shape === "children" ? [] : newNamespacesOf(size)).map((name) => [
+    `apps/${name}/namespace.yaml`,
+    stringify(namespaceObject(name)),
+  ]);
+  const files = range(size.files).map((file) => fileOf(size, file));
+  return Object.fromEntries([["cluster/README.md", ""], ...namespaces, ...files]);
+}
+
+export function namespaceObject(name: string): JsonObject {
+  return { apiVersion: "v1", kind: "Namespace", metadata: { name, labels: { team: name } } };
 }
 
 export function range(length: number): number[] {

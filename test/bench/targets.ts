@@ -1,0 +1,66 @@
+import { type Figure, ROWS, type Row } from "./measurements.ts";
+import type { Size } from "./workload.ts";
+
+/** The figures of one size, by row. */
+export interface Column {
+  readonly size: Size;
+  readonly figures: ReadonlyMap<string, Figure>;
+  /** The same rows for the build of `--baseline`. */
+  readonly baseline?: ReadonlyMap<string, Figure>;
+}
+
+interface Target {
+  readonly row: Row;
+  readonly max: number;
+  /** The limit is a multiple of the figure for the same objects in one stack. */
+  readonly isRelative?: true;
+  /** Whether it still applies, doubled, to more children than the one stack has folders. */
+  readonly scales?: true;
+}
+
+const CHILDREN_TARGETS: readonly Target[] = [
+  { row: "commit", max: 1.5, isRelative: true, scales: true },
+  { row: "sync", max: 1.25, isRelative: true },
+  { row: "memory", max: 1.25, isRelative: true },
+  { row: "idle", max: 1, scales: true },
+  { row: "idle-requests", max: 90, scales: true },
+  { row: "restart", max: 300 },
+];
+
+/** The limit for CPU use, as a multiple of the baseline's. */
+const BASELINE_MAX = 0.5;
+
+/** A table of the targets for which both sides were measured. It is empty if there are none. */
+export function compareWithTargets(columns: readonly Column[]): readonly (readonly string[])[] {
+  const merged = columns.find(({ size }) => size.shape === "merged");
+  const lines = columns.flatMap((column) => [
+    ...(column.size.shape === "children" ? compareChildren(column, merged) : []),
+    ...(["sync-cpu", "status"] as const).flatMap((row) =>
+      lineOf(column, row, BASELINE_MAX, { name: "baseline", figures: column.baseline }),
+    ),
+  ]);
+  return lines.length === 0 ? [] : [["Target", "Size", "Result", "At most", ""], ...lines];
+}
+
+function compareChildren(column: Column, merged: Column | undefined): readonly string[][] {
+  const isLarger = column.size.folders > (merged?.size.folders ?? Infinity);
+  const reference = { name: merged?.size.label ?? "", figures: merged?.figures };
+  return CHILDREN_TARGETS.filter(({ scales }) => scales === true || !isLarger).flatMap(
+    ({ row, max, isRelative }) =>
+      lineOf(column, row, isLarger ? 2 * max : max, isRelative && reference),
+  );
+}
+
+function lineOf(
+  { size, figures }: Column,
+  row: Row,
+  max: number,
+  reference?: { readonly name: string; readonly figures: Column["figures"] | undefined },
+): string[][] {
+  const figure = figures.get(row)?.value;
+  const divisor = reference === undefined ? 1 : reference.figures?.get(row)?.value;
+  if (figure === undefined || divisor === undefined) return [];
+  const result = figure / divisor;
+  const text = `${Number(result.toFixed(2))}${reference === undefined ? "" : ` x ${reference.name}`}`;
+  return [[ROWS[row], size.label, text, String(max), result <= max ? "met" : "MISSED"]];
+}
