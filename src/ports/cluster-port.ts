@@ -153,6 +153,8 @@ export interface ClusterPort {
     readonly group: string;
     readonly kind: string;
     readonly version?: string;
+    /** The kind is usually not served, so a miss reloads discovery at most once a minute. */
+    readonly isRare?: boolean;
   }): Promise<ServedKind | undefined>;
   /**
    * The server's version and APIs, from cached discovery unless `isFresh`. The kinds of

@@ -53,7 +53,8 @@ export class Autoscalers {
     for (const { group, kind } of uniqueBy(autoscalers, (each) => each.kind)) {
       let apiVersion = this.#apiVersions.get(kind);
       if (apiVersion === undefined || (apiVersion === "" && this.#isKedaInUse(kinds))) {
-        const servedKind = await this.#cluster.findKind({ group, kind });
+        const isRare = !this.#isKedaInUse(kinds);
+        const servedKind = await this.#cluster.findKind({ group, kind, isRare });
         apiVersion = servedKind === undefined ? "" : apiVersionOf(servedKind);
         this.#apiVersions.set(kind, apiVersion);
       }

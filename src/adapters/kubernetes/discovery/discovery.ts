@@ -19,6 +19,7 @@ export interface KindQuery {
   readonly group: string;
   readonly kind: string;
   readonly version?: string | undefined;
+  readonly isRare?: boolean;
 }
 
 const AGGREGATED_DISCOVERY_ACCEPT =
@@ -26,6 +27,7 @@ const AGGREGATED_DISCOVERY_ACCEPT =
 
 /** A missing kind reloads discovery at most this often. */
 const MISS_RETRY_MS = 1_000;
+const RARE_MISS_RETRY_MS = 60_000;
 const MISSES_MAX = 1_000;
 
 interface DiscoveryResult {
@@ -108,7 +110,8 @@ export class Discovery {
     const key = `${kindKey(query)} ${query.version ?? ""}`;
     const now = Date.now();
     const missedAtMs = this.#missedAtMs.get(key);
-    if (missedAtMs !== undefined && now - missedAtMs < MISS_RETRY_MS) return false;
+    const retryMs = query.isRare === true ? RARE_MISS_RETRY_MS : MISS_RETRY_MS;
+    if (missedAtMs !== undefined && now - missedAtMs < retryMs) return false;
     if (this.#missedAtMs.size >= MISSES_MAX) this.#missedAtMs.clear();
     this.#missedAtMs.set(key, now);
     return true;
