@@ -17,43 +17,48 @@ export interface BulkReader {
  */
 const LIST_THRESHOLD = 20;
 
+/** The same for a namespace that does not exist, where the list is short. */
+const NEW_NAMESPACE_LIST_THRESHOLD = 2;
+
 /** Reads the objects with bounded concurrency. An API error makes only that object `unreadable`. */
 export async function readMany(
   refs: readonly ObjectRef[],
   reader: BulkReader,
 ): Promise<ReadonlyMap<ObjectKey, Observation>> {
   const limit = pLimit(reader.concurrency);
-  const byKindAndNamespace = groupBy(
-    refs,
-    ({ apiVersion, id }) => `${apiVersion} ${id.kind} ${id.namespace}`,
+  const namespaceReads = new Map<string, Promise<Observation>>();
+  async function read(ref: ObjectRef, names: Promise<Names>): Promise<Observation> {
+    if ((await names)?.has(ref.id.name) === false) return { kind: "absent" };
+    return limit(async () => readOrUnreadable(ref, reader));
+  }
+  async function findNamesIfUseful(group: readonly ObjectRef[]): Promise<Names> {
+    const [sample] = group;
+    if (sample === undefined || group.length < NEW_NAMESPACE_LIST_THRESHOLD) return undefined;
+    // The objects are listed even so, because they outlive a namespace whose finalizer was removed.
+    const isUseful =
+      group.length >= LIST_THRESHOLD ||
+      (await namespaceReads.get(sample.id.namespace))?.kind === "absent";
+    return isUseful ? limit(async () => findNames(sample, reader)) : undefined;
+  }
+  const groups = groupBy(refs, ({ apiVersion, id }) => `${apiVersion} ${id.kind} ${id.namespace}`);
+  const namespaces = groups.get("v1 Namespace ") ?? [];
+  const reads = [namespaces, ...[...groups.values()].filter((each) => each !== namespaces)].flatMap(
+    (group) => {
+      const names = findNamesIfUseful(group);
+      return group.map(async (ref) => {
+        const observation = read(ref, names);
+        if (group === namespaces) namespaceReads.set(ref.id.name, observation);
+        return [objectKey(ref.id), await observation] as const;
+      });
+    },
   );
-  const groups = await Promise.all(
-    [...byKindAndNamespace.values()].map(async (group) => {
-      const names = await findNames(group, reader);
-      return Promise.all(
-        group.map(async (ref) => {
-          const isAbsent = names !== undefined && !names.has(ref.id.name);
-          const observation: Observation = isAbsent
-            ? { kind: "absent" }
-            : await limit(async () => readOrUnreadable(ref, reader));
-          return [objectKey(ref.id), observation] as const;
-        }),
-      );
-    }),
-  );
-  return new Map(groups.flat());
+  return new Map(await Promise.all(reads));
 }
 
-/**
- * The names of the existing objects. `undefined` if the group is small or the list fails; each
- * object is then read by itself.
- */
-async function findNames(
-  group: readonly ObjectRef[],
-  reader: BulkReader,
-): Promise<ReadonlySet<string> | undefined> {
-  const [sample] = group;
-  if (sample === undefined || group.length < LIST_THRESHOLD) return undefined;
+type Names = ReadonlySet<string> | undefined;
+
+/** The names of the existing objects. `undefined` if the list fails; each object is then read by itself. */
+async function findNames(sample: ObjectRef, reader: BulkReader): Promise<Names> {
   try {
     return await reader.listNames(sample);
   } catch (error) {

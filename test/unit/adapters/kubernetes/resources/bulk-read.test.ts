@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import { readMany } from "../../../../../src/adapters/kubernetes/resources/bulk-read.ts";
+
+function refOf(kind: string, namespace: string, name: string) {
+  return { id: { group: "", kind, namespace, name }, apiVersion: "v1" };
+}
+
+test("objects in a missing namespace are listed, and only those that outlived it are read", async () => {
+  const existing = new Set(["old", "a", "left-over"]);
+  const requests: string[] = [];
+  const refs = [
+    ...["a", "b"].map((name) => refOf("ConfigMap", "old", name)),
+    ...["c", "d", "left-over"].map((name) => refOf("ConfigMap", "new", name)),
+    ...["old", "new"].map((name) => refOf("Namespace", "", name)),
+  ];
+  const observations = await readMany(refs, {
+    concurrency: 1,
+    async read({ id: { name } }) {
+      requests.push(name);
+      return existing.has(name) ? { kind: "present", object: {} } : { kind: "absent" };
+    },
+    async listNames({ id }) {
+      requests.push(`list ${id.namespace}`);
+      return existing;
+    },
+  });
+  expect(requests.toSorted()).toEqual(["a", "b", "left-over", "list new", "new", "old"]);
+  expect(observations.size).toBe(refs.length);
+  expect(
+    [...observations].flatMap(([key, { kind }]) => (kind === "present" ? key : [])).toSorted(),
+  ).toEqual(["ConfigMap/new/left-over", "ConfigMap/old/a", "Namespace/old"]);
+});
