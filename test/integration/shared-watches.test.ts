@@ -17,10 +17,21 @@ const KIND = {
   hasStatusSubresource: false,
 };
 
-/** Starts the watches of six stacks on a server whose lists are empty. */
-async function startStacks({ isSharedWatchForbidden = false } = {}) {
+function member(applySetId: string, name: string, resourceVersion: string) {
+  const metadata = { name, resourceVersion, labels: { [PART_OF]: applySetId } };
+  return { apiVersion: "v1", kind: "ConfigMap", metadata };
+}
+
+/** Starts the watches of six stacks on a server whose lists all have the same items. */
+async function startStacks({
+  isSharedWatchForbidden = false,
+  items = [] as object[],
+  namespaces = 1,
+} = {}) {
   const server = {
     version: "10",
+    lists: [] as string[],
+    remainingItemCount: 0,
     watches: [] as ServerResponse[],
     beforeList: async (): Promise<unknown> => undefined,
   };
@@ -32,25 +43,38 @@ async function startStacks({ isSharedWatchForbidden = false } = {}) {
       response.flushHeaders();
       server.watches.push(response);
     } else {
+      server.lists.push(decodeURIComponent(request.url ?? ""));
       void server.beforeList().then(() =>
         sendJson(response, {
-          body: { metadata: { resourceVersion: server.version }, items: [] },
+          body: {
+            metadata: {
+              resourceVersion: server.version,
+              remainingItemCount: server.remainingItemCount,
+            },
+            items,
+          },
         }),
       );
     }
   });
-  const pool = new InformerPool({ client, findKind: async () => KIND, log: SILENT_LOG });
+  const pool = new InformerPool({
+    client,
+    findKind: async () => KIND,
+    log: SILENT_LOG,
+    countNamespaces: () => namespaces,
+  });
   onTestFinished(() => pool.stop());
   function watch(applySetId: string) {
     return pool.watch({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${applySetId}` }, () => {});
   }
-  function sendAddedEvent(applySetId: string, name: string, resourceVersion: string): void {
-    const object = {
-      apiVersion: "v1",
-      kind: "ConfigMap",
-      metadata: { name, resourceVersion, labels: { [PART_OF]: applySetId } },
-    };
-    server.watches.at(-1)?.write(`${JSON.stringify({ type: "ADDED", object })}\n`);
+  function sendAddedEvent(
+    applySetId: string,
+    name: string,
+    resourceVersion: string,
+    type = "ADDED",
+  ): void {
+    const object = member(applySetId, name, resourceVersion);
+    server.watches.at(-1)?.write(`${JSON.stringify({ type, object })}\n`);
   }
   const stacks = ["a", "b", "c", "d", "e", "f"].map(watch);
   async function waitForResourceVersion(version: string): Promise<void> {
@@ -59,11 +83,62 @@ async function startStacks({ isSharedWatchForbidden = false } = {}) {
     );
   }
   await waitForResourceVersion("10");
-  return { server, stacks, watch, add: sendAddedEvent, allAt: waitForResourceVersion };
+  return { server, pool, stacks, watch, add: sendAddedEvent, allAt: waitForResourceVersion };
 }
 
-test("a stack that joins a shared watch gets only the events that are newer than its list", async () => {
+test("stacks that start later take their objects from the one list, with the changes since", async () => {
+  const items = [member("a", "x", "5"), member("late", "kept", "6"), member("late", "gone", "7")];
+  const { server, stacks, watch, add, allAt } = await startStacks({ items });
+  add("late", "gone", "11", "DELETED");
+  add("late", "new", "12");
+  add("b", "kept", "13", "MODIFIED");
+  await allAt("13");
+  const lateWatch = watch("late");
+  await eventually("synced", () => lateWatch.state().kind === "synced");
+  expect([lateWatch, ...stacks.slice(0, 3)].map(namesIn)).toEqual([["new"], ["x"], ["kept"], []]);
+  expect([server.lists.length, server.watches.length]).toEqual([1, 1]);
+});
+
+test("an event wakes only the stacks that had or have the object", async () => {
+  const { pool, stacks, add, allAt } = await startStacks({ items: [member("a", "x", "5")] });
+  const woken: string[] = [];
+  for (const name of ["a", "b", "c"]) {
+    pool.watch({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${name}` }, (key) => {
+      if (key !== undefined) woken.push(name);
+    });
+  }
+  add("b", "x", "11", "MODIFIED");
+  await allAt("11");
+  expect(woken).toEqual(["a", "b"]);
+  expect(stacks.slice(0, 2).map(namesIn)).toEqual([[], ["x"]]);
+});
+
+test.each([
+  { namespaces: 16, remainingItemCount: 0, lists: 3, watches: 3 },
+  { namespaces: 17, remainingItemCount: 0, lists: 2, watches: 1 },
+  { namespaces: 17, remainingItemCount: 10_000, lists: 4, watches: 1 },
+])(
+  "three of $namespaces namespaces, among $remainingItemCount other objects, take $lists lists and $watches watches",
+  async ({ namespaces, remainingItemCount, lists, watches }) => {
+    const { server, pool } = await startStacks({ namespaces });
+    Object.assign(server, { lists: [], watches: [], remainingItemCount });
+    const parts = ["a", "b", "c"].map((namespace) =>
+      pool.watch({ ...CONFIG_MAPS, namespace }, () => {}),
+    );
+    await eventually(
+      "all watch",
+      () =>
+        server.watches.length >= watches && parts.every((each) => each.state().kind === "synced"),
+    );
+    expect([server.lists.length, server.watches.length]).toEqual([lists, watches]);
+  },
+);
+
+test("a stack that joins a shared watch again gets only the events that are newer than its list", async () => {
   const { server, watch, add: sendAddedEvent, allAt: waitForResourceVersion } = await startStacks();
+  const firstWatch = watch("late");
+  await eventually("synced", () => firstWatch.state().kind === "synced");
+  firstWatch.stop();
   server.version = "12";
   server.beforeList = async () => {
     sendAddedEvent("late", "older", "11");

@@ -57,6 +57,8 @@ interface KubernetesClusterOptions {
   readonly manager: string;
   readonly concurrency: number;
   readonly log: LogPort;
+  /** The number of namespaces that the stacks name. With many, watches are shared from the start. */
+  readonly countNamespaces?: (() => number) | undefined;
 }
 
 /**
@@ -92,6 +94,8 @@ export class KubernetesCluster implements ClusterPort {
     this.#informers = new InformerPool({
       client,
       log,
+      // A service account usually has few of the stacks.
+      countNamespaces: agentCluster === undefined ? options.countNamespaces : undefined,
       findKind: async (selection) => this.#discovery.find(kindQueryOfSelection(selection)),
     });
     this.#pools = agentCluster === undefined ? new Set() : agentCluster.#pools;

@@ -33,6 +33,8 @@ export interface ConnectOptions {
   /** `lockstep/<version>`. */
   readonly userAgent: string;
   readonly concurrency: number;
+  /** The number of namespaces that the stacks name. */
+  readonly countNamespaces?: () => number;
   readonly host?: HostProcess;
   readonly log: LogPort;
   readonly clock: ClockPort;
@@ -54,7 +56,7 @@ export function connectKubernetes(options: ConnectOptions): {
   readonly findServer: () => Promise<string>;
 } {
   const { manager, namespace, holder, userAgent, concurrency, log, clock } = options;
-  const { pins, credentials: source } = options;
+  const { pins, countNamespaces, credentials: source } = options;
   let hasLoggedServer = false;
   const credentials = new CredentialCache(async (signal) => {
     const pluginOptions = { log, signal, host: options.host };
@@ -67,7 +69,7 @@ export function connectKubernetes(options: ConnectOptions): {
     return loaded;
   });
   const client = new ApiClient({ credentials, userAgent, concurrency });
-  const cluster = new KubernetesCluster({ client, manager, concurrency, log });
+  const cluster = new KubernetesCluster({ client, manager, concurrency, log, countNamespaces });
   const access: Pick<ClusterInspector, "cluster" | "clusterAs" | "findTarget"> = {
     cluster,
     clusterAs: (account) =>

@@ -13,6 +13,8 @@ export interface ListRequest {
   readonly signal?: AbortSignal;
   /** The time limit for each page. */
   readonly timeoutMs?: number;
+  /** Called before the first page, and again if the list has to start over. */
+  readonly onStart?: () => void;
   /** Reduces each item to what should be kept in memory. */
   readonly transform: (item: JsonObject) => JsonObject;
 }
@@ -59,6 +61,7 @@ async function readAllPages(
 ): Promise<ListResult | "expired"> {
   const items: JsonObject[] = [];
   let continueToken = "";
+  request.onStart?.();
   for (let page = 0; page < PAGES_MAX; page += 1) {
     const body = await getPage(client, request, continueToken);
     if (body === "expired") return "expired";

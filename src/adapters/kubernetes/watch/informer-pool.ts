@@ -1,11 +1,9 @@
-import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
-import { type JsonObject, textAt } from "../../../core/model/object/json.ts";
-import { labelOf } from "../../../core/model/object/live-object.ts";
 import type { ResourceWatch, Selection, WatchHandler } from "../../../ports/cluster-port.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import type { ApiClient } from "../http/client.ts";
 import { Informer, notify } from "./informer.ts";
+import { isWorthListing, type Partition, partitionOf } from "./partitions.ts";
 import { SharedWatch } from "./shared-watch.ts";
 import { WATCH_TIMES } from "./watch-stream.ts";
 
@@ -13,6 +11,8 @@ interface PoolOptions {
   readonly client: ApiClient;
   readonly findKind: (selection: Selection) => Promise<DiscoveredKind | undefined>;
   readonly log: LogPort;
+  /** The number of namespaces that the stacks name, including those that have not started yet. */
+  readonly countNamespaces?: (() => number) | undefined;
 }
 
 interface Entry {
@@ -28,15 +28,14 @@ interface InformerGroup {
   watch?: SharedWatch;
 }
 
-interface SharedSelection {
-  readonly wideSelection: Selection;
-  /**
-   * Up to this many selections use separate watches. A wide watch also carries unneeded events, so
-   * it is used only above this number.
-   */
-  readonly separateWatchesMax: number;
-  readonly matches: (object: JsonObject) => boolean;
-}
+/**
+ * Up to this many selections use separate watches. A wide watch also carries unneeded events, so it
+ * is used only above this number.
+ */
+const SEPARATE_WATCHES_MAX = { applySet: 4, name: 8, namespace: 16 };
+
+/** Replaces those limits when the stacks have so many namespaces that more selections will follow. */
+const EARLY_WATCHES_MAX = 1;
 
 /**
  * The informers of one API client. Equal selections share an informer, and similar ones share a
@@ -82,13 +81,15 @@ export class InformerPool {
 
   #start(selection: Selection): Entry {
     const { client, findKind, log } = this.#options;
-    const { wideSelection, separateWatchesMax, matches } = widen(selection);
-    const group = this.#groups.get(keyOf(wideSelection)) ?? {
+    const partition = partitionOf(selection);
+    const { by, value, wideSelection } = partition;
+    const groupKey = `${by} ${keyOf(wideSelection)}`;
+    const group = this.#groups.get(groupKey) ?? {
       size: 0,
       // Secrets that no stack uses should not reach this process.
       isShareable: wideSelection.kind !== "Secret" || wideSelection.labelSelector !== "",
     };
-    this.#groups.set(keyOf(wideSelection), group);
+    this.#groups.set(groupKey, group);
     group.size += 1;
     const handlers: Entry["handlers"] = new Set();
     const informer = new Informer({
@@ -97,10 +98,10 @@ export class InformerPool {
       log,
       findKind: async () => findKind(selection),
       findSharedWatch: async (kind) =>
-        group.size > separateWatchesMax
-          ? this.#openSharedWatch(group, kind, wideSelection)
+        this.#isWorthSharing(group, partition, kind)
+          ? this.#openSharedWatch(group, kind, selection)
           : undefined,
-      matches,
+      partition: value,
       onChange(key) {
         for (const { onChange } of handlers) notify(onChange, key, log);
       },
@@ -112,11 +113,22 @@ export class InformerPool {
       group.size -= 1;
       if (group.size > 0) return;
       group.watch?.stop();
-      this.#groups.delete(keyOf(wideSelection));
+      this.#groups.delete(groupKey);
     };
     const entry = { informer, handlers, stop };
     this.#entries.set(keyOf(selection), entry);
     return entry;
+  }
+
+  #isWorthSharing(
+    { size, watch }: InformerGroup,
+    { by, value, wideSelection }: Partition,
+    kind: DiscoveredKind,
+  ): boolean {
+    if (by === "namespace" && (value === "" || !kind.isNamespaced)) return false;
+    if (size > SEPARATE_WATCHES_MAX[by] || watch?.isStopped === false) return true;
+    if (size <= EARLY_WATCHES_MAX || !isWorthListing(by, wideSelection)) return false;
+    return (this.#options.countNamespaces?.() ?? 0) > SEPARATE_WATCHES_MAX.namespace;
   }
 
   async #openSharedWatch(
@@ -126,43 +138,15 @@ export class InformerPool {
   ): Promise<SharedWatch | undefined> {
     if (!group.isShareable) return undefined;
     if (group.watch === undefined || group.watch.isStopped) {
-      group.watch = new SharedWatch({
-        client: this.#options.client,
-        kind,
-        selection,
-        times: WATCH_TIMES,
-      });
+      const { by, wideSelection } = partitionOf(selection);
+      const { client } = this.#options;
+      const target = { client, kind, selection: wideSelection, times: WATCH_TIMES };
+      group.watch = new SharedWatch(target, by, selection);
     }
     const { watch } = group;
     group.isShareable = await watch.opened;
     return group.isShareable ? watch : undefined;
   }
-}
-
-/** Drops the one part in which the selections of different stacks differ: the ApplySet, the name or the namespace. */
-function widen(selection: Selection): SharedSelection {
-  const { labelSelector, name, namespace } = selection;
-  const [, label, applySet] = /^([^=]+)=([\w.-]+)$/.exec(labelSelector) ?? [];
-  if (label === CONTROL_KEYS.partOf) {
-    return {
-      wideSelection: { ...selection, labelSelector: label },
-      separateWatchesMax: 4,
-      matches: (object) => labelOf(object, label) === applySet,
-    };
-  }
-  if (name !== "") {
-    return {
-      wideSelection: { ...selection, name: "" },
-      separateWatchesMax: 8,
-      matches: (object) => textAt(object, "metadata", "name") === name,
-    };
-  }
-  return {
-    wideSelection: { ...selection, namespace: "" },
-    separateWatchesMax: 16,
-    matches: (object) =>
-      namespace === "" || (textAt(object, "metadata", "namespace") ?? namespace) === namespace,
-  };
 }
 
 function keyOf({ apiVersion, kind, namespace, labelSelector, name }: Selection): string {

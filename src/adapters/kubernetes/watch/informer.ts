@@ -16,7 +16,7 @@ import { type ApiClient, RETRY_AFTER_MS_MAX } from "../http/client.ts";
 import { listPages } from "../resources/list.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
 import { shareEqualParts, trimForCache } from "./cached-object.ts";
-import type { SharedWatch } from "./shared-watch.ts";
+import type { SharedWatch, Subscriber } from "./shared-watch.ts";
 import {
   RECONNECT_MS,
   WATCH_TIMES,
@@ -45,8 +45,8 @@ interface InformerOptions {
   readonly times?: WatchTimes;
   /** A wider watch to use in place of the informer's own, if there is one. */
   readonly findSharedWatch?: (kind: DiscoveredKind) => Promise<SharedWatch | undefined>;
-  /** Whether an object from the wider watch is in the selection. */
-  readonly matches?: (object: JsonObject) => boolean;
+  /** The informer's part of the wider watch. */
+  readonly partition?: string;
 }
 
 /** A selection kept up to date by list and watch. Every failure becomes a state, and is retried with a back-off. */
@@ -59,6 +59,10 @@ export class Informer implements ResourceWatch {
   readonly #edits = new EditHistory();
   #state: WatchState;
   #resourceVersion = "";
+  /** Replaces `#resourceVersion` after a wider watch has opened, which delivers only our own events. */
+  #readSharedVersion: (() => string) | undefined;
+  /** Whether the next list must come from the server, because any running watch may be dead. */
+  #needsFreshList = false;
   #stream: WatchStream | undefined;
   /** Aborts the current list, watch or backoff. */
   #attemptController = new AbortController();
@@ -87,10 +91,12 @@ export class Informer implements ResourceWatch {
   }
 
   state(): WatchState {
-    return { ...this.#state, resourceVersion: this.#resourceVersion };
+    const resourceVersion = this.#readSharedVersion?.() ?? this.#resourceVersion;
+    return { ...this.#state, resourceVersion };
   }
 
   relist(): void {
+    this.#needsFreshList = true;
     this.#stream = undefined;
     this.#attemptController.abort();
     this.#markSyncing("the objects are being listed again");
@@ -121,7 +127,7 @@ export class Informer implements ResourceWatch {
 
   /** Lists if needed, then watches until the watch ends. Returns how long to wait before the next attempt. */
   async #listAndWatch(signal: AbortSignal): Promise<number> {
-    const { client, selection, findKind, findSharedWatch, matches } = this.#options;
+    const { client, selection, findKind, findSharedWatch, partition = "" } = this.#options;
     const kind = await findKind();
     if (kind === undefined) return this.#onNotServed();
     if (this.#stream?.canResume === false) this.#stream = undefined;
@@ -144,12 +150,18 @@ export class Informer implements ResourceWatch {
         this.#stream = stream;
         await stream.watch({ onOpen, onEvent: (event) => this.#handleEvent(event, true) }, signal);
       } else {
-        const onEvent = (event: WatchEvent): void =>
-          this.#handleEvent(event, matches?.(event.object) === true);
-        await sharedWatch.feed(
-          { list: async () => this.#list(kind, signal), onOpen, onEvent },
-          signal,
-        );
+        const subscriber: Subscriber = {
+          partition,
+          version: this.state().resourceVersion,
+          list: async () => this.#list(kind, signal),
+          take: this.#needsFreshList ? undefined : (...list) => this.#replaceAll(...list),
+          onOpen: (readVersion) => {
+            this.#readSharedVersion = readVersion;
+            onOpen();
+          },
+          onEvent: (event, isSelected) => this.#handleEvent(event, isSelected),
+        };
+        await sharedWatch.feed(subscriber, signal);
       }
     } finally {
       if (Date.now() >= healthyAtMs) this.#backoffCount = 0;
@@ -166,15 +178,24 @@ export class Informer implements ResourceWatch {
       transform: (item) => this.#compact(item),
     });
     signal.throwIfAborted();
+    this.#needsFreshList = false;
+    this.#replaceAll(
+      items.map((item) => [objectKey(idOf(item)), item]),
+      resourceVersion,
+    );
+    return resourceVersion;
+  }
+
+  #replaceAll(objects: Iterable<readonly [ObjectKey, JsonObject]>, resourceVersion: string): void {
     this.#objects.clear();
-    for (const item of items) this.#objects.set(objectKey(idOf(item)), item);
+    for (const [key, object] of objects) this.#objects.set(key, object);
     this.#edits.forgetAll();
+    this.#readSharedVersion = undefined;
     this.#resourceVersion = resourceVersion;
     this.#startReconnectTimer();
     // After a failure, only an open watch makes the cache synced again: the list may work while the
     // watch is forbidden.
     this.#updateState(this.#state.kind === "unreadable" ? {} : SYNCED);
-    return resourceVersion;
   }
 
   #startReconnectTimer(): void {

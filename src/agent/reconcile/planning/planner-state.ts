@@ -1,7 +1,9 @@
 import { setImmediate } from "node:timers/promises";
 import { RETRY_KEY } from "../../../core/manifests/hooks/state.ts";
+import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
+import { memoizeScan } from "../../../core/model/base/memoize.ts";
 import { annotationOf, labelOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
 import { withKeptLookups } from "../../../core/plan/desired/live-release.ts";
@@ -92,6 +94,10 @@ export class PlannerState {
    * label-selected watches miss them.
    */
   readonly #unmanagedRefs = new Map<ObjectKey, ObjectRef>();
+  /** The Namespace of `createNamespace` never gets that label. Watching it from the start saves a read. */
+  readonly #findImplicitRefs = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.flatMap(({ id, apiVersion, isImplicit }) => (isImplicit ? [{ id, apiVersion }] : [])),
+  );
   /** Objects outside the stack that hold one of its writes. */
   #blockerRefs: readonly ObjectRef[] = [];
   /** Objects that changed since `updateHistory` last ran. */
@@ -174,9 +180,13 @@ export class PlannerState {
     this.external.retain(plan.externalTargets);
     this.#podUsers.update(plan, snapshot.nowMs);
     this.history.markPlanned(snapshot.nowMs);
+    const implicitKeys = this.#findImplicitRefs(snapshot.desired.manifests).map(({ id }) =>
+      objectKey(id),
+    );
     for (const [key, entry] of findHistoryUpdates(plan, results, snapshot)) {
       this.history.set(key, entry);
-      this.receipts.update(key, entry);
+      // An implicit Namespace is never compared, so a restart would only drop its receipt.
+      this.receipts.update(key, implicitKeys.includes(key) ? undefined : entry);
     }
     for (const { ref, step, drifts } of plan.active) {
       if (step === undefined && drifts.length > 0) {
@@ -204,7 +214,8 @@ export class PlannerState {
   }
 
   #watchedByName(): readonly ObjectRef[] {
-    return [...this.#unmanagedRefs.values(), ...this.#blockerRefs];
+    const implicitRefs = this.#findImplicitRefs(this.#parts.source.desired?.manifests ?? []);
+    return [...implicitRefs, ...this.#unmanagedRefs.values(), ...this.#blockerRefs];
   }
 
   async #observe(
