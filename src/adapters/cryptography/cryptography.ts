@@ -39,7 +39,11 @@ async function hashLike(password: string, hash: string): Promise<string> {
 function cached<Args extends readonly unknown[], Result>(
   compute: (...args: Args) => Result,
 ): (...args: Args) => Result | undefined {
-  const results = new LRUCache<string, { readonly value?: Result }>({ max: RESULTS_MAX });
+  // `max` would allocate room for all entries in advance, for every stack.
+  const results = new LRUCache<string, { readonly value?: Result }>({
+    maxSize: RESULTS_MAX,
+    sizeCalculation: () => 1,
+  });
   function attempt(args: Args): { readonly value?: Result } {
     try {
       return { value: compute(...args) };

@@ -149,7 +149,10 @@ interface Failure {
  * registry or wait for a hung program.
  */
 class FailureCache {
-  readonly #failures = new LRUCache<string, Failure>({ max: FAILURES_MAX });
+  readonly #failures = new LRUCache<string, Failure>({
+    maxSize: FAILURES_MAX,
+    sizeCalculation: () => 1,
+  });
 
   async attempt<Result>(
     key: string,
