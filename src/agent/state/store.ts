@@ -34,6 +34,7 @@ import type { ClusterPort, WatchState } from "../../ports/cluster-port.ts";
 import { CONFLICTS_MAX, liveOrThrow } from "../runtime/errors.ts";
 import { hasCaughtUp, isNewer, memberLabelSelector } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { stateReaderOf } from "./state-reader.ts";
 
 /** What `writeAhead` stores: the revisions, the inventory (`scope`) and the hook outcomes. */
 interface WriteAhead {
@@ -54,6 +55,7 @@ export class StateStore {
   #hasEarlierNames: boolean;
   /** Whether the ConfigMap was there when it was last seen. */
   #exists = false;
+  #writtenAheadAtMs = 0;
   readonly #onVanished: () => void;
 
   /**
@@ -86,6 +88,11 @@ export class StateStore {
   /** Whether the stack is known not to be suspended. False until the ConfigMap is read. */
   get allowsWrites(): boolean {
     return this.#current !== undefined && this.suspension === undefined;
+  }
+
+  /** When `writeAhead` last had to write. */
+  get writtenAheadAtMs(): number {
+    return this.#writtenAheadAtMs;
   }
 
   invalidate(): void {
@@ -162,6 +169,7 @@ export class StateStore {
         scope: unionScopes(newest.scope, scope ?? newest.scope),
       };
     });
+    this.#writtenAheadAtMs = this.#setup.ports.clock.now();
     return isAllowed;
   }
 
@@ -234,7 +242,10 @@ export class StateStore {
   }
 
   async #fetch(): Promise<StateConfigMap> {
-    const live = await readStateObject(this.#setup.ports.agentCluster, this.ref.id);
+    const { agentCluster } = this.#setup.ports;
+    const live = await stateReaderOf(agentCluster).read(this.ref.id, async () =>
+      readStateObject(agentCluster, this.ref.id),
+    );
     const hasVanished = this.#exists && live === undefined;
     this.#exists = live !== undefined;
     if (hasVanished) this.#onVanished();
