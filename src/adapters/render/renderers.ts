@@ -1,9 +1,11 @@
 import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
 import type { RemoteSettings } from "../../core/manifests/render/settings.ts";
 import type { Renderer } from "../../ports/renderer.ts";
+import { sha256Hex } from "../digest/digests.ts";
 import type { SourceOptions } from "../git/source.ts";
 import { Builder } from "./build/builder.ts";
 import { HELM } from "./helm/program.ts";
@@ -52,11 +54,13 @@ export function openRenderers(
           host,
         );
   const cache = new DownloadCache(join(workDir, "downloads"));
+  const fileCache =
+    stack.parent === undefined ? cache : new DownloadCache(sharedFolderOf(stack, workDir));
   function openRemotes(remotes: RemoteSettings): { access: RemoteAccess; downloads: Downloads } {
     const access = new RemoteAccess(remotes, configFolder, variables, options.resolveHost);
     const http = new Downloader(access, { httpsProxy, noProxy, timeoutMs });
     const puller = new ChartPuller(HELM, host, access, http);
-    return { access, downloads: new Downloads(access, http, cache, puller) };
+    return { access, downloads: new Downloads(access, http, fileCache, puller) };
   }
   const { access, downloads } = openRemotes(stack.remotes);
   const tools = {
@@ -71,4 +75,13 @@ export function openRenderers(
     repositories: new Repositories({ source: stack.source, sourceOptions: options, access, cache }),
   };
   return RENDERERS.map((open) => open(tools));
+}
+
+/**
+ * Where the children of one configured stack keep their charts and files. Only those with the same
+ * credentials and allowed hosts share a folder, so that none reads what it could not download.
+ */
+function sharedFolderOf(child: StackConfig, workDir: string): string {
+  const access = sha256Hex(JSON.stringify(child.remotes)).slice(0, 32);
+  return join(dirname(workDir), rootNameOf(child), `downloads-${access}`);
 }

@@ -5,17 +5,25 @@ import {
   type StackTree,
 } from "../../core/config/children/tree.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
+import { Slots } from "../../core/model/base/slots.ts";
 import type { ChildrenStatus } from "../../core/report/documents/children-status.ts";
 import {
   type ChildState,
   childStateOf,
   summarizeChildren,
 } from "../../core/report/status/children.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Family } from "./family.ts";
 import type { Relative } from "./relative.ts";
+
+/**
+ * How many children render and plan a new commit at once. More would only fill the memory, and the
+ * queue of requests until these count as slow.
+ */
+const PASS_LIMITS = { count: 8, slowMs: 5_000, slowMax: 2_000 };
 
 /** The child stacks that the parents in this process declare, and the link between each child and its parent. */
 export class ChildStacks {
@@ -27,6 +35,7 @@ export class ChildStacks {
   #tree: StackTree = { stacks: [], children: new Map(), byName: new Map(), lastGood: new Map() };
   /** Each child's state when its parent was last requeued for it. */
   readonly #reportedStates = new Map<string, string>();
+  #slots: Slots | undefined;
 
   constructor(running: (name: string) => Relative | undefined) {
     this.#running = running;
@@ -50,6 +59,12 @@ export class ChildStacks {
       for (const name of map.keys()) if (!this.#tree.byName.has(name)) map.delete(name);
     }
     return this.#tree.stacks;
+  }
+
+  /** The slots that all children share. */
+  slotsOf(clock: ClockPort): Slots {
+    this.#slots ??= new Slots(PASS_LIMITS, (...timer) => clock.after(...timer));
+    return this.#slots;
   }
 
   familyOf(parent: string): Family {

@@ -1,4 +1,6 @@
 import { hasVersionRange } from "../../core/manifests/render/published-chart.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { Slots } from "../../core/model/base/slots.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
@@ -17,6 +19,8 @@ export interface RunOptions {
   readonly schedule: SchedulePort;
   /** If `undefined`, the stack's elector follows a group, or this process is the only writer. */
   readonly lease: LeasePort | undefined;
+  /** Limits how many stacks render and plan a new commit at once. */
+  readonly slots?: Slots | undefined;
   /**
    * Keeps the Lease when the run ends, for a caller that has more to write and releases it itself.
    */
@@ -162,7 +166,8 @@ async function passLoop(
     await queue.wait();
     timer.stop();
     if (signal.aborted) break;
-    const outcome = await runPass(stack, options);
+    const outcome = await runPass(stack, { ...options, signal });
+    if (outcome === undefined) break;
     options.onStatus(outcome.status, outcome);
     if (options.isDone?.(outcome) === true) break;
     rateLimit.recordPass(outcome, clock.now());
@@ -176,7 +181,8 @@ async function passLoop(
 }
 
 /** Runs a pass. If a change is detected meanwhile, the stack stops reporting "in sync" at once. */
-async function runPass(stack: Reconciler, { onStatus }: RunOptions): Promise<PassOutcome> {
+async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutcome | undefined> {
+  const { onStatus } = options;
   const timer = new Timer(stack.setup.ports.clock);
   let statusFlush: Promise<void> | undefined;
   function check(): void {
@@ -186,11 +192,30 @@ async function runPass(stack: Reconciler, { onStatus }: RunOptions): Promise<Pas
   }
   timer.set(IN_SYNC_CHECK_MS, check);
   try {
-    return await stack.pass();
+    return await passInTurn(stack, options);
   } finally {
     timer.stop();
     await statusFlush;
   }
+}
+
+/**
+ * A pass over a new commit waits for a slot. Others, such as a revert, do not.
+ *
+ * @returns `undefined` if the stack was stopped meanwhile.
+ */
+async function passInTurn(
+  stack: Reconciler,
+  { signal, slots }: RunOptions,
+): Promise<PassOutcome | undefined> {
+  const { source } = stack;
+  if (slots === undefined || source.isCurrent(stack.status.revision)) return stack.pass();
+  // Read the state first, so that the stacks that start together share the requests.
+  await stack.restore().catch((error: unknown) => {
+    // The pass reports it.
+    if (!(error instanceof ClusterError)) throw error;
+  });
+  return slots.run(async () => (signal.aborted ? undefined : stack.pass()));
 }
 
 async function flushStatus({ recorder, setup }: Reconciler): Promise<void> {

@@ -124,7 +124,7 @@ export class ManagedStack {
   }
 
   async #run({ stack, previews }: OpenStack): Promise<void> {
-    const { leases, onStatus, schedule, webhooks } = this.#parts;
+    const { clock, leases, onStatus, registry, schedule, webhooks } = this.#parts;
     this.#reconciler = stack;
     this.#claim ??= leases.claim(this.config);
     const { signal } = this.#abortController;
@@ -141,6 +141,7 @@ export class ManagedStack {
         signal,
         schedule,
         lease: undefined,
+        slots: this.config.parent && registry.children.slotsOf(clock),
         onStatus(status, outcome) {
           onStatus(stack, status, outcome);
           previews?.onPassEnded();

@@ -4,6 +4,8 @@ import { setTimeout } from "node:timers/promises";
 import pLimit from "p-limit";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
+import { Slots } from "../../../core/model/base/slots.ts";
+import { createSystemClock } from "../../clock/system-clock.ts";
 import {
   findProgram,
   type Host,
@@ -20,6 +22,13 @@ import { type BuildInputs, type Files, REPOSITORY_FOLDER } from "./inputs.ts";
 import { rejectRenderedPointers } from "./lfs.ts";
 
 const CONCURRENT_BUILDS_MAX = 2;
+/**
+ * Limits the builds of all stacks together, because their programs share the pod's memory. A build
+ * that takes long lets another start, so that it holds only its own stack.
+ */
+const PROCESS_SLOTS = new Slots({ count: 3, slowMs: 5_000, slowMax: 5 }, (...timer) =>
+  createSystemClock().after(...timer),
+);
 const MESSAGE_LENGTH_MAX = 2_000;
 /**
  * A proxy that blocks a program's HTTP requests: port 0 accepts no connection. Remote inputs are
@@ -142,12 +151,14 @@ export class Builder {
     hidesSecrets: boolean,
   ): Promise<Pick<LoadedBuild, "connection"> & { readonly results: readonly ProgramResult[] }> {
     const files = new Map([...build.files, ...build.decrypted]);
-    const connection = await build.connect?.(files, hidesSecrets);
-    try {
-      return { results: await this.#runAll({ ...build, connection }), connection };
-    } finally {
-      await connection?.close();
-    }
+    return PROCESS_SLOTS.run(async () => {
+      const connection = await build.connect?.(files, hidesSecrets);
+      try {
+        return { results: await this.#runAll({ ...build, connection }), connection };
+      } finally {
+        await connection?.close();
+      }
+    });
   }
 
   async #runAll(build: LoadedBuild): Promise<readonly ProgramResult[]> {

@@ -7,6 +7,9 @@ import { translateFileError } from "../../files/errors.ts";
 const UNUSED_MS_MAX = 90 * 86_400_000;
 const CHECKSUM_LENGTH = 64;
 
+/** The running read or download of each entry, by path. Stacks that share a folder wait for it. */
+const pendingByPath = new Map<string, Promise<unknown>>();
+
 /** Pinned downloads on disk. An entry starts with its checksum, so a damaged one is downloaded again. */
 export class DownloadCache {
   readonly #folder: string;
@@ -17,6 +20,16 @@ export class DownloadCache {
 
   async get(key: string, download: () => Promise<Buffer>): Promise<Buffer> {
     const path = join(this.#folder, sha256Hex(key));
+    // If that one fails, each caller downloads by itself, and so gets an error about its own file.
+    const pending = pendingByPath.get(path);
+    if (pending !== undefined) await Promise.allSettled([pending]);
+    const result = this.#readOrDownload(path, download);
+    if (pendingByPath.has(path)) return result;
+    pendingByPath.set(path, result);
+    return result.finally(() => pendingByPath.delete(path));
+  }
+
+  async #readOrDownload(path: string, download: () => Promise<Buffer>): Promise<Buffer> {
     const entry = await readFile(path).catch(() => Buffer.alloc(0));
     const cached = entry.subarray(CHECKSUM_LENGTH);
     try {

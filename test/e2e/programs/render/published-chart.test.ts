@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
 import { startChartRepository } from "../../../support/network/chart-repository.ts";
@@ -5,6 +6,7 @@ import {
   chart,
   configMap,
   type Files,
+  folderWith,
   openRenderStack,
   packageChart,
 } from "../../../support/stack/render-stack.ts";
@@ -61,9 +63,32 @@ test("a child stack's chart needs its host in source.allowHosts", async () => {
     helm: { chart: { repository: repository.url, name: "words", version: "1.0.0" } },
   };
   async function renderWith(allowHosts: readonly string[]) {
-    const { render } = await openRenderStack({ config, isChild: true, source: { allowHosts } });
+    const workDir = join(await folderWith({}), "child");
+    const { render } = await openRenderStack({
+      config,
+      workDir,
+      isChild: true,
+      source: { allowHosts },
+    });
     return (await render(VALUES)).errors;
   }
   expect(await renderWith([])).toEqual([expect.stringContaining("are not allowed")]);
   expect(await renderWith([new URL(repository.url).host])).toEqual([]);
+});
+
+test("children share a download only if they have the same allowed hosts and credentials", async () => {
+  const repository = await startChartRepository();
+  await repository.publish(chart("chart", "words"), "1.0.0");
+  const { host } = new URL(repository.url);
+  const stacksFolder = await folderWith({});
+  async function renderChild(name: string, source: object) {
+    const helm = { chart: { repository: repository.url, name: "words", version: "1.0.0" } };
+    const workDir = join(stacksFolder, name);
+    const { render } = await openRenderStack({ config: { helm }, workDir, isChild: true, source });
+    return (await render(VALUES)).errors;
+  }
+  expect(await renderChild("a", { allowHosts: [host] })).toEqual([]);
+  repository.isDown = true;
+  expect(await renderChild("b", { allowHosts: [host] })).toEqual([]);
+  await expect(renderChild("c", { allowHosts: [host, "charts.example"] })).rejects.toThrow("503");
 });

@@ -1,0 +1,55 @@
+interface SlotLimits {
+  readonly count: number;
+  /** After this time, work gives up its slot and continues without one. */
+  readonly slowMs: number;
+  /** The most slow work that runs without a slot. */
+  readonly slowMax: number;
+}
+
+/** Calls back after a delay. @returns a function that cancels the call. */
+type StartTimer = (delayMs: number, callback: () => void) => () => void;
+
+/** Limits concurrent work, in order of arrival. Work that hangs does not block the rest. */
+export class Slots {
+  readonly #limits: SlotLimits;
+  readonly #startTimer: StartTimer;
+  readonly #waiting: (() => void)[] = [];
+  #runningCount = 0;
+  #slowCount = 0;
+
+  constructor(limits: SlotLimits, startTimer: StartTimer) {
+    this.#limits = limits;
+    this.#startTimer = startTimer;
+  }
+
+  async run<Result>(work: () => Promise<Result>): Promise<Result> {
+    await new Promise<void>((resolve) => {
+      this.#waiting.push(resolve);
+      this.#admit();
+    });
+    let isSlow = false;
+    const cancelTimer = this.#startTimer(this.#limits.slowMs, () => {
+      isSlow = true;
+      this.#slowCount += 1;
+      this.#admit();
+    });
+    try {
+      return await work();
+    } finally {
+      cancelTimer();
+      this.#runningCount -= 1;
+      if (isSlow) this.#slowCount -= 1;
+      this.#admit();
+    }
+  }
+
+  #admit(): void {
+    const { count, slowMax } = this.#limits;
+    while (this.#runningCount < count + Math.min(this.#slowCount, slowMax)) {
+      const start = this.#waiting.shift();
+      if (start === undefined) return;
+      this.#runningCount += 1;
+      start();
+    }
+  }
+}

@@ -1,0 +1,34 @@
+import { expect, test } from "vitest";
+import { Slots } from "../../../../../src/core/model/base/slots.ts";
+import { FakeClock } from "../../../../support/time/fake-clock.ts";
+
+function startWork(count: number) {
+  const clock = new FakeClock();
+  const slots = new Slots({ count: 2, slowMs: 1_000, slowMax: 1 }, (...timer) =>
+    clock.after(...timer),
+  );
+  const started: { readonly index: number; readonly fail: (error: Error) => void }[] = [];
+  const results = Array.from({ length: count }, async (_, index) =>
+    slots
+      .run(async () => new Promise((_resolve, fail) => started.push({ index, fail })))
+      .catch(() => "failed"),
+  );
+  return { clock, started, results };
+}
+
+test("work starts in order of arrival when a slot is free, even after a failure", async () => {
+  const { clock, started, results } = startWork(4);
+  await clock.advance(1);
+  expect(started.map(({ index }) => index)).toEqual([0, 1]);
+  started[1].fail(new Error("no"));
+  await clock.advance(1);
+  expect([await results[1], started.map(({ index }) => index)]).toEqual(["failed", [0, 1, 2]]);
+});
+
+test("slow work gives up its slot, up to the limit", async () => {
+  const { clock, started } = startWork(5);
+  await clock.advance(999);
+  expect(started).toHaveLength(2);
+  await clock.advance(10_000);
+  expect(started).toHaveLength(3);
+});
