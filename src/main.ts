@@ -42,6 +42,7 @@ import { openRenderers } from "./adapters/render/renderers.ts";
 import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
 import { PreviewPublisher, type PublisherPorts } from "./agent/previews/publisher.ts";
 import { PreviewRepositories } from "./agent/previews/repository/repository.ts";
+import { OutputPool, type Outputs } from "./agent/publish/children/outputs.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { createSetup } from "./agent/runtime/setup.ts";
 import { StackRegistry } from "./agent/stacks/registry.ts";
@@ -96,6 +97,7 @@ let connection:
   | undefined;
 const clusterPins = new ClusterPins();
 const sources = new SourcePool();
+const outputs = new OutputPool(clock);
 const previewSources = new SourcePool();
 const previewRepositories = new PreviewRepositories();
 /** The embedded cluster, which is started on first use. */
@@ -295,24 +297,23 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { config, stack, configFolder, version, preview } = request;
   const { cluster, clusterAs, openLeasePort, findServer } = await connectOnce(request);
   const options = sourceOptionsOf(config, stack, configFolder);
-  const authorship = chooseCommitter(config, stack, configFolder);
   const setup = createSetup(config, stack, {
     ports: {
       cluster,
-      reportBranch:
-        preview.adHoc === undefined
-          ? openReportBranch(stack.source, { branch: stack.reports.branch, ...authorship }, options)
-          : NO_REPORT_BRANCH,
-      proposals: openProposalPorts(stack, authorship, {
-        ...options,
-        forgeToken: tokenOf(stack.reports.pullRequest),
-      }),
+      // A child reaches the forge through its configured stack.
+      proposals:
+        stack.parent === undefined
+          ? openProposalPorts(stack, chooseCommitter(config, stack, configFolder), {
+              ...options,
+              forgeToken: tokenOf(stack.reports.pullRequest),
+            })
+          : undefined,
       promotion: stack.promote && openPromotion(stack.source, options),
       external: createExternalClient({ findServer }),
       clock,
       log: preview.adHoc === "working-tree" ? withoutLostCommitWarnings(log) : log,
       metrics,
-      receivers: openReceivers(request),
+      ...openOutputs(request),
       ...digests,
       cryptography: createCryptography(),
       // Last, because a shared clone would stay open if another port failed after it.
@@ -371,6 +372,24 @@ function openPreviewPorts(
     openRenderers: (each) =>
       openRenderers(each, { ...isolatedOptions(each), isUnmerged: true }, process.env),
   };
+}
+
+/** The report branch and the receivers of the configured stack, which its children share. */
+function openOutputs(request: OpenStackOptions): Outputs {
+  const { config, stack, configFolder, preview, stacks } = request;
+  if (preview.adHoc !== undefined) {
+    return { reportBranch: NO_REPORT_BRANCH, receivers: openReceivers(request) };
+  }
+  const configured = stacks?.current.all ?? config.stacks;
+  const root = configured.find(({ name }) => name === stack.parent?.lineage[0]) ?? stack;
+  return outputs.join(stack, root, () => ({
+    reportBranch: openReportBranch(
+      root.source,
+      { branch: root.reports.branch, ...chooseCommitter(config, root, configFolder) },
+      sourceOptionsOf(config, root, configFolder),
+    ),
+    receivers: openReceivers({ ...request, stack: root }),
+  }));
 }
 
 function openReceivers({ config, stack, configFolder }: OpenStackOptions): readonly Receiver[] {

@@ -1,11 +1,12 @@
 import { dequal } from "dequal";
 import type { PromoteConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
 import { AgentError, SourceError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { formatTime } from "../../core/model/base/time.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
-import { haveSameCommits } from "../../core/plan/stacks/stack-set.ts";
+import { haveSameCommits, type StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { PromotionStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff, withoutReady } from "../../core/report/documents/status-predicates.ts";
 import {
@@ -116,7 +117,7 @@ export class Promoter {
     const { config, stacks } = this.#parts.setup;
     const promotedStacks = stacks.current.findPromotedTogether(config);
     const isInCharge = promotedStacks[0]?.name === config.name;
-    const required = isInCharge ? stacks.current.withDependencies(promotedStacks).slice(1) : [];
+    const required = isInCharge ? findRequired(promotedStacks, stacks.current).slice(1) : [];
     if (!haveSameItems(required, this.#requiredStacks)) this.#healthyPeriod = undefined;
     this.#requiredStacks = required;
     if (!isInCharge && this.#status !== undefined) {
@@ -169,15 +170,16 @@ export class Promoter {
     const otherStatuses = await Promise.all(
       this.#requiredStacks.map(async (stack) => {
         const { status } = await otherStacks.readStatus(stack);
-        return {
-          status,
-          expectedCommit: haveSameCommits(stack, setup.config) ? commit : status.revision,
-        };
+        // A child stays at the last commit that touched it. Its parent's `rollout` covers the rest.
+        const isAtCommit = stack.parent === undefined && haveSameCommits(stack, setup.config);
+        return { status, expectedCommit: isAtCommit ? commit : status.revision };
       }),
     );
+    // The deepest child comes first, because its obstacle is the cause of its parents'.
     const statuses = [
+      ...otherStatuses.filter(({ status }) => status.parent !== undefined).toReversed(),
       { status: this.#parts.currentStatus(), expectedCommit: commit },
-      ...otherStatuses,
+      ...otherStatuses.filter(({ status }) => status.parent === undefined),
     ];
     return {
       reason: statuses.flatMap(
@@ -216,7 +218,8 @@ export class Promoter {
     commit: string,
   ): Promise<string> {
     const { clusterName: cluster, config } = this.#parts.setup;
-    const stacks = [config, ...this.#requiredStacks].map(({ name }) => name);
+    const stacks = [config, ...this.#requiredStacks].flatMap(({ name, parent }) =>
+ parent === undefined ? [name] : []);
     const content = describePromotionRequest({ commit, cluster, stacks, afterMs });
     const existing = await forge.findPullRequest({ head, base });
     if (existing?.body.includes(commit) === true) return existing.url;
@@ -240,6 +243,13 @@ export class Promoter {
     }
     queue.requestPass();
   }
+}
+
+/** The promoted stacks with their children, and what all of them depend on. */
+function findRequired(promoted: readonly StackConfig[], stacks: StackSet): readonly StackConfig[] {
+  const names = new Set(promoted.map(({ name }) => name));
+  const children = stacks.all.filter((each) => each.parent !== undefined && names.has(rootNameOf(each)));
+  return stacks.withDependencies([...promoted, ...children]);
 }
 
 function isDone(status: PromotionStatus | undefined): boolean {

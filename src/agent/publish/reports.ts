@@ -20,6 +20,9 @@ import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublisherContext } from "./context.ts";
 
+/** A stored queue without entries, which records that a child's last report says "drift found". */
+const OPEN_REPORT_MARK = "[]";
+
 const BACKOFF: Backoff = { firstMs: 30_000 };
 
 /** The fields of a report whose entries contain values. */
@@ -53,6 +56,8 @@ export class ReportPublisher {
   #isFlushing = false;
   /** Whether the queue is from an earlier run, which may have masked fewer values. */
   #isRestored = false;
+  /** Whether the branch may have a report that must be closed. A child without one never reads it. */
+  #mayHaveOpenReport: boolean;
   #lastCommitAtMs: number | undefined;
   #retryAtMs = 0;
 
@@ -60,6 +65,7 @@ export class ReportPublisher {
     const { clusterName, config, ports } = context.setup;
     this.#context = context;
     this.#timer = new Timer(ports.clock);
+    this.#mayHaveOpenReport = config.parent === undefined;
     this.#location = { path: config.reports.path, cluster: clusterName, stack: config.name };
   }
 
@@ -74,13 +80,19 @@ export class ReportPublisher {
 
   /** The queue as stored in the state ConfigMap. */
   get storedText(): string {
-    return this.#hasUnsentEntries ? serializeQueue(this.#queue) : "";
+    const text = this.#hasUnsentEntries ? serializeQueue(this.#queue) : "";
+    return text === "" && this.#isChild && this.#mayHaveOpenReport ? OPEN_REPORT_MARK : text;
+  }
+
+  get #isChild(): boolean {
+    return this.#context.setup.config.parent !== undefined;
   }
 
   /** Continues with the queue of the previous leader. */
   restore(text: string): void {
     this.#queue = readQueue(text);
     this.#isRestored = true;
+    this.#mayHaveOpenReport = !this.#isChild || text !== "";
     this.#hasUnsentEntries = this.#queue !== EMPTY_QUEUE;
     this.#branchContent = undefined;
     this.#retryAtMs = 0;
@@ -100,7 +112,7 @@ export class ReportPublisher {
     const isBranchKnown =
       !this.isDelivering &&
       !this.#context.errors.has("reports") &&
-      this.#branchContent !== undefined;
+      (this.#branchContent !== undefined || !this.#mayHaveOpenReport);
     if (isBranchKnown && decision.kind !== "commit") return this.#scheduleIfWaiting(decision);
     this.#needsDelivery = true;
     this.#start();
@@ -175,13 +187,18 @@ export class ReportPublisher {
       entries: storedReport.entries.map((each) => this.#maskDrift(redactEntry(each))),
       ignored: storedReport.ignored.map((each) => this.#maskDrift(redactEntry(each))),
     };
-    this.#branchContent = { report };
+    this.#setReport(report);
     if (report === undefined) return;
     if (FIELDS_WITH_VALUES.every((list) => dequal(report[list], valueAt(rawReport, list)))) return;
     this.#files = new Map([
       [markdown, renderReportMarkdown(report, "")],
       [json, renderReportJson(report)],
     ]);
+  }
+
+  #setReport(report: DriftReport | undefined): void {
+    this.#branchContent = { report };
+    if (this.#isChild) this.#mayHaveOpenReport = report?.drift === "found";
   }
 
   #maskDrift<Entry extends DriftStatus>(drift: Entry): Entry {
@@ -199,7 +216,7 @@ export class ReportPublisher {
   }: Extract<ReportDecision, { kind: "commit" }>): Promise<void> {
     const { config, ports } = this.#context.setup;
     const commit = await ports.reportBranch.commit({ files, message });
-    this.#branchContent = { report };
+    this.#setReport(report);
     this.#files = files;
     this.#lastCommitAtMs = ports.clock.now();
     // Entries that arrived during the commit stay in the queue.

@@ -52,7 +52,7 @@ interface RecordedPass extends Omit<PassSummary, "status">, Pick<PlannedPass, "p
 export class Recorder {
   readonly #parts: Parts;
   readonly #timer: Timer;
-  readonly #stateChanges = new StateChanges();
+  readonly #stateChanges: StateChanges;
   readonly #slowKindsUntilMs = new Map<string, number>();
   #writtenAtMs = 0;
   #lastMeasuredStatus: StackStatus | undefined;
@@ -60,6 +60,7 @@ export class Recorder {
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#stateChanges = new StateChanges(parts.setup.config.parent?.sharesCommit !== true);
     this.#timer = new Timer(parts.setup.ports.clock);
   }
 

@@ -78,6 +78,7 @@ export function inherit(parent: StackConfig, declared: DeclaredStack): ChildConf
     health: uniqueBy([...own.health, ...parent.health], ({ kind }) => kind),
     ignore: [...parent.ignore, ...own.ignore],
     children: mergeChildren(parent.children, own.children),
+    reports: sharesCommit ? parent.reports : withoutValues(parent.reports),
     // The configured stack does these for all stacks below it.
     promote: undefined,
     previews: undefined,
@@ -173,6 +174,11 @@ function limitModes(parent: StackConfig, wanted: Mode): Pick<StackConfig, "mode"
 
 function weakerOf(a: Mode, b: Mode): Mode {
   return MODE_ORDER.indexOf(a) < MODE_ORDER.indexOf(b) ? a : b;
+}
+
+/** Reports go to the configured stack's repository, whose readers may not be those of another source. */
+function withoutValues(reports: StackConfig["reports"]): StackConfig["reports"] {
+  return { ...reports, values: false, pullRequest: undefined };
 }
 
 function mergeChildren(

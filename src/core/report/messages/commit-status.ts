@@ -1,9 +1,11 @@
 import { maskCredentials } from "../../model/base/masking.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { countText, truncate } from "../../model/base/text.ts";
+import type { ChildrenStatus } from "../documents/children-status.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isSettled, isTipRejected } from "../documents/status-predicates.ts";
 import { explainHeld } from "./blockers.ts";
+import { listNames } from "./child-names.ts";
 import { groupByTier, nameObjects } from "./objects.ts";
 import { describeState, type StateSummary } from "./stack-state.ts";
 
@@ -40,7 +42,7 @@ export function describeCommits(stack: StackStatus, lengthMax: number): readonly
  * them.
  */
 function describeActiveCommit(stack: StackStatus, lengthMax: number): CommitState {
-  const { notEnforcing: _, ...withoutOutage } = stack;
+  const { notEnforcing: _, children: __, ...withoutOutage } = stack;
   const { revision } = stack;
   const revisionStatus: StackStatus = {
     ...withoutOutage,
@@ -49,11 +51,35 @@ function describeActiveCommit(stack: StackStatus, lengthMax: number): CommitStat
     refusals: stack.refusals.filter(({ id }) => id !== ""),
   };
   const { text, tone } = describeState(revisionStatus);
-  const description = toDescription(
-    [text, ...describeHeldTiers(revisionStatus)].join("; "),
-    lengthMax,
+  const own = {
+    state: stateOf(revisionStatus, tone),
+    text: [text, ...describeHeldTiers(revisionStatus)].join("; "),
+  };
+  const { state, text: line } = stack.children ? withChildren(own, stack.children) : own;
+  return { commit: revision, state, description: toDescription(line, lengthMax) };
+}
+
+interface Verdict {
+  readonly state: CommitState["state"];
+  readonly text: string;
+}
+
+/** A commit succeeds once all children have rolled it out, and fails once the others cannot go on. */
+function withChildren(own: Verdict, children: ChildrenStatus): Verdict {
+  const { total, inSync, rolledOut, progressing, notInSync, rejected } = children;
+  const ownText = own.state === "success" ? "" : `; ${own.text}`;
+  if (rejected.length > 0) return { state: "failure", text: problemText(rejected) + ownText };
+  if (inSync === total) {
+    return { ...own, text: `${own.text}; ${inSync} of ${total} children in sync` };
+  }
+  const names = listNames(
+    notInSync.map(({ name }) => name),
+    total - inSync,
   );
-  return { commit: revision, state: stateOf(revisionStatus, tone), description };
+  const text = `${total - inSync} of ${total} children not in sync: ${names}${ownText}`;
+  if (own.state !== "success") return { ...own, text };
+  if (progressing > 0) return { state: "pending", text };
+  return { state: rolledOut < total ? "failure" : "success", text };
 }
 
 /**

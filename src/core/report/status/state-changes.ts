@@ -39,6 +39,13 @@ export class StateChanges {
    */
   readonly #reportedStalls = new Set<string>();
 
+  readonly #reportsRollouts: boolean;
+
+  /** @param reportsRollouts False for a child at its parent's commit, whose rollout the parent reports. */
+  constructor(reportsRollouts = true) {
+    this.#reportsRollouts = reportsRollouts;
+  }
+
   /** Continues from the status that an earlier run or another leader stored. */
   restore(stored: StackStatus): void {
     this.#previous = stored;
@@ -51,10 +58,11 @@ export class StateChanges {
     const { name, revision, tip } = status;
     const changes = [
       ...findRejection(pass),
+      ...findRejectedDeclarations(pass),
       ...findDrift(pass),
       ...findFights(pass),
       ...this.#findStalls(pass),
-      ...this.#findRollout(pass),
+      ...(this.#reportsRollouts ? this.#findRollout(pass) : []),
     ];
     return changes.map(({ event, summary, details }) => ({
       event,
@@ -100,6 +108,16 @@ function findRejection({ previous, status }: Pass): readonly Change[] {
   ];
 }
 
+/** The declarations that have become no stack, and so have nobody else to report them. */
+function findRejectedDeclarations({ previous, status }: Pass): readonly Change[] {
+  const reported = new Set(previous.children?.rejected.map(({ what }) => what));
+  const details = (status.children?.rejected ?? [])
+    .filter(({ what }) => !reported.has(what))
+    .map(describeValidationError);
+  const summary = `rejected ${countText(details.length, "declaration")} of commit ${shortCommit(status.tip)}`;
+  return details.length === 0 ? [] : [{ event: "commit-rejected", summary, details }];
+}
+
 /**
  * The notification for new drift, except ownership-only drift (`coowned`, `legacy`). It omits
  * values, because a chat channel has more readers than the drift report.
@@ -127,7 +145,7 @@ function contestedFields({ fights }: StackStatus): ReadonlySet<string> {
   return new Set(fights.filter((each) => each.contested).map(({ id, path }) => `${id} ${path}`));
 }
 
-function limitDetails(details: readonly string[]): readonly string[] {
+export function limitDetails(details: readonly string[]): readonly string[] {
   const lines = details.slice(0, DETAILS_MAX).map((each) => {
     const line = escapeInvisibleCharacters(maskCredentials(each));
     return truncate(line, DETAIL_LENGTH_MAX);

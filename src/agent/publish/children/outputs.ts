@@ -1,0 +1,89 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import type { ClockPort } from "../../../ports/clock-port.ts";
+import type { NotificationPort } from "../../../ports/notification-port.ts";
+import type { ReportBranchPort } from "../../../ports/report-branch-port.ts";
+import { ChildNotifications } from "./notifications.ts";
+import { SharedReportBranch } from "./report-branch.ts";
+
+/** How long a child's request to the report branch waits for those of other children. */
+const GATHER_MS = 1_000;
+
+/** Where a stack reports to. */
+export interface Outputs {
+  readonly reportBranch: ReportBranchPort;
+  readonly receivers: readonly NotificationPort[];
+}
+
+interface Shared {
+  /** The configured stack's settings, which the outputs were opened with. */
+  settings: string;
+  receivers: readonly NotificationPort[];
+  readonly branch: SharedReportBranch;
+  readonly notifications: ChildNotifications;
+  readonly users: Set<Outputs>;
+}
+
+/** Gives a configured stack and all stacks below it one report branch and one set of receivers. */
+export class OutputPool {
+  readonly #clock: ClockPort;
+  readonly #byRoot = new Map<string, Shared>();
+
+  constructor(clock: ClockPort) {
+    this.#clock = clock;
+  }
+
+  /**
+   * The outputs of `stack`. Closing its report branch leaves the pool.
+   *
+   * @param open Opens the outputs of `root`, without a request. @throws {SourceError}
+   */
+  join(stack: StackConfig, root: StackConfig, open: () => Outputs): Outputs {
+    const shared = this.#open(root, open);
+    const { branch, notifications, users } = shared;
+    const isChild = stack.parent !== undefined;
+    const waitMs = isChild ? GATHER_MS : 0;
+    const receiver: NotificationPort = {
+      send(notification) {
+        if (isChild) notifications.send(notification);
+        else for (const each of shared.receivers) each.send(notification);
+      },
+      close: async () => undefined,
+    };
+    const outputs: Outputs = {
+      reportBranch: {
+        readFiles: async (paths) => branch.readFiles(paths, waitMs),
+        commit: async (change) => branch.commit(change, waitMs),
+        close: async () => {
+          if (!users.delete(outputs) || users.size > 0) return;
+          this.#byRoot.delete(root.name);
+          notifications.flush();
+          await Promise.all([branch, ...shared.receivers].map(async (each) => each.close()));
+        },
+      },
+      receivers: shared.receivers.length === 0 ? [] : [receiver],
+    };
+    users.add(outputs);
+    return outputs;
+  }
+
+  #open(root: StackConfig, open: () => Outputs): Shared {
+    const settings = JSON.stringify([root.source, root.reports, root.notifications]);
+    const known = this.#byRoot.get(root.name);
+    if (known?.settings === settings) return known;
+    const { reportBranch, receivers } = open();
+    if (known !== undefined) {
+      for (const each of known.receivers) void each.close();
+      known.branch.replace(reportBranch);
+      return Object.assign(known, { settings, receivers });
+    }
+    const shared: Shared = {
+      settings,
+      receivers,
+      branch: new SharedReportBranch(reportBranch, this.#clock),
+      notifications: new ChildNotifications(root.name, this.#clock, () => shared.receivers),
+      users: new Set(),
+    };
+    this.#byRoot.set(root.name, shared);
+    return shared;
+  }
+}

@@ -1,0 +1,84 @@
+import pLimit from "p-limit";
+import { joinReportMessages } from "../../../core/report/messages/report-commits.ts";
+import type { ClockPort } from "../../../ports/clock-port.ts";
+import type { ReportBranchChange, ReportBranchPort } from "../../../ports/report-branch-port.ts";
+import { pause } from "../../runtime/timers.ts";
+
+/** The most reports in one commit or read. */
+const BATCH_MAX = 200;
+
+interface Batch<Item, Result> {
+  readonly items: Item[];
+  readonly result: Promise<Result>;
+}
+
+/** The clone that a configured stack and all its children report through, one request at a time. */
+export class SharedReportBranch implements ReportBranchPort {
+  readonly #clock: ClockPort;
+  readonly #queue = pLimit(1);
+  #branch: ReportBranchPort;
+  readonly #reads: Batch<readonly string[], ReadonlyMap<string, string>>[] = [];
+  readonly #commits: Batch<ReportBranchChange, string | undefined>[] = [];
+
+  constructor(branch: ReportBranchPort, clock: ClockPort) {
+    this.#branch = branch;
+    this.#clock = clock;
+  }
+
+  /** Continues with new settings, after the running request, because both may use one folder. */
+  replace(branch: ReportBranchPort): void {
+    void this.#queue(async () => {
+      const previous = this.#branch;
+      this.#branch = branch;
+      await previous.close();
+    });
+  }
+
+  /** @param waitMs How long to wait for the requests of other stacks. */
+  async readFiles(paths: readonly string[], waitMs = 0): Promise<ReadonlyMap<string, string>> {
+    const files = await this.#join(this.#reads, { item: paths, waitMs }, async (all) =>
+      this.#branch.readFiles(all.flat()),
+    );
+    return new Map([...files].filter(([path]) => paths.includes(path)));
+  }
+
+  /** Each stack has its own files, so a commit that loses a race is simply made again on the new tip. */
+  async commit(change: ReportBranchChange, waitMs = 0): Promise<string | undefined> {
+    return this.#join(this.#commits, { item: change, waitMs }, async (all) =>
+      this.#branch.commit({
+        files: new Map(all.flatMap(({ files }) => [...files])),
+        message: joinReportMessages(all.map(({ message }) => message)),
+      }),
+    );
+  }
+
+  async close(): Promise<void> {
+    await this.#queue(async () => this.#branch.close());
+  }
+
+  /** Adds an item to a batch that has not begun, or starts one. */
+  async #join<Item, Result>(
+    batches: Batch<Item, Result>[],
+    { item, waitMs }: { readonly item: Item; readonly waitMs: number },
+    send: (items: readonly Item[]) => Promise<Result>,
+  ): Promise<Result> {
+    const last = batches.at(-1);
+    if (last !== undefined && last.items.length < BATCH_MAX) {
+      last.items.push(item);
+      return last.result;
+    }
+    const items = [item];
+    const wait = waitMs === 0 ? Promise.resolve() : pause(this.#clock, waitMs);
+    const result = wait.then(async () =>
+      this.#queue(async () => {
+        batches.splice(
+          batches.findIndex((each) => each.items === items),
+          1,
+        );
+        return send(items);
+      }),
+    );
+    batches.push({ items, result });
+    return result;
+  }
+}

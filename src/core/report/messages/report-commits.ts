@@ -1,0 +1,9 @@
+const TRAILER = /^Lockstep-Report: .*$/gm;
+
+/** The message of a commit with the reports of several stacks: their subjects, then their trailers. */
+export function joinReportMessages(messages: readonly string[]): string {
+  if (messages.length <= 1) return messages.join("");
+  const subjects = messages.map((each) => `- ${each.slice(0, each.indexOf("\n"))}`);
+  const trailers = messages.flatMap((each) => each.match(TRAILER) ?? []);
+  return `Drift reports of ${messages.length} stacks\n\n${subjects.join("\n")}\n\n${trailers.join("\n")}\n`;
+}
