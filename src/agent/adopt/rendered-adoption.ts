@@ -78,7 +78,7 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
   const { builds } = await selectSource(revision, { ...options, markers });
   const entries = await source.readRepositoryTree(revision);
   const draft = new DraftCommit(entries, options);
-  const sharedFiles = await SharedFiles.read(entries, source, setup.stacksOnBranch());
+  const sharedFiles = await SharedFiles.read(entries, source, setup.stacksOnBranch(), setup.config);
   const deadlineMs = options.now() + SEARCH_MS_MAX;
   const search = new EditSearch<D>(
     { draft, sharedFiles, valuesFiles: options.helm.valuesFiles },
@@ -94,7 +94,7 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
   const refused: UnadoptedDrift<D>[] = [];
   for (const { drift, file } of drifts) {
     const outcome = search.outcomes.get(drift) ?? "render-failed";
-    if (typeof outcome === "string") refused.push({ drift, reason: outcome, file });
+    if (typeof outcome === "string") refused.push({ drift, ...locate(outcome, file, setup) });
     else {
       edited.push({
         drift,
@@ -104,6 +104,19 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
     }
   }
   return { files: draft.editedFiles, edited, refused, hadTransientError: draft.hadTransientError };
+}
+
+/** Points to a child's declaration if its inline values may be what sets the field. */
+function locate(
+  reason: UnadoptedReason,
+  file: string,
+  { config: { helm, parent } }: StackSetup,
+): { readonly reason: UnadoptedReason; readonly file: string } {
+  const isInline =
+    ["no-value", "no-values-file"].includes(reason) && Object.keys(helm.values).length > 0;
+  return isInline && parent !== undefined
+    ? { reason: "inline-values", file: parent.file }
+    : { reason, file };
 }
 
 /**

@@ -23,14 +23,17 @@ export class SharedFiles {
   /** For each path, the kustomizations, charts and symlinks that refer to it. */
   readonly #referrers = new Map<string, Set<TreeEntry>>();
   readonly #otherStacks: readonly StackConfig[];
+  /** The paths in which other stacks build whatever they find. */
+  readonly #otherPaths: readonly string[];
 
-  /** @param otherStacks The other stacks that follow the same branch. */
+  /** @param otherStacks The other stacks that follow the same branch as `stack`. */
   static async read(
     entries: readonly TreeEntry[],
     source: SourcePort,
     otherStacks: readonly StackConfig[],
+    stack?: StackConfig,
   ): Promise<SharedFiles> {
-    const sharedFiles = new SharedFiles(otherStacks);
+    const sharedFiles = new SharedFiles(otherStacks, stack);
     for (const entry of entries.filter(mayReferToFiles)) {
       const text = (await readEditable(source, entry.oid)) ?? "";
       for (const reference of entry.kind === "symlink" ? [text] : referencesIn(entry.path, text)) {
@@ -44,8 +47,16 @@ export class SharedFiles {
     return sharedFiles;
   }
 
-  private constructor(otherStacks: readonly StackConfig[]) {
+  private constructor(otherStacks: readonly StackConfig[], stack: StackConfig | undefined) {
     this.#otherStacks = otherStacks;
+    this.#otherPaths = otherStacks.flatMap(({ name, parent, source }) => {
+      const path = normalizeFolder(source.path);
+      // A parent leaves out the folders of its children.
+      const isLeftOut =
+        stack?.parent?.lineage.includes(name) === true &&
+        !isWithin(path, normalizeFolder(stack.source.path));
+      return isLeftOut || parent?.isChartOnly === true ? [] : [path];
+    });
   }
 
   /** Whether another build or stack uses the kustomization or chart with this main file. */
@@ -56,7 +67,7 @@ export class SharedFiles {
       ancestorsOf(buildFile).some((folder) =>
         [...(this.#referrers.get(folder) ?? [])].some(({ kind }) => kind === "symlink"),
       ) ||
-      this.#otherStacks.some(({ source }) => isWithin(buildFile, normalizeFolder(source.path)))
+      this.#otherPaths.some((path) => isWithin(buildFile, path))
     );
   }
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Adoption } from "../../../core/drift/adopt/adoption.ts";
+import type { Adoption, UnadoptedReason } from "../../../core/drift/adopt/adoption.ts";
 import { classifyDrifts, type LocatedDrift } from "../../../core/drift/adopt/eligibility.ts";
 import { joinAdoptions } from "../../../core/drift/adopt/plan.ts";
 import {
@@ -12,6 +12,7 @@ import {
 import { type NewestAdoption, planNewest } from "../../../core/drift/proposals/pull-request.ts";
 import {
   findProposalBudget,
+  type ProposalBudget,
   serializeAtMaxSize,
   spendProposalBudget,
 } from "../../../core/drift/proposals/storage.ts";
@@ -28,6 +29,7 @@ import { readEditable } from "../../adopt/draft-commit.ts";
 import { adoptRenderedDrift } from "../../adopt/rendered-adoption.ts";
 import type { PublisherContext } from "../context.ts";
 import type { ReportPublisher } from "../reports.ts";
+import type { ProposalExchange } from "./exchange.ts";
 
 /**
  * The state of the drift pull request. `PullRequestPublisher` owns it, and only one update changes
@@ -50,17 +52,28 @@ export interface PullRequestState {
    */
   lastSeenKey: string;
   /** The cached edits of overlays and values files, so that polling the forge needs no render. */
-  renderedEditsCache?: {
-    readonly desired: DesiredState;
-    readonly drifts: readonly LocatedDrift<ProposedDrift>[];
-    readonly adoption: Adoption<ProposedDrift>;
-  };
+  readonly renderedEditsCache: WeakMap<
+    DesiredState,
+    {
+      readonly drifts: readonly LocatedDrift<ProposedDrift>[];
+      readonly adoption: Adoption<ProposedDrift>;
+    }
+  >;
 }
 
 export interface PullRequestContext
   extends Pick<PublisherContext, "setup" | "source" | "elector" | "state"> {
   readonly reports: Pick<ReportPublisher, "files">;
   readonly pullRequestState: PullRequestState;
+  readonly exchange: Pick<ProposalExchange, "findEditable">;
+}
+
+/** What the edits of one stack are planned with: its own settings, renderers and secrets. */
+interface EditContext extends PullRequestContext {
+  readonly desired: DesiredState;
+  /** The commit to edit. A child's own revision may be older, but has the same files. */
+  readonly revision: string;
+  readonly budget: { remaining: number };
 }
 
 /** The edits to propose for a commit. */
@@ -93,11 +106,13 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
   const { pullRequestState } = context;
   const { desired, tip } = context.source;
   if (desired === undefined || desired.revision !== tip) return undefined;
-  const activeProposals = withoutDeclined(pullRequestState.proposals);
-  const { adoption, deferredCount } = await planFiles(
-    context,
-    desired,
-    activeProposals.map(({ drift }) => drift),
+  const activeProposals = activeOf(pullRequestState.proposals);
+  const children = context.exchange.findEditable(activeProposals);
+  if (children === undefined) return undefined;
+  const { adoption, deferredCount } = await planStacks(
+    { ...context, desired, revision: tip, budget: { remaining: READ_CHARACTERS_MAX } },
+    children,
+    activeProposals,
   );
   const resolved = adoption.refused.filter(({ reason }) => RESOLVED_REASONS.has(reason));
   const resolvedIds = new Set(resolved.map(({ drift }) => driftIdentity(drift)));
@@ -107,10 +122,43 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
     adoption: { ...adoption, refused: adoption.refused.filter((each) => !resolved.includes(each)) },
     deferredCount,
     publishedInputs: {
-      proposalsKey: proposalsKey(dropProposals(activeProposals, resolvedIds)),
+      proposalsKey: proposalsKey(activeProposals, resolvedIds),
       resolvedIds,
     },
   };
+}
+
+/** Plans the stack's own edits and then each child's, within the limits of one pull request. */
+async function planStacks(
+  context: EditContext,
+  children: ReadonlyMap<string, Pick<EditContext, "setup" | "source">>,
+  proposals: ProposalList,
+): Promise<NewestAdoption> {
+  const byStack = groupBy(proposals, ({ stack = "" }) => stack);
+  // Read before the first `await`, so that all of them belong to the tip.
+  const stacks = [["", context] as const, ...children].map(([name, { setup, source }]) => ({
+    stack: { ...context, setup, source, desired: source.desired ?? context.desired },
+    drifts: (byStack.get(name) ?? []).map(({ drift }) => drift),
+  }));
+  const parts: Partial<Adoption<ProposedDrift>>[] = [];
+  const editedFiles = new Set<string>();
+  let capacity = findProposalBudget(context.pullRequestState.proposals);
+  let deferredCount = 0;
+  for (const { stack, drifts } of stacks) {
+    const { adoption, deferredCount: count } = await planFiles(stack, drifts, capacity);
+    // Two edits of one file were not verified together, so the second waits.
+    const isOverlapping = [...adoption.files.keys()].some((path) => editedFiles.has(path));
+    deferredCount += count + (isOverlapping ? adoption.edited.length : 0);
+    parts.push(isOverlapping ? { refused: adoption.refused } : adoption);
+    if (isOverlapping) continue;
+    for (const path of adoption.files.keys()) editedFiles.add(path);
+    capacity = spendProposalBudget(
+      capacity,
+      adoption.edited.map(({ drift }) => drift),
+    );
+  }
+  const drifts = stacks.flatMap((each) => each.drifts);
+  return { adoption: joinAdoptions(parts, drifts), deferredCount };
 }
 
 /**
@@ -120,26 +168,24 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
  * @param drifts Oldest first.
  */
 async function planFiles(
-  context: PullRequestContext,
-  desired: DesiredState,
+  context: EditContext,
   drifts: readonly ProposedDrift[],
+  initialCapacity: ProposalBudget,
 ): Promise<NewestAdoption> {
-  const { manifests, revision } = desired;
-  const readFile = openManifestFiles(context, revision);
+  const { budget, desired: { manifests }, setup } = context;
+  const readFile = openManifestFiles(context);
   const driftedKeys = new Set(drifts.map(({ id }) => objectKey(id)));
   const driftedManifests = manifests.filter(({ id }) => driftedKeys.has(objectKey(id)));
   const manifestsByFile = groupBy(driftedManifests, ({ location }) => location.file);
-  const privateValues = context.source.privateValues;
-  const includesRights = context.setup.rules.proposesPermissions;
+  const includesRights = setup.rules.proposesPermissions;
   // `plain` drifts are in YAML files, and `built` ones in the output of a chart or kustomization.
   const { plain, built, refused } = classifyDrifts(drifts, driftedManifests, {
     includesRights,
-    findPrivateReason: (drift) => drift.withheld ?? privateValues.find(drift),
+    findPrivateReason: (drift) => drift.withheld ?? findWithholdReason(context, drift),
   });
   const driftsByFile = groupBy(plain.toReversed(), ({ file }) => file);
   const partialAdoptions: Partial<Adoption<ProposedDrift>>[] = [{ refused }];
-  const budget = { remaining: READ_CHARACTERS_MAX };
-  let capacity = findProposalBudget(context.pullRequestState.proposals);
+  let capacity = initialCapacity;
   let deferredCount = 0;
   for (const [file, fileDrifts] of driftsByFile) {
     if (capacity.count === 0 || budget.remaining < 0) {
@@ -171,23 +217,31 @@ async function planFiles(
     capacity.bytes,
     ({ drift }) => serializeAtMaxSize(drift),
   );
-  partialAdoptions.push(await planRenderedEdits(context, desired, fittingDrifts));
+  partialAdoptions.push(await planRenderedEdits(context, fittingDrifts));
   return {
     adoption: joinAdoptions(partialAdoptions, drifts),
     deferredCount: deferredCount + built.length - fittingDrifts.length,
   };
 }
 
+/** Why the values of a stack's drift must stay out of Git, if they must. */
+export function findWithholdReason(
+  { setup, source }: Pick<PullRequestContext, "setup" | "source">,
+  drift: ProposedDrift,
+): UnadoptedReason | undefined {
+  const reason = source.privateValues.find(drift);
+  return reason ?? (setup.config.reports.values ? undefined : "values-off");
+}
+
 async function planRenderedEdits(
-  { pullRequestState, setup, source, elector }: PullRequestContext,
-  desired: DesiredState,
+  { pullRequestState, setup, source, elector, desired, revision }: EditContext,
   unsortedDrifts: readonly LocatedDrift<ProposedDrift>[],
 ): Promise<Adoption<ProposedDrift>> {
   const drifts = unsortedDrifts.toSorted((a, b) =>
     compareText(driftIdentity(a.drift), driftIdentity(b.drift)),
   );
-  const cache = pullRequestState.renderedEditsCache;
-  if (cache?.desired === desired && isDeepStrictEqual(cache.drifts, drifts)) {
+  const cache = pullRequestState.renderedEditsCache.get(desired);
+  if (cache !== undefined && isDeepStrictEqual(cache.drifts, drifts)) {
     // Callers look drifts up by identity, and a pass may have replaced them with equal objects.
     const currentDrifts = new Map(
       cache.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]),
@@ -210,12 +264,12 @@ async function planRenderedEdits(
     drifts,
     inputs: source.inputs.applied,
     source: setup.ports.source,
-    revision: desired.revision,
+    revision,
     isCancelled: () => !elector.isLeader,
   });
   if (drifts.length > 0) assertLeader(elector);
   if (!adoption.hadTransientError) {
-    pullRequestState.renderedEditsCache = { desired, drifts, adoption };
+    pullRequestState.renderedEditsCache.set(desired, { drifts, adoption });
   }
   return adoption;
 }
@@ -226,11 +280,8 @@ async function planRenderedEdits(
  *
  * @throws {SourceError}
  */
-function openManifestFiles(
-  context: PullRequestContext,
-  revision: string,
-): (path: string) => Promise<string | undefined> {
-  const { source } = context.setup.ports;
+function openManifestFiles({ setup, revision }: EditContext): (path: string) => Promise<string | undefined> {
+  const { source } = setup.ports;
   let entries: Promise<readonly TreeEntry[]> | undefined;
   return async (path) => {
     entries ??= source.readTree(revision);
@@ -241,7 +292,10 @@ function openManifestFiles(
 
 /** The inputs from which a pull request is built. */
 export interface PullRequestInputs {
-  /** The active revision. Empty if it is not the tip, in which case nothing can be proposed. */
+  /**
+   * The active revision, and the children that can be edited there. Empty if one of them is not at
+   * the tip, in which case nothing can be proposed.
+   */
   readonly revision: string;
   /** The files on the report branch. */
   readonly reportFiles: ReadonlyMap<string, string>;
@@ -269,25 +323,31 @@ export function isUpToDate(context: PullRequestContext): boolean {
 }
 
 export function currentInputs(
-  { source: { desired, tip }, reports, pullRequestState }: PullRequestContext,
+  { source: { desired, tip }, reports, pullRequestState, exchange }: PullRequestContext,
   resolved: ReadonlySet<string> = new Set(),
 ): PullRequestInputs {
+  const proposals = activeOf(pullRequestState.proposals);
+  const children = exchange.findEditable(
+    proposals.filter(({ drift }) => !resolved.has(driftIdentity(drift))),
+  );
+  const isAtTip = desired?.revision === tip && children !== undefined;
   return {
-    revision: desired?.revision === tip ? tip : "",
+    revision: isAtTip ? [tip, ...children.keys()].join(" ") : "",
     reportFiles: reports.files,
-    proposalsKey: proposalsKey(
-      dropProposals(withoutDeclined(pullRequestState.proposals), resolved),
-    ),
+    proposalsKey: proposalsKey(proposals, resolved),
     resolvedIds: resolved,
   };
 }
 
-function withoutDeclined(proposals: ProposalList): readonly ProposedChange[] {
-  return proposals.filter(({ isDeclined }) => !isDeclined);
+function activeOf(proposals: ProposalList): readonly ProposedChange[] {
+  return proposals.filter(({ isDeclined, isResolved }) => !isDeclined && isResolved !== true);
 }
 
-function proposalsKey(proposals: readonly ProposedChange[]): string {
-  return proposals.map(({ drift, state }) => `${state} ${driftIdentity(drift)}`).join("\n");
+function proposalsKey(proposals: ProposalList, resolved: ReadonlySet<string>): string {
+  return proposals
+    .filter(({ drift }) => !resolved.has(driftIdentity(drift)))
+    .map(({ drift, state }) => `${state} ${driftIdentity(drift)}`)
+    .join("\n");
 }
 
 /** @throws {SourceError} */

@@ -1,7 +1,5 @@
-import type { UnadoptedReason } from "../../../core/drift/adopt/adoption.ts";
 import {
   EMPTY_PULL_REQUEST_RECORD,
-  type ProposedDrift,
   withholdValues,
   withoutValues,
 } from "../../../core/drift/proposals/proposal.ts";
@@ -12,7 +10,8 @@ import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { Timer } from "../../runtime/timers.ts";
 import type { PublisherContext } from "../context.ts";
 import type { ReportPublisher } from "../reports.ts";
-import { isUpToDate, type PullRequestContext, type PullRequestState } from "./edits.ts";
+import { findWithholdReason, isUpToDate, type PullRequestContext, type PullRequestState } from "./edits.ts";
+import { ProposalExchange, type Relatives } from "./exchange.ts";
 import { labelPullRequest, scheduleNextUpdate, updatePullRequest } from "./update.ts";
 
 const BACKOFF: Backoff = { firstMs: 30_000 };
@@ -27,7 +26,7 @@ type Context = Omit<PublisherContext, "currentStatus">;
 
 /**
  * Keeps the stack's drift pull request up to date, one update at a time. While the forge is down,
- * changes are queued.
+ * changes are queued. A child only tracks its proposals, which its configured stack publishes.
  */
 export class PullRequestPublisher {
   readonly #context: Context;
@@ -39,7 +38,9 @@ export class PullRequestPublisher {
     pullRequest: undefined,
     dueAtMs: 0,
     lastSeenKey: "",
+    renderedEditsCache: new WeakMap(),
   };
+  readonly #exchange: ProposalExchange;
   readonly #updateContext: PullRequestContext;
   #delivery: Promise<void> | undefined;
   #needsDelivery = false;
@@ -50,11 +51,13 @@ export class PullRequestPublisher {
   #retryAtMs = 0;
   #timerAtMs = Infinity;
 
-  constructor(context: Context, reports: Pick<ReportPublisher, "files">) {
+  constructor(context: Context, reports: Pick<ReportPublisher, "files">, relatives: Relatives) {
     const { elector, setup, source, state } = context;
     this.#context = context;
     this.#timer = new Timer(setup.ports.clock);
+    this.#exchange = new ProposalExchange(setup, relatives);
     this.#updateContext = {
+      exchange: this.#exchange,
       elector,
       setup,
       source,
@@ -90,20 +93,33 @@ export class PullRequestPublisher {
   }
 
   publish({ proposalCandidates, checkedKeys }: Omit<DriftScan, "nowMs">): void {
-    const { proposalRules, ports } = this.#context.setup;
-    if (ports.proposals === undefined) return;
+    const { config, proposalRules, ports } = this.#context.setup;
+    const isChild = config.parent !== undefined;
+    if ((isChild ? config.reports.pullRequest : ports.proposals) === undefined) return;
     if (this.#isRestored) this.#withholdRestored();
     const redactedDrifts = proposalCandidates.map((each) =>
-      withholdValues(each, this.#findWithholdReason(each.drift)),
+      withholdValues(each, findWithholdReason(this.#context, each.drift)),
     );
-    this.#pullRequestState.proposals = updateProposals(
+    const proposals = updateProposals(
       this.#pullRequestState.proposals,
       { proposalCandidates: redactedDrifts, checkedKeys, nowMs: this.#now() },
       proposalRules,
     );
+    if (isChild) {
+      this.#pullRequestState.proposals = this.#exchange.withOutcomes(proposals);
+      // The next pass puts them into the status.
+      if (this.#pullRequestState.proposals !== proposals) this.#context.queue.requestPass();
+      return;
+    }
+    this.#pullRequestState.proposals = this.#exchange.collect(proposals);
     if (isUpToDate(this.#updateContext)) return;
     this.#needsDelivery = true;
     this.#start();
+  }
+
+  /** Call it on every replica, because another one may have stored the proposals. */
+  onPassEnded(): void {
+    this.#exchange.announce();
   }
 
   /**
@@ -127,12 +143,6 @@ export class PullRequestPublisher {
     this.#timer.stop();
   }
 
-  #findWithholdReason(drift: ProposedDrift): UnadoptedReason | undefined {
-    const { setup, source } = this.#context;
-    const reason = source.privateValues.find(drift);
-    return reason ?? (setup.config.reports.values ? undefined : "values-off");
-  }
-
   /**
    * Withholds private values in the restored proposals. An earlier version, or a run with other
    * settings, may have stored them.
@@ -140,7 +150,8 @@ export class PullRequestPublisher {
   #withholdRestored(): void {
     this.#isRestored = false;
     this.#pullRequestState.proposals = this.#pullRequestState.proposals.map((entry) => {
-      const reason = entry.drift.withheld ?? this.#findWithholdReason(entry.drift);
+      if (entry.stack !== undefined) return entry;
+      const reason = entry.drift.withheld ?? findWithholdReason(this.#context, entry.drift);
       return reason === undefined ? entry : { ...entry, drift: withoutValues(entry.drift, reason) };
     });
   }

@@ -6,6 +6,7 @@ import {
 } from "../../../core/drift/proposals/proposal.ts";
 import {
   type RenderedPullRequest,
+  renderChildChanges,
   renderPullRequest,
 } from "../../../core/drift/proposals/pull-request.ts";
 import { serializeProposals } from "../../../core/drift/proposals/storage.ts";
@@ -200,10 +201,17 @@ async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise
   const { context, ports, latest } = update;
   const { pullRequestState } = context;
   const { adoption, revision } = plannedEdits;
-  const content = await renderContent(context, ports.forge, plannedEdits);
+  const changes = { adoption, proposals: matchProposals(pullRequestState, adoption) };
+  const content = await renderContent(context, ports.forge, { ...plannedEdits, ...changes });
+  const { clusterName, config } = context.setup;
+  const childChanges = renderChildChanges(changes);
+  const files = new Map([...context.reports.files, ...adoption.files]);
+  if (childChanges !== undefined) {
+    files.set(`${config.reports.path}/${clusterName}/${config.name}/children.md`, childChanges);
+  }
   const pushResult = await pushEdit(update, {
     base: revision,
-    files: new Map([...context.reports.files, ...adoption.files]),
+    files,
     message: content.message,
   });
   if (pushResult === "lost") return "lost-race";
@@ -294,34 +302,41 @@ async function createOrUpdate(
   return { pullRequest: latest, isChanged: true };
 }
 
-async function renderContent(
-  { pullRequestState, setup }: PullRequestContext,
-  forge: ForgePort,
-  { adoption, deferredCount }: PlannedEdits,
-): Promise<RenderedPullRequest> {
-  const { config, clusterName } = setup;
-  const { path, branch } = config.reports;
-  const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
-  const url = await forge.findFilePage({ branch, path: markdown });
-  const currentProposals = new Map(
-    pullRequestState.proposals.map((each): [string, ProposedChange] => [
-      driftIdentity(each.drift),
-      each,
-    ]),
+/** Passes replace the proposals while edits are rendered, so they are matched by id. */
+function matchProposals(
+  { proposals }: PullRequestState,
+  { edited, refused }: PlannedEdits["adoption"],
+): ReadonlyMap<ProposedDrift, ProposedChange> {
+  const byIdentity = new Map(proposals.map((each) => [driftIdentity(each.drift), each]));
+  return new Map(
+    [...edited, ...refused].flatMap(({ drift }) => {
+      const change = byIdentity.get(driftIdentity(drift));
+      return change === undefined ? [] : [[drift, change] as const];
+    }),
   );
-  // Passes replace the proposals while edits are rendered, so they are matched by id.
-  const changesByDrift = new Map<ProposedDrift, ProposedChange>();
-  for (const { drift } of adoption.edited) {
-    const change = currentProposals.get(driftIdentity(drift));
-    if (change !== undefined) changesByDrift.set(drift, change);
-  }
+}
+
+async function renderContent(
+  { setup: { config, clusterName: cluster } }: PullRequestContext,
+  forge: ForgePort,
+  changes: PlannedEdits & { readonly proposals: ReadonlyMap<ProposedDrift, ProposedChange> },
+): Promise<RenderedPullRequest> {
+  const { adoption, deferredCount, proposals } = changes;
+  const { path, branch } = config.reports;
+  const [stack = config.name, ...otherStacks] = new Set(
+    [...proposals.values()].map((each) => each.stack ?? config.name),
+  );
+  // Each stack has its own report, so for several the link is to their folder.
+  const reportPath =
+    otherStacks.length === 0 ? reportPaths({ path, cluster, stack }).markdown : `${path}/${cluster}`;
+  const url = await forge.findFilePage({ branch, path: reportPath });
   return renderPullRequest({
     stack: config.name,
-    cluster: clusterName,
+    cluster,
     adoption,
     deferredCount,
-    proposals: changesByDrift,
-    report: { path: markdown, branch, url },
+    proposals,
+    report: { path: reportPath, branch, url },
     bodyMax: forge.limits.body,
   });
 }

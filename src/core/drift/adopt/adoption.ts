@@ -87,6 +87,8 @@ export const UNADOPTED_REASONS = [
   "credential",
   /** `reports.values` is false, so pull requests contain no edits. */
   "values-off",
+  /** No values file sets the field, and the child stack has Helm values in its declaration. */
+  "inline-values",
 ] as const;
 
 export type UnadoptedReason = (typeof UNADOPTED_REASONS)[number];

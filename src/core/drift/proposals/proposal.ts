@@ -44,6 +44,10 @@ export interface ProposedChange {
    * it.
    */
   readonly reportedIn?: number;
+  /** Set on a configured stack's copy of a child's proposal: the child's name. */
+  readonly stack?: string;
+  /** Set on such a copy once a commit has resolved it, until the child has dropped it too. */
+  readonly isResolved?: true;
 }
 
 /**

@@ -80,16 +80,16 @@ function renderBody(content: PullRequestContent, rowLimit: number): string {
     `These values come from the cluster, so review them like an untrusted contribution: never merge automatically, and let CI treat the branch as untrusted. The full drift report is ${linkTo(report)} on branch ${markdownCode(report.branch)}.`,
     ...markdownSection(
       `Not included: ${countText(refusedCount, "more difference")}`,
-      renderTable(unadoptedTable(adoption), rowLimit),
+      renderTable(unadoptedTable(content), rowLimit),
     ),
   ].join("\n\n")}\n`;
 }
 
 function renderReportBody(content: PullRequestContent, rowLimit: number): string {
-  const { adoption, report, stack, cluster } = content;
+  const { report, stack, cluster } = content;
   return `${[
     `Stack ${markdownCode(stack)} was changed in cluster ${markdownCode(cluster)}, and Lockstep has no edit to propose. This pull request holds only the drift report.`,
-    ...markdownSection("Changes", renderTable(unadoptedTable(adoption), rowLimit)),
+    ...markdownSection("Changes", renderTable(unadoptedTable(content), rowLimit)),
     ...renderDeferred(content),
     ...markdownSection("What to do", [
       "- To keep a change, commit it yourself.\n- **Close** or **merge** to acknowledge the report. Neither changes the cluster, and the same changes open no new pull request.",
@@ -157,7 +157,7 @@ function editedTable({ adoption, proposals }: PullRequestContent): MarkdownTable
           `**${markdownCode(objectKey(drift.id))}**`,
           markdownCode(readablePath(drift.path)),
           `${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
-          `in ${markdownCode(`${file}:${line}`)}`,
+          `in ${markdownCode(`${file}:${line}`)}${ofChild(proposals.get(drift))}`,
         ].join("<br>"),
         codeOrUnknown(drift.manager),
         proposals.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
@@ -171,11 +171,31 @@ function formatField({ id, path }: ProposedDrift): string {
   return `${markdownCode(objectKey(id))} ${markdownCode(readablePath(path))}`;
 }
 
-function unadoptedTable({ refused }: Adoption<ProposedDrift>): MarkdownTable {
+function ofChild(proposal: ProposedChange | undefined): string {
+  return proposal?.stack === undefined ? "" : ` of stack ${markdownCode(proposal.stack)}`;
+}
+
+/**
+ * A file that lists the children's changes that have no edit. It lets a pull request exist that only
+ * reports them, as a stack's own report does. `undefined` if there are none.
+ */
+export function renderChildChanges(
+  { adoption, proposals }: Pick<PullRequestContent, "adoption" | "proposals">,
+): string | undefined {
+  const refused = adoption.refused.filter(({ drift }) => proposals.get(drift)?.stack !== undefined);
+  if (refused.length === 0) return undefined;
+  const table = unadoptedTable({ adoption: { ...adoption, refused }, proposals });
+  return `${["# Changes to child stacks that were not adopted", "", ...renderTable(table, refused.length)].join("\n")}\n`;
+}
+
+function unadoptedTable({
+  adoption: { refused },
+  proposals,
+}: Pick<PullRequestContent, "adoption" | "proposals">): MarkdownTable {
   return {
     columns: ["Difference", "Reason"],
     rows: refused.map((each) =>
-      markdownRow([formatField(each.drift), renderUnadoptedReason(each)]),
+      markdownRow([formatField(each.drift) + ofChild(proposals.get(each.drift)), renderUnadoptedReason(each)]),
     ),
   };
 }

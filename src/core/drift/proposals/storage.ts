@@ -54,6 +54,8 @@ const storedProposal = z.object({
   isDeclined: z.boolean(),
   withheld: unadoptedReason.exactOptional(),
   reportedIn: z.int().min(1).exactOptional(),
+  stack: z.string().max(253).exactOptional(),
+  isResolved: z.literal(true).exactOptional(),
 });
 
 /** The stored format: `notes` is the pull request's record, and `offers` are the proposed changes. */

@@ -44,7 +44,9 @@ export function updateProposals(
   );
   const foundFields = new Set(found.map(fieldKey));
   const kept = proposals.filter(
-    (proposal) => !foundFields.has(fieldKey(proposal)) && isStillProposed(proposal, scan, rules),
+    (proposal) =>
+      !foundFields.has(fieldKey(proposal)) &&
+      (proposal.stack !== undefined || isStillProposed(proposal, scan, rules)),
   );
   const next = [...kept, ...found].slice(-TRACKED_PROPOSALS_MAX);
   return isSameList(proposals, next) ? proposals : next;
@@ -127,7 +129,7 @@ function isSameList(proposals: ProposalList, next: ProposalList): boolean {
   );
 }
 
-function isSameProposal(proposal: ProposedChange, other: ProposedChange): boolean {
+export function isSameProposal(proposal: ProposedChange, other: ProposedChange): boolean {
   return (
     proposal.state === other.state &&
     (proposal.state === "open" || proposal.foundAtMs === other.foundAtMs) &&
@@ -213,10 +215,14 @@ export function markReported(
   );
 }
 
+/** A child remembers a reverted change by itself, so its copy is marked for the child to see. */
 export function dropProposals(proposals: ProposalList, dropped: ReadonlySet<string>): ProposalList {
-  return dropped.size === 0
-    ? proposals
-    : proposals.filter(({ drift }) => !dropped.has(driftIdentity(drift)));
+  if (dropped.size === 0) return proposals;
+  return proposals.flatMap((each): ProposalList => {
+    if (!dropped.has(driftIdentity(each.drift))) return [each];
+    const isRemembered = each.stack !== undefined && each.state === "reverted";
+    return isRemembered ? [{ ...each, isResolved: true }] : [];
+  });
 }
 
 function mapOrReuse(
@@ -236,7 +242,7 @@ export function describeDeclined(
   }: { readonly proposalMs: number; readonly timeText: (ms: number) => string },
 ): readonly DeclinedStatus[] {
   return proposals
-    .filter(({ isDeclined }) => isDeclined)
+    .filter(({ isDeclined, stack }) => isDeclined && stack === undefined)
     .map(({ drift, state, foundAtMs, pullRequest }) => ({
       id: objectKey(drift.id),
       path: drift.path,

@@ -1,0 +1,117 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
+import { applyOutcomes, copyChildProposals } from "../../../core/drift/proposals/children.ts";
+import type { ProposalList } from "../../../core/drift/proposals/proposal.ts";
+import { parseProposals } from "../../../core/drift/proposals/storage.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
+import type { RegisteredStack, StackRegistry } from "../../stacks/registry.ts";
+
+export type Relatives = Pick<StackRegistry, "get" | "isInTransition" | "children">;
+
+/**
+ * Passes proposals between a configured stack and its children, through their state ConfigMaps.
+ * Every replica watches all of them, so it does not matter which one leads which stack.
+ */
+export class ProposalExchange {
+  readonly #setup: StackSetup;
+  readonly #relatives: Relatives;
+  #parsed = new Map<string, ProposalList>();
+  #announced = "";
+
+  constructor(setup: StackSetup, relatives: Relatives) {
+    this.#setup = setup;
+    this.#relatives = relatives;
+  }
+
+  /** For a configured stack: its proposals, with the current ones of its children. */
+  collect(proposals: ProposalList): ProposalList {
+    const family = this.#family;
+    const parsed = new Map<string, ProposalList>();
+    const found = new Map<string, ProposalList>();
+    for (const { name, reports } of family.slice(1)) {
+      const text = reports.pullRequest === undefined ? "" : this.#storedTextOf(name);
+      if (text === undefined) continue;
+      parsed.set(text, parsed.get(text) ?? this.#parse(text));
+      found.set(name, parsed.get(text) ?? []);
+    }
+    this.#parsed = parsed;
+    const { children } = this.#relatives.children.tree;
+    const isComplete = family.every(
+      (each) => !declaresChildren(each) || children.get(each.name)?.isComplete === true,
+    );
+    const { current } = this.#setup.stacks;
+    return copyChildProposals(
+      proposals,
+      found,
+      (name) => !isComplete || current.get(name) !== undefined,
+    );
+  }
+
+  /** For a child: its proposals, with what became of them in the pull request. */
+  withOutcomes(proposals: ProposalList): ProposalList {
+    if (proposals.length === 0) return proposals;
+    const { config } = this.#setup;
+    const text = this.#storedTextOf(rootNameOf(config)) ?? "";
+    const copies = this.#parse(text).filter(({ stack }) => stack === config.name);
+    this.#parsed = new Map([[text, copies]]);
+    return applyOutcomes(proposals, copies);
+  }
+
+  /** Requeues the stacks that read this one's proposals, if the stored ones have changed. */
+  announce(): void {
+    const { config } = this.#setup;
+    const text = this.#storedTextOf(config.name);
+    if (text === undefined || text === this.#announced) return;
+    this.#announced = text;
+    const readers =
+      config.parent === undefined
+        ? parseProposals(text).proposals.flatMap(({ stack }) => stack ?? [])
+        : [rootNameOf(config)];
+    for (const name of readers) this.#relatives.get(name)?.queue.requestPass();
+  }
+
+  /**
+   * The children with proposals whose files at the tip are those of their active revision. A broken
+   * child is left out, so that it holds no other. `undefined` while one is still catching up.
+   */
+  findEditable(proposals: ProposalList): ReadonlyMap<string, RegisteredStack> | undefined {
+    const editable = new Map<string, RegisteredStack>();
+    for (const name of new Set(proposals.flatMap(({ stack }) => stack ?? []))) {
+      const child = this.#relatives.get(name);
+      const lineage = this.#setup.stacks.current.get(name)?.parent?.lineage.slice(1);
+      // A child that is not known yet may be declared by any parent.
+      const names = lineage
+        ? [...lineage, name]
+        : this.#family.flatMap((each) => (declaresChildren(each) ? [each.name] : []));
+      const states = new Set(names.map((each) => this.#stateOf(each)));
+      if (lineage !== undefined && states.has("broken")) continue;
+      if (states.has("behind")) return undefined;
+      if (child !== undefined) editable.set(name, child);
+    }
+    return editable;
+  }
+
+  #stateOf(name: string): "current" | "behind" | "broken" {
+    const stack = this.#relatives.get(name);
+    if (stack === undefined) return this.#relatives.isInTransition(name) ? "behind" : "broken";
+    const { errors, source } = stack;
+    const isRejected = source.tip !== "" && source.isTipRejected;
+    if (isRejected || errors.has("source") || errors.has("cluster")) return "broken";
+    return source.isCurrent(source.tip) ? "current" : "behind";
+  }
+
+  /** This stack, and then all stacks below it. */
+  get #family(): readonly StackConfig[] {
+    const { config, stacks } = this.#setup;
+    if (!declaresChildren(config)) return [config];
+    return [config, ...stacks.current.all.filter((each) => each.parent?.lineage[0] === config.name)];
+  }
+
+  #storedTextOf(name: string): string | undefined {
+    return this.#relatives.get(name)?.state.current?.content.offers;
+  }
+
+  #parse(text: string): ProposalList {
+    return this.#parsed.get(text) ?? parseProposals(text).proposals;
+  }
+}
