@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
+import { isWithin } from "../../core/manifests/files/source-tree.ts";
 import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
 import { SecretValues } from "../../core/manifests/inputs/secret-values.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
@@ -26,10 +27,12 @@ import {
   checkOut,
   readManifests,
 } from "../source/checkout.ts";
+import type { InputOptions } from "../source/inputs.ts";
+import { findChildFolders } from "../source/render/declarations.ts";
 import { selectSource } from "../source/render/files.ts";
 import { readInputKeys } from "../source/render/outputs.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
-import { StackRegistry } from "../stacks/registry.ts";
+import { type RegisteredStack, StackRegistry } from "../stacks/registry.ts";
 import { PreviewRelease } from "./release.ts";
 
 /**
@@ -63,44 +66,98 @@ export interface Preview {
 
 type RenderResult = CheckOutResult & { readonly placeholders: readonly string[] };
 
-/** What the preview planner reads of the running stack. */
-export type PreviewedStack = Pick<Reconciler, "setup" | "source" | "status">;
+/** What the preview planner reads of a running stack. */
+export interface PreviewedStack extends Pick<RegisteredStack, "setup" | "status"> {
+  readonly source: Pick<
+    RegisteredStack["source"],
+    "tip" | "active" | "desired" | "inputs" | "isTipRejected" | "fetchTrigger"
+  >;
+}
 
-/** Plans pull requests against one state of the running stack. The plans share a render cache. */
+/** What a pull request is compared with. */
+export interface Baseline {
+  readonly stack: PreviewedStack;
+  readonly source: SourcePort;
+  /** A commit with the files of the active revision, if there is one. */
+  readonly commit: string | undefined;
+}
+
+interface Subject {
+  /** The stack after the merge. */
+  readonly setup: StackSetup;
+  /** `undefined` for a stack that does not run. */
+  readonly baseline: Baseline | undefined;
+  /** Set if the pull request declares other settings than the running ones. */
+  readonly inputs?: Pick<InputOptions, "helm" | "variables">;
+  readonly isRemoved?: boolean;
+  /** The commit that input keys are compared with. */
+  readonly tip?: string;
+  /** The paths that declarations give to children. */
+  readonly declaredPaths?: readonly string[];
+}
+
+export interface Renders {
+  readonly active: RenderResult | undefined;
+  readonly merged: RenderResult;
+  readonly isInstall: boolean;
+}
+
+/** The other stacks after the merge. */
+export interface OtherStacks extends Required<Pick<StackSetup, "desiredOf">> {
+  /** `undefined` if they are the running ones. */
+  readonly stacks: StackSetup["stacks"] | undefined;
+}
+
+/** Plans pull requests against one state of one stack. The plans share a render cache. */
 export class PreviewPlanner {
-  readonly #stack: PreviewedStack;
+  readonly #subject: Subject;
   readonly #ports: PreviewPorts;
   readonly #options: CheckOutOptions;
-  readonly #tip: string;
+  readonly #activeOptions: CheckOutOptions;
   readonly #activeState: DesiredState | undefined;
   readonly #release: PreviewRelease;
   readonly #activeRenders = new Map<CheckOutOptions["release"], RenderResult | undefined>();
   #tipInputKey: string | undefined;
 
-  constructor(stack: PreviewedStack, ports: PreviewPorts, source: SourcePort) {
-    const { setup } = stack;
-    const { digest } = setup.ports;
-    const {
-      variables = { ok: true, value: undefined },
-      capabilities,
-      helm,
-    } = stack.source.inputs.current;
-    this.#stack = stack;
+  constructor(subject: Subject, ports: PreviewPorts, source: SourcePort) {
+    const { setup, baseline, inputs, isRemoved } = subject;
+    const running = baseline?.stack.source;
+    this.#subject = subject;
     this.#ports = ports;
-    this.#tip = stack.source.tip;
-    this.#activeState = stack.source.desired;
-    this.#release = new PreviewRelease(stack.source.inputs.release, digest);
-    this.#options = {
+    this.#activeState = running?.desired;
+    this.#release = new PreviewRelease(running?.inputs.release, setup.ports.digest);
+    this.#activeOptions = this.#optionsOf(
+      baseline?.stack.setup ?? setup,
+      baseline?.source ?? source,
+      running?.inputs.current,
+    );
+    if (isRemoved === true) this.#options = withoutContent(this.#optionsOf(setup, source));
+    else if (inputs === undefined) this.#options = this.#activeOptions;
+    else this.#options = this.#optionsOf(setup, source, inputs);
+  }
+
+  #optionsOf(setup: StackSetup, source: SourcePort, inputs?: Partial<InputOptions>): CheckOutOptions {
+    const { digest } = setup.ports;
+    const { variables = { ok: true, value: undefined }, capabilities, helm } = inputs ?? {};
+    return {
       ...buildCheckOutOptions(
-        { ...setup, renderers: ports.openRenderers(setup.config) },
+        { ...setup, renderers: this.#ports.openRenderers(setup.config) },
         { ...setup.ports, source, cache: openSourceCache() },
       ),
-      capabilities,
-      helm,
+      ...(capabilities && { capabilities }),
+      ...(helm && { helm }),
+      // A running child with an invalid declaration has the settings of its last valid one.
+      declarationProblems: undefined,
       release: this.#release.next,
       variables: withPlaceholders(variables, digest),
       digests: async () => ({ plain: digest, keyed: digest }),
     };
+  }
+
+  /** A key for the render inputs at the tip, computed without rendering. */
+  async readTipKey(): Promise<string> {
+    this.#tipInputKey ??= await this.#inputKeyOf(this.#subject.tip ?? "", this.#options.source);
+    return this.#tipInputKey;
   }
 
   /**
@@ -108,55 +165,66 @@ export class PreviewPlanner {
    * if the merge changes none of them.
    */
   async computeInputKey({ head, sourceAt }: Merge): Promise<string | undefined> {
-    const { source, path, variables } = this.#options;
-    this.#tipInputKey ??= await this.#inputKeyOf(this.#tip, source);
+    const { path, variables } = this.#options;
+    const tipInputKey = await this.readTipKey();
     const mergedInputKey = await this.#inputKeyOf(head, sourceAt(path));
-    return mergedInputKey === this.#tipInputKey
+    return mergedInputKey === tipInputKey
       ? undefined
-      : JSON.stringify([this.#tipInputKey, mergedInputKey, variables]);
+      : JSON.stringify([tipInputKey, mergedInputKey, variables]);
+  }
+
+  /** Renders the active revision, if there is one, and the merge. @throws {AgentError} */
+  async render(merge: Merge): Promise<Renders> {
+    const { setup, baseline, isRemoved } = this.#subject;
+    if (isRemoved === true) {
+      const merged = await this.#render(merge.head, this.#options);
+      return { active: undefined, merged, isInstall: false };
+    }
+    const { log } = (baseline?.stack.setup ?? setup).ports;
+    log.info("rendering a pull request preview", { stack: setup.config.name, commit: merge.head });
+    const renders = await this.#renderBoth(merge, this.#release.next);
+    const isInstall =
+      this.#release.hasLookups && (renders.active?.ok === false || !renders.merged.ok);
+    return {
+      ...(isInstall ? await this.#renderBoth(merge, this.#release.install) : renders),
+      isInstall,
+    };
   }
 
   /** @throws {SourceError} @throws {ClusterError} */
-  async preview(merge: Merge): Promise<Preview> {
-    const { config, ports } = this.#stack.setup;
-    ports.log.info("rendering a pull request preview", { stack: config.name, commit: merge.head });
-    let renders = await this.#renderBoth(merge, this.#release.next);
-    const isInstall = this.#release.hasLookups && renders.some((each) => each?.ok === false);
-    if (isInstall) renders = await this.#renderBoth(merge, this.#release.install);
-    const preview = await this.#compare(merge, ...renders);
+  async plan(merge: Merge, renders: Renders, others: OtherStacks): Promise<Preview> {
+    const preview = await this.#compare(merge, renders, others);
     if (!this.#release.hasLookups) return preview;
     const review = preview.review ?? {
       ...reviewOf([]),
       summary: "no change that a preview can show",
     };
-    const note = `**Not shown:** the chart uses \`lookup\`, which finds nothing in a preview${isInstall ? ", and is rendered as a first install" : ""}. Run \`lockstep plan --ref <branch>\` for the real result.`;
+    const note = `**Not shown:** the chart uses \`lookup\`, which finds nothing in a preview${renders.isInstall ? ", and is rendered as a first install" : ""}. Run \`lockstep plan --ref <branch>\` for the real result.`;
     return { ...preview, review: { ...review, notes: [...review.notes, note] } };
   }
 
-  /** Renders the active revision, if there is one, and the merge. */
   async #renderBoth(
     merge: Merge,
     release: CheckOutOptions["release"],
-  ): Promise<readonly [RenderResult | undefined, RenderResult]> {
-    const { source, path } = this.#options;
+  ): Promise<Omit<Renders, "isInstall">> {
+    const { commit, stack } = this.#subject.baseline ?? {};
     // A pull request may repair a new version of a published chart that the active revision fails with.
-    const helm = { ...this.#options.helm, chart: this.#stack.source.inputs.applied.helm.chart };
-    const activeRender =
+    const helm = { ...this.#activeOptions.helm, chart: stack?.source.inputs.applied.helm.chart };
+    const active =
       this.#activeRenders.get(release) ??
-      (this.#activeState &&
-        (await this.#render(this.#activeState.revision, { source, release, helm })));
-    this.#activeRenders.set(release, activeRender);
-    if (activeRender?.ok === false) return [activeRender, activeRender];
-    return [
-      activeRender,
-      await this.#render(merge.head, { source: merge.sourceAt(path), release }),
-    ];
+      (commit === undefined
+        ? undefined
+        : await this.#render(commit, { ...this.#activeOptions, release, helm }));
+    this.#activeRenders.set(release, active);
+    if (active?.ok === false) return { active, merged: active };
+    const source = merge.sourceAt(this.#options.path);
+    return { active, merged: await this.#render(merge.head, { ...this.#options, source, release }) };
   }
 
   async #compare(
     merge: Merge,
-    activeRender: RenderResult | undefined,
-    mergedRender: RenderResult,
+    { active: activeRender, merged: mergedRender }: Renders,
+    others: OtherStacks,
   ): Promise<Preview> {
     if (activeRender?.ok === false) {
       const notes = [
@@ -179,8 +247,8 @@ export class PreviewPlanner {
       mergedRender.value.desired.manifests,
     );
     const activePlaceholders = activeRender?.placeholders ?? [];
-    if (comparison.changed.size > 0) {
-      return this.#plan(merge, mergedRender.value, {
+    if (comparison.changed.size > 0 || this.#subject.isRemoved === true) {
+      return this.#plan(this.#setupFor(merge, others), mergedRender.value, {
         comparison,
         placeholders: new SecretValues([...activePlaceholders, ...mergedRender.placeholders]),
       });
@@ -200,9 +268,14 @@ export class PreviewPlanner {
     const options = { ...this.#options, source };
     try {
       const markers = options.renderers.flatMap((each) => each.markers);
-      const { plain, builds, problems } = await selectSource(commit, { ...options, markers });
+      const { declaredPaths = [], setup } = this.#subject;
+      const folders = await findChildFolders(commit, options);
+      const childPaths = new Set(
+        [...folders, ...declaredPaths].filter((each) => !isWithin(options.path, each)),
+      );
+      const { plain, builds, problems } = await selectSource(commit, { ...options, markers, childPaths });
       const keys = await readInputKeys(commit, [...plain, ...builds], options);
-      return this.#stack.setup.ports.digest(JSON.stringify([keys.toSorted(), problems]));
+      return setup.ports.digest(JSON.stringify([keys.toSorted(), problems, ...folders]));
     } catch (error) {
       return asValidationError(error, options.path).what;
     }
@@ -210,12 +283,11 @@ export class PreviewPlanner {
 
   async #render(
     commit: string,
-    options: Pick<CheckOutOptions, "source" | "release"> & Partial<Pick<CheckOutOptions, "helm">>,
+    options: CheckOutOptions,
   ): Promise<RenderResult> {
     let placeholders: readonly string[] = [];
     try {
       const result = await checkOut(commit, {
-        ...this.#options,
         ...options,
         onSecrets: (values) => {
           placeholders = values;
@@ -225,7 +297,7 @@ export class PreviewPlanner {
     } catch (error) {
       return {
         ok: false,
-        problems: [asValidationError(error, this.#options.path)],
+        problems: [asValidationError(error, options.path)],
         skippedInputs: [],
         placeholders,
       };
@@ -233,17 +305,19 @@ export class PreviewPlanner {
   }
 
   async #plan(
-    merge: Merge,
+    setup: StackSetup,
     mergedRender: Checkout,
     changes: { readonly comparison: Comparison; readonly placeholders: SecretValues },
   ): Promise<Preview> {
-    const currentStatus = this.#stack.status;
+    const { baseline, isRemoved = false } = this.#subject;
+    const inputs = baseline?.stack.source.inputs;
+    const currentStatus = baseline?.stack.status ?? emptyStatus(setup.config.name);
     const desired = changes.comparison.desiredStateToPlan(mergedRender.desired);
-    const previewStack = new Reconciler(this.#setupFor(merge), new StackRegistry(), {
+    const previewStack = new Reconciler(setup, new StackRegistry(), {
       checkOut: async (_, { digests }) => {
         // Load the digest key. It authenticates the stored receipts (digests of earlier checks),
         // which save a dry run for each unchanged object.
-        await digests?.(this.#stack.source.inputs.receiptSecret !== undefined);
+        await digests?.(inputs?.receiptSecret !== undefined);
         return { ok: true, value: { ...mergedRender, desired } };
       },
       readManifests: async (commit) => this.#readApplied(commit, currentStatus),
@@ -258,6 +332,7 @@ export class PreviewPlanner {
       }
       const review = reviewPullRequest({
         ...changes,
+        isRemoved,
         current: currentStatus,
         snapshot: planned.snapshot,
         orphanPlans: planned.plan.orphans,
@@ -265,7 +340,7 @@ export class PreviewPlanner {
           status,
           planned,
           previewStack.setup,
-          this.#stack.source.inputs.secrets,
+          inputs?.secrets ?? new SecretValues([]),
         ),
       });
       const isTransient =
@@ -298,18 +373,28 @@ export class PreviewPlanner {
       );
     return isCurrent && revision === this.#activeState?.revision
       ? this.#activeState.manifests
-      : readManifests(commit, this.#options);
+      : readManifests(commit, this.#activeOptions);
   }
 
   /** The stack's setup without anything that publishes, decrypts or sends credentials. */
-  #setupFor({ sourceAt }: Merge): StackSetup {
-    const { setup } = this.#stack;
+  #setupFor({ sourceAt }: Merge, { stacks, desiredOf }: OtherStacks): StackSetup {
+    const { openRenderers } = this.#ports;
+    const own = this.#subject.setup;
+    const setup =
+      stacks === undefined
+        ? own
+        : own.readOnlySetupOf(own.config, {
+            stacks,
+            openRenderers,
+            openOtherSource: () => this.#options.source,
+          });
     const { cluster, agentCluster, clock, log, digest, contentKeys } = setup.ports;
     const stackSource = setup.config.source;
     const debug = log.debug.bind(log);
     return {
       ...setup,
       isUnmerged: true,
+      desiredOf,
       rules: { ...setup.rules, isPreflighted: true },
       concurrency: Math.min(setup.concurrency, CONCURRENCY),
       config: {
@@ -320,7 +405,7 @@ export class PreviewPlanner {
         promote: undefined,
       },
       renderers: this.#options.renderers,
-      openRenderers: this.#ports.openRenderers,
+      openRenderers,
       openOtherSource: (otherStack) =>
         otherStack.source.url === stackSource.url &&
         describeRef(otherStack.source) === describeRef(stackSource)
@@ -346,7 +431,19 @@ export class PreviewPlanner {
   }
 }
 
-function reviewOf(problems: readonly Problem[]): Review {
+/** The options for a stack that has no manifests any more. */
+function withoutContent(options: CheckOutOptions): CheckOutOptions {
+  return {
+    ...options,
+    isChartOnly: true,
+    helm: { ...options.helm, chart: undefined, values: {}, valuesFiles: [] },
+    kustomize: undefined,
+    createNamespace: false,
+    children: undefined,
+  };
+}
+
+export function reviewOf(problems: readonly Problem[]): Review {
   return reviewPlan({ ...emptyStatus(""), problems });
 }
 

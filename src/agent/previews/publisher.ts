@@ -1,7 +1,8 @@
 import { AgentError, ForgeError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { renderReview } from "../../core/report/diff/markdown.ts";
-import { type Review, reviewPlan, summarizeReview } from "../../core/report/diff/review.ts";
+import { renderStackReviews } from "../../core/report/previews/children.ts";
+import { reviewPlan, summarizeReview } from "../../core/report/diff/review.ts";
 import { markdownCode } from "../../core/report/messages/markdown.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { PostedStatus } from "../../ports/forge-port.ts";
@@ -13,7 +14,9 @@ import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import { MARKER_PREFIX, type Marker, parseMarker, renderMarker } from "./marker.ts";
-import { type PreviewedStack, PreviewPlanner, type PreviewPorts } from "./planner.ts";
+import type { PreviewedStack } from "./planner.ts";
+import { FamilyPreview, type FamilyResult } from "./children/family-preview.ts";
+import { type FamilyPorts, isCatchingUp, RunningFamily } from "./children/running-family.ts";
 import { mergeSource, readChanges } from "./repository/merged-source.ts";
 import type {
   PreviewRepositories,
@@ -34,7 +37,7 @@ const POLL_MS = 50;
 /** The longest that stopping waits for the round. It cannot abort requests that other stacks share. */
 const STOP_MS_MAX = 2_000;
 
-export interface PublisherPorts extends PreviewPorts, Pick<RepositoryAccess, "key" | "openForge"> {
+export interface PublisherPorts extends FamilyPorts, Pick<RepositoryAccess, "key" | "openForge"> {
   readonly repositories: PreviewRepositories;
 }
 
@@ -49,8 +52,8 @@ interface PreviewRecord extends Marker {
 }
 
 /**
- * Keeps one comment and one commit status up to date on each pull request that affects a stack. It
- * runs concurrently with the passes.
+ * Keeps one comment and one commit status up to date on each pull request that affects a stack or
+ * its children. It runs concurrently with the passes.
  */
 export class PreviewPublisher {
   readonly #stack: Stack;
@@ -165,6 +168,7 @@ export class PreviewPublisher {
     }
     this.#wasLeader = elector.isLeader;
     if (signal.aborted || !elector.isLeader || errors.has("cluster") || !this.#hasSeenTip) return;
+    if (this.#isCatchingUp) return this.#requestRound();
     const { tip } = source;
     const pulls = await this.#repository.pulls.read(tip);
     if (pulls === undefined || source.tip !== tip) return;
@@ -192,6 +196,10 @@ export class PreviewPublisher {
     }
   }
 
+  get #isCatchingUp(): boolean {
+    return isCatchingUp(this.#stack.setup.config, this.#ports.relatives);
+  }
+
   /** Whether the stack has planned its tip, or rejected it. */
   get #hasSeenTip(): boolean {
     const { source, status } = this.#stack;
@@ -213,12 +221,13 @@ export class PreviewPublisher {
     if ((await this.#source.findTip()) !== tip && !errors.has("source")) {
       return source.fetchTrigger.fire();
     }
-    const planner = new PreviewPlanner(this.#stack, this.#ports, this.#source);
+    const family = new RunningFamily(this.#stack, this.#ports, this.#source);
     for (const pull of duePulls) {
       await this.#yieldToSync(signal);
       if (signal.aborted || !elector.isLeader || source.tip !== tip) return;
+      if (this.#isCatchingUp) return this.#requestRound();
       const isRefresh = this.#records.get(pull.number)?.head === pull.headCommit;
-      await this.#updateAndRecord(pull, { planner, tip, stackState, signal });
+      await this.#updateAndRecord(pull, { family, tip, stackState, signal });
       // Start a new round, so that a newly pushed pull request does not wait behind the many
       // previews that a merge made outdated.
       if (isRefresh && this.#isRefreshRequested) return;
@@ -282,7 +291,7 @@ export class PreviewPublisher {
   /** Plans and posts one preview. */
   async #update(
     pull: OpenPullRequest,
-    { planner, tip, stackState, signal }: Round,
+    { family, tip, stackState, signal }: Round,
   ): Promise<Marker> {
     const { number, headCommit: head } = pull;
     const mergeBase = await this.#repository.mergeBases.find(pull, tip);
@@ -293,19 +302,22 @@ export class PreviewPublisher {
       readChanges(this.#source, commits),
     );
     const merge = { head, sourceAt: await mergeSource(this.#source, commits, changes) };
-    const inputKey = await planner.computeInputKey(merge);
+    const impact = await family.assess(merge);
+    const { inputKey } = impact;
     const fingerprint = this.#fingerprintOf(head, { inputKey, stackState });
     const record = this.#records.get(number);
     if (record?.fingerprint === fingerprint) return record;
     const comment = await this.#findComment(number, { isFresh: inputKey !== undefined });
     const marker = parseMarker(comment?.body ?? "");
     if (marker.fingerprint === fingerprint) return marker;
-    const { review, isTransient } =
-      inputKey === undefined ? { review: undefined } : await planner.preview(merge);
+    const preview: FamilyResult =
+      inputKey === undefined
+        ? { review: undefined }
+        : await new FamilyPreview(family, merge, impact).run(signal);
     if (signal.aborted || !this.#stack.elector.isLeader) return {};
-    const result = { fingerprint: isTransient === true ? undefined : fingerprint };
-    if ((review ?? comment) === undefined) return result;
-    return this.#post(pull, review ?? reviewPlan(emptyStatus("")), { ...result, comment });
+    const result = { fingerprint: preview.isTransient === true ? undefined : fingerprint };
+    if ((preview.review ?? comment) === undefined) return result;
+    return this.#post(pull, preview, { ...result, comment });
   }
 
   /** `inputKey` is `undefined` if the pull request does not affect the stack. */
@@ -346,7 +358,7 @@ export class PreviewPublisher {
    */
   async #post(
     pull: OpenPullRequest,
-    review: Review,
+    { review = reviewPlan(emptyStatus("")), stacks }: FamilyResult,
     { comment, fingerprint }: Marker & { readonly comment: ForgeComment | undefined },
   ): Promise<Marker> {
     const { clusterName, config } = this.#stack.setup;
@@ -357,7 +369,8 @@ export class PreviewPublisher {
     });
     const marker = { fingerprint, watchedStatus };
     const title = `Lockstep preview: ${markdownCode(config.name)} on ${markdownCode(clusterName)}`;
-    const body = `${renderMarker(this.#statusContext, marker)}\n${renderReview(title, review)}\n<sub>Commit ${shortCommit(pull.headCommit)}, as if merged. Nothing was applied.</sub>`;
+    const text = stacks ? renderStackReviews(title, review, stacks) : renderReview(title, review);
+    const body = `${renderMarker(this.#statusContext, marker)}\n${text}\n<sub>Commit ${shortCommit(pull.headCommit)}, as if merged. Nothing was applied.</sub>`;
     try {
       await this.#writeComment(pull.number, comment, body);
     } finally {
@@ -418,7 +431,7 @@ export class PreviewPublisher {
 }
 
 interface Round {
-  readonly planner: PreviewPlanner;
+  readonly family: RunningFamily;
   readonly signal: AbortSignal;
   readonly tip: string;
   /** The parts of the stack's state, besides the tip, that affect a preview. */

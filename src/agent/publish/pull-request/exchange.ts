@@ -4,9 +4,8 @@ import { applyOutcomes, copyChildProposals } from "../../../core/drift/proposals
 import type { ProposalList } from "../../../core/drift/proposals/proposal.ts";
 import { parseProposals } from "../../../core/drift/proposals/storage.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
-import type { RegisteredStack, StackRegistry } from "../../stacks/registry.ts";
-
-export type Relatives = Pick<StackRegistry, "get" | "isInTransition" | "children">;
+import type { RegisteredStack } from "../../stacks/registry.ts";
+import { findTipState, type Relatives } from "../../stacks/tip-state.ts";
 
 /**
  * Passes proposals between a configured stack and its children, through their state ConfigMaps.
@@ -83,21 +82,12 @@ export class ProposalExchange {
       const names = lineage
         ? [...lineage, name]
         : this.#family.flatMap((each) => (declaresChildren(each) ? [each.name] : []));
-      const states = new Set(names.map((each) => this.#stateOf(each)));
+      const states = new Set(names.map((each) => findTipState(each, this.#relatives)));
       if (lineage !== undefined && states.has("broken")) continue;
       if (states.has("behind")) return undefined;
       if (child !== undefined) editable.set(name, child);
     }
     return editable;
-  }
-
-  #stateOf(name: string): "current" | "behind" | "broken" {
-    const stack = this.#relatives.get(name);
-    if (stack === undefined) return this.#relatives.isInTransition(name) ? "behind" : "broken";
-    const { errors, source } = stack;
-    const isRejected = source.tip !== "" && source.isTipRejected;
-    if (isRejected || errors.has("source") || errors.has("cluster")) return "broken";
-    return source.isCurrent(source.tip) ? "current" : "behind";
   }
 
   /** This stack, and then all stacks below it. */

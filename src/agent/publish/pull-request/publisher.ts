@@ -11,7 +11,8 @@ import { Timer } from "../../runtime/timers.ts";
 import type { PublisherContext } from "../context.ts";
 import type { ReportPublisher } from "../reports.ts";
 import { findWithholdReason, isUpToDate, type PullRequestContext, type PullRequestState } from "./edits.ts";
-import { ProposalExchange, type Relatives } from "./exchange.ts";
+import { ProposalExchange } from "./exchange.ts";
+import type { Relatives } from "../../stacks/tip-state.ts";
 import { labelPullRequest, scheduleNextUpdate, updatePullRequest } from "./update.ts";
 
 const BACKOFF: Backoff = { firstMs: 30_000 };

@@ -41,6 +41,8 @@ interface PreviewInput {
   readonly current: StackStatus;
   readonly comparison: Comparison;
   readonly placeholders: SecretValues;
+  /** Whether the pull request removes the stack, and with it all its live members. */
+  readonly isRemoved?: boolean;
 }
 
 /**
@@ -99,7 +101,7 @@ export function reviewPullRequest(input: PreviewInput): Review {
           ? withGitDiff(each, live.get(each.id), input)
           : each,
       ),
-    orphans: [...changed]
+    orphans: [...(input.isRemoved === true ? orphans.keys() : changed)]
       .filter((id) => !comparison.after.has(id))
       .flatMap(
         (id) =>

@@ -1,0 +1,167 @@
+import { LRUCache } from "lru-cache";
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import {
+  declaresChildren,
+  rootNameOf,
+  type StackTree,
+} from "../../../core/config/children/tree.ts";
+import { TreeChanges } from "../../../core/manifests/files/footprint.ts";
+import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
+import { Memos } from "../../../core/model/base/memoize.ts";
+import { haveSameCommits } from "../../../core/plan/stacks/stack-set.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+import { findTipState, type Relatives } from "../../stacks/tip-state.ts";
+import {
+  type Baseline,
+  type Merge,
+  type PreviewedStack,
+  PreviewPlanner,
+  type PreviewPorts,
+} from "../planner.ts";
+import { mergeSource } from "../repository/merged-source.ts";
+
+/** The most stacks whose renders are kept for the next pull request. */
+const PLANNERS_MAX = 100;
+
+export interface FamilyPorts extends PreviewPorts {
+  readonly relatives: Relatives;
+}
+
+/** What a merge does to the running stacks, as far as that is known without a render. */
+export interface Impact {
+  readonly changes: TreeChanges;
+  /** The stacks whose files change. */
+  readonly touched: ReadonlySet<string>;
+  /** Identifies the inputs of the preview. `undefined` if no stack is affected. */
+  readonly inputKey: string | undefined;
+}
+
+/** Whether a stack below `root` is still starting or rendering, so that a preview would lack its base. */
+export function isCatchingUp(root: StackConfig, relatives: Relatives): boolean {
+  return (
+    declaresChildren(root) &&
+    relatives.children.tree.stacks.some(
+      (each) =>
+        each.parent?.lineage[0] === root.name &&
+        haveSameCommits(each, root) &&
+        findTipState(each.name, relatives) === "behind",
+    )
+  );
+}
+
+/** A configured stack and its children at one tip, as the base of all previews of a round. */
+export class RunningFamily {
+  readonly root: PreviewedStack;
+  readonly ports: FamilyPorts;
+  readonly tree: StackTree;
+  /** The configured stack, and then all stacks below it. */
+  readonly stacks: readonly StackConfig[];
+  readonly memos = new Memos();
+  readonly #source: SourcePort;
+  readonly #tip: string;
+  readonly #planners = new LRUCache<string, PreviewPlanner>({ max: PLANNERS_MAX });
+  #sourceAt: Promise<Merge["sourceAt"]> | undefined;
+
+  constructor(root: PreviewedStack, ports: FamilyPorts, source: SourcePort) {
+    const { config } = root.setup;
+    this.root = root;
+    this.ports = ports;
+    this.tree = ports.relatives.children.tree;
+    this.stacks = [
+      config,
+      ...this.tree.stacks.filter((each) => each.parent && rootNameOf(each) === config.name),
+    ];
+    this.#source = source;
+    this.#tip = root.source.tip;
+  }
+
+  get(name: string): PreviewedStack | undefined {
+    return name === this.root.setup.config.name ? this.root : this.ports.relatives.get(name);
+  }
+
+  /** Whether a stack reads the branch that the pull requests are merged into. */
+  isOnBranch(stack: StackConfig): boolean {
+    return haveSameCommits(stack, this.root.setup.config);
+  }
+
+  /** Whether the changes may alter what a running stack renders. */
+  mayTouch(stack: StackConfig, changes: TreeChanges): boolean {
+    if (!this.isOnBranch(stack)) return false;
+    const active = this.get(stack.name)?.source.active;
+    const isCurrent = findTipState(stack.name, this.ports.relatives) === "current";
+    return changes.touches((isCurrent ? active?.footprint : undefined) ?? ["."]);
+  }
+
+  async assess(merge: Merge): Promise<Impact> {
+    const changes = new TreeChanges(
+      await this.#source.readRepositoryTree(this.#tip),
+      await merge.sourceAt(".").readRepositoryTree(merge.head),
+    );
+    const touched = new Set<string>();
+    const keys: unknown[] = [];
+    for (const stack of this.stacks.filter((each) => this.isOnBranch(each))) {
+      const { name, parent, children } = stack;
+      if (parent?.invalid?.hasLastGood === false) continue;
+      const isRedeclared = parent !== undefined && changes.touches([parent.file]);
+      const mayChange =
+        parent === undefined || (children?.folders.length ?? 0) > 0 || this.mayTouch(stack, changes);
+      if (!mayChange && !isRedeclared) continue;
+      const planner = await this.plannerOf(stack);
+      const key = mayChange ? await planner.computeInputKey(merge) : undefined;
+      if (key !== undefined) touched.add(name);
+      if (key === undefined && !isRedeclared) continue;
+      const { suspended, chart } = this.get(name)?.status ?? {};
+      const inputs = key ?? (await planner.readTipKey());
+      keys.push(parent === undefined ? inputs : [inputs, stack, suspended, chart?.version]);
+    }
+    // A stack without children has the key that its existing comments record.
+    const inputKey = declaresChildren(this.root.setup.config) ? JSON.stringify(keys) : keys.join();
+    return { changes, touched, inputKey: touched.size === 0 ? undefined : inputKey };
+  }
+
+  /** The planner of a stack on the branch, with its running settings. */
+  async plannerOf(stack: StackConfig): Promise<PreviewPlanner> {
+    const known = this.#planners.get(stack.name);
+    if (known !== undefined) return known;
+    const source = await this.sourceOf(stack);
+    const setup = this.get(stack.name)?.setup ?? this.setupOf(stack, source);
+    const declaredPaths = (this.tree.children.get(stack.name)?.stacks ?? []).flatMap((child) => {
+      const path = normalizeFolder(child.source.path);
+      return child.parent.sharesCommit && !isWithin(child.parent.file, path) ? [path] : [];
+    });
+    const planner = new PreviewPlanner(
+      { setup, baseline: this.baselineOf(stack, source), tip: this.#tip, declaredPaths },
+      this.ports,
+      source,
+    );
+    this.#planners.set(stack.name, planner);
+    return planner;
+  }
+
+  /** `undefined` unless the stack runs. */
+  baselineOf(config: StackConfig, source: SourcePort): Baseline | undefined {
+    const stack = this.get(config.name);
+    if (stack === undefined) return undefined;
+    // A child that no later commit has touched has the files of the tip, which is already fetched.
+    const isAtTip =
+      config.parent?.lineage.length === 1 &&
+      config.parent.sharesCommit &&
+      !this.root.source.isTipRejected &&
+      findTipState(config.name, this.ports.relatives) === "current";
+    return { stack, source, commit: isAtTip ? this.#tip : stack.source.desired?.revision };
+  }
+
+  /** The branch, as a stack on it reads it. */
+  async sourceOf({ parent, source }: StackConfig): Promise<SourcePort> {
+    if (parent === undefined) return this.#source;
+    const tip = this.#tip;
+    this.#sourceAt ??= mergeSource(this.#source, { tip, mergeBase: tip, head: tip }, new Map());
+    return (await this.#sourceAt)(source.path);
+  }
+
+  /** A setup with the stack's own identity and limits, which decrypts and publishes nothing. */
+  setupOf(stack: StackConfig, source: SourcePort): PreviewedStack["setup"] {
+    const { openRenderers } = this.ports;
+    return this.root.setup.readOnlySetupOf(stack, { openOtherSource: () => source, openRenderers });
+  }
+}

@@ -1,0 +1,121 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import { countText } from "../../model/base/text.ts";
+import { MARKDOWN_LENGTH_MAX, renderReview } from "../diff/markdown.ts";
+import { distinctFailures, type Review, summarizeReview } from "../diff/review.ts";
+import { markdownCode, markdownRow, markdownTable } from "../messages/markdown.ts";
+import { isMissingPermission } from "../messages/permissions.ts";
+
+/** What a pull request does to one stack of a parent's tree. */
+export interface StackReview {
+  readonly name: string;
+  readonly change: "added" | "changed" | "removed";
+  readonly review: Review;
+}
+
+const ROWS_MAX = 100;
+/** The least room that a stack's section gets. */
+const SECTION_LENGTH_MIN = 2_000;
+/** With more stacks, the sections without errors or loss of data start collapsed. */
+const OPEN_SECTIONS_MAX = 3;
+/** The room for a section's wrapper, or for the closing notice. */
+const MARGIN = 400;
+
+const WITHHELD =
+  "the details are withheld, because the stack reads another repository; run lockstep plan --ref to see them";
+
+/** Keeps only names and actions, for a child whose repository the readers may not have access to. */
+export function withoutValues(review: Review): Review {
+  return {
+    ...review,
+    changes: review.changes.map((each) =>
+      each.diff === undefined ? each : { ...each, diff: { ...each.diff, source: "git", fields: [] } },
+    ),
+    failures: review.failures.map((each) =>
+      isMissingPermission(each.message) || each.code === "prune-limit"
+        ? each
+        : { ...each, message: `${each.code}: ${WITHHELD}` },
+    ),
+    notes: [...review.notes, "No values are shown, because the stack reads another repository."],
+  };
+}
+
+/** Takes the objects that another stack gets out of those that are removed. */
+export function withoutMoved(review: Review, ownerOf: (id: string) => string | undefined): Review {
+  const { orphans } = review;
+  const moves = [...groupBy(orphans, ({ id }) => ownerOf(id))].flatMap(([owner, moved]) =>
+    owner === undefined
+      ? []
+      : `Stack ${markdownCode(owner)} takes over ${countText(moved.length, "object")}, without recreating ${moved.length === 1 ? "it" : "them"}.`,
+  );
+  return {
+    ...review,
+    orphans: orphans.filter(({ id }) => ownerOf(id) === undefined),
+    notes: [...review.notes, ...moves.slice(0, OPEN_SECTIONS_MAX)],
+  };
+}
+
+/** All stacks as one review, for the commit status and the head of the comment. */
+export function joinReviews(stacks: readonly StackReview[], ref: string): Review {
+  const all: Review = {
+    name: (id) => id,
+    changes: stacks.flatMap(({ review }) => review.changes),
+    orphans: stacks.flatMap(({ review }) => review.orphans),
+    failures: stacks.flatMap(({ review }) => review.failures),
+    notes: [],
+    ref,
+  };
+  const counts = [...groupBy(stacks, ({ change }) => change)]
+    .map(([change, { length }]) => `${countText(length, "stack")} ${change}`)
+    .toSorted();
+  const isEmpty = all.changes.length + all.orphans.length + all.failures.length === 0;
+  return { ...all, summary: counts.join(", ") + (isEmpty ? "" : `: ${summarizeReview(all)}`) };
+}
+
+/**
+ * One comment for a parent and its children: the total, a row for each stack, and as many sections
+ * as fit, the most urgent first. Missing permissions are listed once for all.
+ *
+ * @param title Markdown.
+ */
+export function renderStackReviews(
+  title: string,
+  total: Review,
+  stacks: readonly StackReview[],
+): string {
+  const sorted = stacks.toSorted((a, b) => urgencyOf(b) - urgencyOf(a));
+  const denials = total.failures.filter(({ message }) => isMissingPermission(message));
+  const head = { ...total, changes: [], orphans: [], failures: denials };
+  const rows = sorted.map(({ name, change, review }) =>
+    markdownRow([markdownCode(name), change, summarizeReview(review)]),
+  );
+  const table = markdownTable({ columns: ["Stack", "Change", "Objects"], rows }, ROWS_MAX, (more) =>
+    more === 0 ? [] : [`… and ${more} more.`],
+  );
+  let text = `${renderReview(title, head, MARKDOWN_LENGTH_MAX / 4)}\n${table.join("\n")}\n`;
+  let omittedCount = 0;
+  for (const [index, stack] of sorted.entries()) {
+    const room = MARKDOWN_LENGTH_MAX - text.length - 2 * MARGIN;
+    const share = Math.max(SECTION_LENGTH_MIN, room / (sorted.length - index));
+    const isOpen = sorted.length <= OPEN_SECTIONS_MAX || urgencyOf(stack) > 1;
+    const section = share > room ? undefined : renderSection(stack, share, isOpen);
+    if (section === undefined || section.length > room + MARGIN) omittedCount += 1;
+    else text += `\n${section}`;
+  }
+  if (omittedCount === 0) return text;
+  return `${text}\n**The details of ${countText(omittedCount, "stack")} do not fit here.** Run \`lockstep plan --ref <branch>\` for them.\n`;
+}
+
+function urgencyOf({ change, review }: StackReview): number {
+  if (review.orphans.some(({ dataLoss }) => dataLoss !== undefined)) return 3;
+  if (distinctFailures(review).some(({ code }) => code !== "missing-permission")) return 2;
+  return change === "removed" ? 1 : 0;
+}
+
+function renderSection(stack: StackReview, lengthMax: number, isOpen: boolean): string {
+  const { name, change, review } = stack;
+  const failures = review.failures.filter(({ message }) => !isMissingPermission(message));
+  const shown = { ...review, failures, summary: summarizeReview(review) };
+  const text = renderReview(`Stack ${markdownCode(name)}: ${change}`, shown, lengthMax);
+  // A stack's name is validated, so it is safe in HTML.
+  return isOpen ? text : `<details><summary>${name}</summary>\n\n${text}\n</details>\n`;
+}
