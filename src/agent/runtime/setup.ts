@@ -14,7 +14,7 @@ import type { Memos } from "../../core/model/base/memoize.ts";
 import type { ObjectId } from "../../core/model/object/object-id.ts";
 import { applySetId } from "../../core/plan/inventory/apply-set.ts";
 import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
-import type { StackRules } from "../../core/plan/model/snapshot.ts";
+import type { DesiredState, StackRules } from "../../core/plan/model/snapshot.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { compileTemplates, type RestartRules } from "../../core/rollout/restart/rules.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
@@ -85,7 +85,10 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   /** All stacks of the configuration. */
   readonly stacks: ConfiguredStacks;
   /** The setup for planning another stack without publishing anything. */
-  readonly readOnlySetupOf: (stack: StackConfig) => StackSetup;
+  readonly readOnlySetupOf: (
+    stack: StackConfig,
+    overrides?: Partial<Pick<SetupOptions, "stacks" | "openOtherSource" | "openRenderers">>,
+  ) => StackSetup;
   readonly proposalRules: ProposalRules;
   readonly renderers: readonly Renderer[];
   /**
@@ -93,6 +96,8 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
    * by placeholders.
    */
   readonly isUnmerged?: boolean;
+  /** In a preview: another stack's manifests after the merge, if they are known without a render. */
+  readonly desiredOf?: (stack: StackConfig) => DesiredState | undefined;
 }
 
 interface SetupOptions {
@@ -166,7 +171,7 @@ export function createSetup(
     otherStacks: () =>
       stacks.current.all.filter((each) => each.name !== stack.name && mayOverlap(stack, each)),
     stacks,
-    readOnlySetupOf: (other) => createReadOnlySetup(config, other, options),
+    readOnlySetupOf: (other, overrides) => createReadOnlySetup(config, other, { ...options, ...overrides }),
     openOtherSource: options.openOtherSource,
     openRenderers: options.openRenderers,
     stacksOnBranch: () =>

@@ -20,6 +20,7 @@ import { SecretCollector } from "./secrets.ts";
 
 /** What the stacks of one process see of each other. */
 export interface RegisteredStack extends Pick<Relative, "health"> {
+  readonly setup: StackSetup;
   readonly source: Pick<
     SourceTracker,
     | "tip"
@@ -33,11 +34,14 @@ export interface RegisteredStack extends Pick<Relative, "health"> {
     | "inputs"
     | "isCurrent"
     | "chart"
+    | "desired"
+    | "privateValues"
   >;
   readonly cache: Pick<ClusterCache, "rollouts" | "referringKeys" | "version" | "watches">;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasLoopStopped">;
-  readonly state: Pick<StateStore, "allowsWrites">;
+  readonly state: Pick<StateStore, "allowsWrites" | "current">;
+  readonly pullRequests: { readonly onPassEnded: () => void };
   readonly errors: Pick<StackErrors, "get" | "has">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly status: StackStatus;
@@ -167,6 +171,7 @@ export class StackRegistry {
       this.#waits.get(name) ?? { stacks: new Set(), orphans: new Map() };
     this.#setWaits(name, currentWaits);
     const stack = this.#stacks.get(name);
+    stack?.pullRequests.onPassEnded();
     if (stack?.cache.referringKeys.size === 0) this.#referring.delete(name);
     const waiters = this.#waiters.get(name);
     if (stack === undefined || waiters.size === 0) return;

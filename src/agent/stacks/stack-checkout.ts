@@ -73,6 +73,11 @@ export class StackCheckout {
   async refresh(openSource: () => SourcePort): Promise<void> {
     const previous = this.#checkout;
     this.invalidate();
+    const desired = this.#setup.desiredOf?.(this.#stack);
+    if (desired !== undefined) {
+      this.#checkout = { desired, warnings: [], skippedInputs: [], unknownKinds: [] };
+      return;
+    }
     try {
       const source = openSource();
       const tip = await source.findTip();

@@ -1,6 +1,7 @@
 import { onTestFinished } from "vitest";
 import { StackManager } from "../../../src/agent/manager/manager.ts";
 import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
+import type { StackPorts } from "../../../src/agent/runtime/setup.ts";
 import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import type { StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
@@ -30,12 +31,16 @@ function parseStacks(stacks: Stacks): readonly StackConfig[] {
   return parsed.value.config.stacks;
 }
 
-/** The real manager with real reconcilers and in-memory ports. It runs until the test ends. */
-export function runFakeManager() {
-  const ports = openFakeStack();
+/**
+ * The real manager with real reconcilers and in-memory ports. It runs until the test ends.
+ * Two replicas share their `world`.
+ */
+export function runFakeManager(
+  world = { ports: openFakeStack(), repositories: new Map<string, FakeSource>() },
+) {
+  const { ports, repositories } = world;
   const { clock, cluster } = ports;
   const registry = new StackRegistry();
-  const repositories = new Map<string, FakeSource>();
   const abortController = new AbortController();
   /** Starts, stops, failures and changes of Leases, in order. */
   const events: string[] = [];
@@ -50,6 +55,7 @@ export function runFakeManager() {
     onOpen?: (name: string) => void | Promise<void>;
     onRefresh?: () => void;
     promotion?: PromotionPort;
+    portsOf?: (config: StackConfig) => Partial<StackPorts>;
   } = {};
 
   function repository(name: string): FakeSource {
@@ -103,6 +109,7 @@ export function runFakeManager() {
         reuseFrom: ports,
         registry,
         ...(hooks.promotion && { promotion: hooks.promotion }),
+        ports: hooks.portsOf?.(config) ?? {},
         managed: {
           config,
           stacks,
@@ -153,6 +160,9 @@ export function runFakeManager() {
     stop,
     declare,
     configOf: (name: string) => registry.children.tree.byName.get(name),
+    world,
+    registry,
+    stackOf: (name: string) => reconcilers.get(name),
     statusOf: (name: string) => reconcilers.get(name)?.status,
     /** Declares the stacks, lets them settle, and clears the records. */
     async install(stacks: Stacks, selected?: readonly string[]): Promise<void> {

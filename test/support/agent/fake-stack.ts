@@ -3,7 +3,7 @@ import { createCryptography } from "../../../src/adapters/cryptography/cryptogra
 import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import type { ConfiguredStacks } from "../../../src/agent/runtime/configured-stacks.ts";
-import { createSetup } from "../../../src/agent/runtime/setup.ts";
+import { createSetup, type StackPorts } from "../../../src/agent/runtime/setup.ts";
 import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import type { StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
@@ -46,6 +46,8 @@ export function openFakeStack(
     readonly reuseFrom?: FakeStack;
     readonly name?: string;
     readonly promotion?: PromotionPort;
+    /** Ports that replace the default ones. */
+    readonly ports?: Partial<Pick<StackPorts, "reportBranch" | "proposals" | "receivers">>;
     readonly renderers?: readonly Renderer[];
     /** A second stack in the configuration, with its repository. */
     readonly sibling?: { readonly name: string; readonly source: FakeSource };
@@ -83,6 +85,7 @@ export function openFakeStack(
       proposals: stackConfig.reports.pullRequest && { forge, branch: forge },
       digest,
       promotion: options.promotion,
+      ...options.ports,
     },
     version: "0.0.0-test",
     memos: new Memos(),

@@ -5,6 +5,7 @@ import { blameObject } from "../../../../src/agent/operations/blame.ts";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
 import { PreviewPublisher } from "../../../../src/agent/previews/publisher.ts";
 import { PreviewRepositories } from "../../../../src/agent/previews/repository/repository.ts";
+import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { RenderError } from "../../../../src/core/manifests/render/error.ts";
 import { ForgeError } from "../../../../src/core/model/base/errors.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
@@ -17,7 +18,8 @@ import { editObject } from "../../../support/agent/server-side-apply.ts";
 const FILES = { "a.yaml": configMapText("a", "old") };
 
 async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {}) {
-  const fake = openFakeStack(stack);
+  const registry = new StackRegistry();
+  const fake = openFakeStack({ ...stack, registry });
   onTestFinished(async () => fake.stack.close());
   setLeader(fake.stack, true);
   async function sync(files: Record<string, string>): Promise<string> {
@@ -46,6 +48,7 @@ async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {
   };
   const ports = {
     openForge: () => forge,
+    relatives: registry,
     reportBranch: fake.reportBranch,
     openSource: () => fake.source,
     openRenderers: () => stack.renderers ?? [plainRenderer({ sops: SOPS_PLACEHOLDERS })],

@@ -1,0 +1,68 @@
+import { OutputPool } from "../../../src/agent/publish/children/outputs.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import type { Notification } from "../../../src/core/report/documents/notification.ts";
+import { keyFrom } from "../plan/snapshot-builder.ts";
+import { runParent } from "./child-stacks.ts";
+import { FakeForge } from "./fake-forge.ts";
+import { type FakeManager, runFakeManager } from "./fake-manager.ts";
+import { FakeReportBranch } from "./fake-report-branch.ts";
+import { editObject } from "./server-side-apply.ts";
+
+const PULL_REQUEST = {
+  forge: "gitea",
+  api: "https://git.example/api/v1",
+  repository: "team/prod",
+  tokenFile: "/token",
+};
+
+const CHILDREN = {
+  folders: ["/apps/*"],
+  from: ["lockstep"],
+  allow: { repositories: ["https://git.example/team/*"] },
+};
+
+/** Runs the parent `prod` with a report branch, a forge and a receiver, wired as in `main.ts`. */
+export async function runReportingParent(
+  files: Parameters<typeof runParent>[0],
+  settings: JsonObject = {},
+  prepare: (agent: FakeManager) => void = () => undefined,
+) {
+  const first = runFakeManager();
+  const forge = new FakeForge(first.repository("prod"));
+  const reportBranch = new FakeReportBranch();
+  const notifications: Notification[] = [];
+  const receiver = { send: (each) => void notifications.push(each), close: async () => undefined };
+  function connect({ clock, hooks, registry }: FakeManager): void {
+    const pool = new OutputPool(clock);
+    hooks.portsOf = (stack) => ({
+      proposals: stack.parent === undefined ? { forge, branch: forge } : undefined,
+      ...pool.join(stack, registry.children.tree.byName.get("prod") ?? stack, () => ({
+        reportBranch,
+        receivers: [receiver],
+      })),
+    });
+  }
+  connect(first);
+  prepare(first);
+  const reports = { pullRequest: PULL_REQUEST };
+  const agent = await runParent(files, { reports, children: CHILDREN, ...settings }, first);
+  return {
+    ...agent,
+    forge,
+    reportBranch,
+    notifications,
+    /** Changes `data.x` of a ConfigMap, given as `namespace/name`, as a user would. */
+    edit(id: string, x: string): void {
+      const live = agent.cluster.objects.get(keyFrom(`ConfigMap/${id}`)) ?? {};
+      agent.cluster.put(editObject(live, "kubectl-edit", { data: { x } }));
+    },
+    /** Starts a replica that cannot get these Leases. */
+    async startReplica(foreignLeases: readonly string[] = []): Promise<FakeManager> {
+      const replica = runFakeManager(first.world);
+      connect(replica);
+      for (const name of foreignLeases) replica.foreignLeases.add(name);
+      await replica.install({ prod: agent.prod });
+      return replica;
+    },
+  };
+}

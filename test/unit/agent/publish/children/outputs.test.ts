@@ -1,0 +1,122 @@
+import { describe, expect, test } from "vitest";
+import { stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { runReportingParent } from "../../../../support/agent/reporting-parent.ts";
+
+const NAMES = ["a", "b", "c"];
+const INVALID = "apiVersion: v1\nkind: ConfigMap\n";
+
+function apps(textOf: (name: string) => string): Record<string, string> {
+  return Object.fromEntries(NAMES.map((name) => [`apps/${name}/x.yaml`, textOf(name)]));
+}
+
+const APPS = apps((name) => configMapText(name, "1"));
+
+describe("the report branch", () => {
+  test("is read once for the parent, and gets the reports of all children in one commit", async () => {
+    const { clock, edit, reportBranch } = await runReportingParent(APPS);
+    expect(reportBranch.requests).toEqual(["read"]);
+    for (const name of ["a", "b"]) edit(`${name}/${name}`, "edited");
+    await clock.advance(10_000);
+    expect(reportBranch.requests).toEqual(["read", "read", "commit"]);
+    expect(reportBranch.commits).toEqual(["Drift reports of 2 stacks"]);
+    expect([...reportBranch.files.keys()].map((path) => path.replace(/.*\//, ""))).toEqual([
+      "a.md",
+      "a.json",
+      "b.md",
+      "b.json",
+    ]);
+  });
+
+  test("gets a child's closing report after a restart", async () => {
+    const agent = await runReportingParent(APPS);
+    agent.edit("a/a", "edited");
+    await agent.clock.advance(10_000);
+    await agent.stop();
+    await agent.startReplica();
+    expect(agent.reportBranch.commits).toEqual([
+      expect.stringMatching(/^Drift of a /),
+      expect.stringMatching(/^No drift of a /),
+    ]);
+  });
+
+  test("shows no values of a child from another repository, which proposes nothing", async () => {
+    const source = { url: "https://git.example/team/other" };
+    const agent = await runReportingParent(
+      { "clusters/prod/far.yaml": stackDocument("far", { source }) },
+      {},
+      ({ repository }) => repository("other").commit({ "x.yaml": configMapText("x", "private") }),
+    );
+    agent.edit("shop/x", "edited");
+    await agent.clock.advance(400_000);
+    const text = [...agent.reportBranch.files.values()].join();
+    expect(text).toContain("ConfigMap/shop/x");
+    expect(text).not.toMatch(/private|edited/);
+    expect(agent.forge.writes).toEqual([]);
+  });
+});
+
+describe("a commit", () => {
+  test("of many children gets one notification and one final status", async () => {
+    const agent = await runReportingParent(APPS);
+    agent.notifications.length = 0;
+    const commit = await agent.push(apps((name) => configMapText(name, "2")));
+    expect(agent.notifications).toMatchObject([{ event: "rolled-out", stack: "prod", commit }]);
+    const statuses = agent.forge.statuses.filter((each) => each.startsWith(commit.slice(0, 7)));
+    expect(statuses.filter((each) => !each.includes(" pending "))).toEqual([
+      expect.stringMatching(/ success .*3 of 3 children in sync$/),
+    ]);
+  });
+
+  test("that breaks children fails, and one notification names them", async () => {
+    const agent = await runReportingParent(APPS);
+    agent.notifications.length = 0;
+    await agent.push({ "apps/a/x.yaml": INVALID, "apps/c/x.yaml": INVALID });
+    expect(agent.forge.statuses.at(-1)).toMatch(/ failure 2 of 3 children not in sync: a, c$/);
+    expect(agent.notifications).toMatchObject([
+      {
+        event: "commit-rejected",
+        stack: "prod",
+        summary: "2 children rejected a commit: a, c",
+        details: [expect.stringMatching(/^a: apps/), expect.stringMatching(/^c: apps/)],
+      },
+    ]);
+  });
+
+  test("with a rejected name fails, and is reported once", async () => {
+    const agent = await runReportingParent(APPS);
+    agent.notifications.length = 0;
+    await agent.push({ "clusters/prod/x.yaml": stackDocument("prod", {}) });
+    expect(agent.forge.statuses.at(-1)).toMatch(/ failure .*the name prod is used/);
+    expect(agent.notifications).toMatchObject([{ event: "commit-rejected", stack: "prod" }]);
+  });
+});
+
+test.each([
+  ["rolled out", {}, undefined],
+  ["invalid", { "apps/b/x.yaml": INVALID }, "stack b is"],
+  [
+    "skipped",
+    { "clusters/prod/b.yaml": stackDocument("b", { source: { path: "apps/b" }, mode: "off" }) },
+    "stack b has skipped objects",
+  ],
+])("a promotion waits for all children: one is %s", async (_, files, reason) => {
+  const pushed: string[] = [];
+  const agent = await runReportingParent(
+    { ...APPS, ...files },
+    { promote: { branch: "production", after: "1m" } },
+    ({ hooks }) => {
+      hooks.promotion = {
+        contains: async () => false,
+        fastForward: async (_branch, commit, mayPush) => mayPush() && pushed.push(commit) > 0,
+        close: async () => undefined,
+      };
+    },
+  );
+  const commit = await agent.push({ "apps/a/x.yaml": configMapText("a", "2") });
+  await agent.clock.advance(80_000);
+  expect(pushed).toEqual(reason === undefined ? [commit] : []);
+  expect(agent.statusOf("prod")?.promotion?.reason).toEqual(
+    reason && expect.stringContaining(reason),
+  );
+});

@@ -1,0 +1,106 @@
+import { expect, test } from "vitest";
+import { stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { REPORT_INTERVAL_MS } from "../../../../support/agent/proposal-fixture.ts";
+import { runReportingParent } from "../../../../support/agent/reporting-parent.ts";
+
+const FILES = {
+  "clusters/prod/own.yaml": configMapText("own", "1"),
+  "clusters/prod/team.yaml": stackDocument("team", {
+    source: { path: "team" },
+    children: { from: ["lockstep"] },
+  }),
+  "team/deep.yaml": stackDocument("deep", { source: { path: "deep" } }),
+  "deep/deep.yaml": configMapText("deep", "1"),
+  "apps/a/a.yaml": configMapText("a", "1"),
+};
+
+const CHILD_LEASES = ["lockstep.children.prod.0", "lockstep.children.prod.1"];
+
+type Agent = Awaited<ReturnType<typeof runReportingParent>>;
+
+async function settle({ clock }: Agent): Promise<void> {
+  await clock.advance(REPORT_INTERVAL_MS + 10_000);
+}
+
+function editedFiles({ forge }: Agent): readonly string[] {
+  return [...(forge.branchTip?.files.keys() ?? [])].filter((each) => each.endsWith(".yaml"));
+}
+
+test("one pull request has the changes of the parent and of all levels, at the newest commit", async () => {
+  const agent = await runReportingParent(FILES);
+  const base = await agent.push({ "README.md": "touches no child" });
+  for (const id of ["shop/own", "a/a", "shop/deep"]) agent.edit(id, "edited");
+  await settle(agent);
+  expect(agent.forge.pulls).toMatchObject([{ title: expect.stringMatching(/^Adopt 3 changes/) }]);
+  expect(agent.forge.pulls[0]?.body).toContain("`deep/deep.yaml:4` of stack `deep`");
+  expect(agent.forge.branchTip?.base).toBe(base);
+  expect(agent.forge.branchTip?.files.get("apps/a/a.yaml")).toBe(configMapText("a", "edited"));
+  expect(editedFiles(agent)).toHaveLength(3);
+});
+
+test("closing and reopening reach a child that another replica leads", async () => {
+  const agent = await runReportingParent(FILES, {}, ({ foreignLeases }) => {
+    for (const name of CHILD_LEASES) foreignLeases.add(name);
+  });
+  const replica = await agent.startReplica(["lockstep-prod"]);
+  agent.edit("a/a", "edited");
+  await settle(agent);
+  expect(editedFiles(agent)).toEqual(["apps/a/a.yaml"]);
+  agent.forge.editPullRequest(1, { state: "closed" });
+  await settle(agent);
+  expect(replica.statusOf("a")?.declined).toMatchObject([{ pullRequest: 1, live: "edited" }]);
+  agent.edit("a/a", "edited");
+  await settle(agent);
+  expect(agent.forge.pulls).toHaveLength(1);
+  agent.forge.editPullRequest(1, { state: "open" });
+  await settle(agent);
+  expect(replica.statusOf("a")?.declined ?? []).toEqual([]);
+  expect(agent.forge.pulls).toMatchObject([{ state: "open" }]);
+});
+
+test("a merged change is not proposed again when a later commit undoes it", async () => {
+  const agent = await runReportingParent(FILES);
+  agent.edit("a/a", "edited");
+  await settle(agent);
+  agent.forge.editPullRequest(1, { state: "merged" });
+  for (const value of ["edited", "1"]) {
+    await agent.push({ "apps/a/a.yaml": configMapText("a", value) });
+    await settle(agent);
+  }
+  expect(agent.forge.pulls).toHaveLength(1);
+});
+
+test("a restart leaves the pull request as it is", async () => {
+  const agent = await runReportingParent(FILES);
+  agent.edit("shop/deep", "edited");
+  await settle(agent);
+  await agent.stop();
+  await agent.startReplica();
+  await settle(agent);
+  expect(agent.forge.writes).toEqual(["push deep/deep.yaml", expect.stringMatching(/^create 1/)]);
+});
+
+test("a broken child holds no change of another", async () => {
+  const agent = await runReportingParent(FILES);
+  await agent.push({ "apps/a/bad.yaml": "apiVersion: v1\nkind: ConfigMap\n" });
+  for (const id of ["a/a", "shop/deep"]) agent.edit(id, "edited");
+  await settle(agent);
+  expect(editedFiles(agent)).toEqual(["deep/deep.yaml"]);
+});
+
+test("a value from a child's own variables is reported, and stays out of Git", async () => {
+  const agent = await runReportingParent({
+    "clusters/prod/db.yaml": stackDocument("db", {
+      source: { path: "db" },
+      substitute: { vars: { HOST: "internal.example" } },
+    }),
+    "db/db.yaml": configMapText("db", "1"),
+  });
+  agent.edit("shop/db", "https://internal.example");
+  await settle(agent);
+  const { branchTip, pulls } = agent.forge;
+  expect(pulls).toMatchObject([{ title: expect.stringMatching(/^Report 1 change/) }]);
+  expect([...(branchTip?.files.values() ?? [])]).toEqual([expect.stringContaining("stack `db`")]);
+  expect(JSON.stringify([pulls, ...(branchTip?.files ?? [])])).not.toContain("internal.example");
+});
