@@ -355,12 +355,13 @@ function openPreviewPorts(
   function isolatedOptions(each: StackConfig): SourceOptions {
     return {
       ...sourceOptionsOf(config, each, configFolder),
-      workDir: resolve(workDir, "previews", each.name),
+      workDir: resolve(workDir, "previews", each.parent?.lineage[0] ?? each.name),
     };
   }
   const section = stack.reports.pullRequest === undefined ? "previews" : "reports.pullRequest";
   return {
     repositories: previewRepositories,
+    relatives: registry,
     key: previewSharingKey(stack.source, forge),
     openForge: () =>
       openForge(forge, { ...environment, configFolder, section, token: tokenOf(forge) }),

@@ -136,7 +136,11 @@ export class PreviewPlanner {
     else this.#options = this.#optionsOf(setup, source, inputs);
   }
 
-  #optionsOf(setup: StackSetup, source: SourcePort, inputs?: Partial<InputOptions>): CheckOutOptions {
+  #optionsOf(
+    setup: StackSetup,
+    source: SourcePort,
+    inputs?: Partial<InputOptions>,
+  ): CheckOutOptions {
     const { digest } = setup.ports;
     const { variables = { ok: true, value: undefined }, capabilities, helm } = inputs ?? {};
     return {
@@ -218,7 +222,10 @@ export class PreviewPlanner {
     this.#activeRenders.set(release, active);
     if (active?.ok === false) return { active, merged: active };
     const source = merge.sourceAt(this.#options.path);
-    return { active, merged: await this.#render(merge.head, { ...this.#options, source, release }) };
+    return {
+      active,
+      merged: await this.#render(merge.head, { ...this.#options, source, release }),
+    };
   }
 
   async #compare(
@@ -241,9 +248,11 @@ export class PreviewPlanner {
         isTransient: mergedRender.retryAtMs !== undefined,
       };
     }
+    const { manifests = [] } = this.#activeState ?? {};
+    // A removed stack needs no render, because only the names of its objects are shown.
     const comparison = new Comparison(
-      this.#activeState?.manifests ?? [],
-      activeRender?.value.desired.manifests ?? [],
+      manifests,
+      activeRender?.value.desired.manifests ?? manifests,
       mergedRender.value.desired.manifests,
     );
     const activePlaceholders = activeRender?.placeholders ?? [];
@@ -273,7 +282,11 @@ export class PreviewPlanner {
       const childPaths = new Set(
         [...folders, ...declaredPaths].filter((each) => !isWithin(options.path, each)),
       );
-      const { plain, builds, problems } = await selectSource(commit, { ...options, markers, childPaths });
+      const { plain, builds, problems } = await selectSource(commit, {
+        ...options,
+        markers,
+        childPaths,
+      });
       const keys = await readInputKeys(commit, [...plain, ...builds], options);
       return setup.ports.digest(JSON.stringify([keys.toSorted(), problems, ...folders]));
     } catch (error) {
@@ -281,10 +294,7 @@ export class PreviewPlanner {
     }
   }
 
-  async #render(
-    commit: string,
-    options: CheckOutOptions,
-  ): Promise<RenderResult> {
+  async #render(commit: string, options: CheckOutOptions): Promise<RenderResult> {
     let placeholders: readonly string[] = [];
     try {
       const result = await checkOut(commit, {

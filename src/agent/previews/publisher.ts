@@ -1,9 +1,9 @@
 import { AgentError, ForgeError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { renderReview } from "../../core/report/diff/markdown.ts";
-import { renderStackReviews } from "../../core/report/previews/children.ts";
 import { reviewPlan, summarizeReview } from "../../core/report/diff/review.ts";
 import { markdownCode } from "../../core/report/messages/markdown.ts";
+import { renderStackReviews } from "../../core/report/previews/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { PostedStatus } from "../../ports/forge-port.ts";
 import type { ForgeComment, OpenPullRequest } from "../../ports/preview-forge.ts";
@@ -13,10 +13,10 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
-import { MARKER_PREFIX, type Marker, parseMarker, renderMarker } from "./marker.ts";
-import type { PreviewedStack } from "./planner.ts";
 import { FamilyPreview, type FamilyResult } from "./children/family-preview.ts";
 import { type FamilyPorts, isCatchingUp, RunningFamily } from "./children/running-family.ts";
+import { MARKER_PREFIX, type Marker, parseMarker, renderMarker } from "./marker.ts";
+import type { PreviewedStack } from "./planner.ts";
 import { mergeSource, readChanges } from "./repository/merged-source.ts";
 import type {
   PreviewRepositories,

@@ -219,7 +219,8 @@ export class Promoter {
   ): Promise<string> {
     const { clusterName: cluster, config } = this.#parts.setup;
     const stacks = [config, ...this.#requiredStacks].flatMap(({ name, parent }) =>
- parent === undefined ? [name] : []);
+      parent === undefined ? [name] : [],
+    );
     const content = describePromotionRequest({ commit, cluster, stacks, afterMs });
     const existing = await forge.findPullRequest({ head, base });
     if (existing?.body.includes(commit) === true) return existing.url;
@@ -248,7 +249,9 @@ export class Promoter {
 /** The promoted stacks with their children, and what all of them depend on. */
 function findRequired(promoted: readonly StackConfig[], stacks: StackSet): readonly StackConfig[] {
   const names = new Set(promoted.map(({ name }) => name));
-  const children = stacks.all.filter((each) => each.parent !== undefined && names.has(rootNameOf(each)));
+  const children = stacks.all.filter(
+    (each) => each.parent !== undefined && names.has(rootNameOf(each)),
+  );
   return stacks.withDependencies([...promoted, ...children]);
 }
 
@@ -274,6 +277,10 @@ export function isOutdatedHold(promotion: PromotionStatus, status: StackStatus):
 function findObstacle(status: StackStatus, commit: string): string | undefined {
   const stack = `stack ${status.name}`;
   if (status.suspended !== undefined) return `${stack} is suspended`;
+  if (status.parent !== undefined && (status.revision === "" || status.revision !== status.tip)) {
+    return `${stack} has not applied its newest commit`;
+  }
+  if ((status.children?.rejected.length ?? 0) > 0) return `${stack} rejects a declaration`;
   if (status.revision !== commit) return `${stack} is at another commit`;
   if (status.rollout === "incomplete") return `${stack} is not rolled out and healthy`;
   if (status.rollout === "pruning") return `${stack} has not finished pruning`;

@@ -171,7 +171,8 @@ export function createSetup(
     otherStacks: () =>
       stacks.current.all.filter((each) => each.name !== stack.name && mayOverlap(stack, each)),
     stacks,
-    readOnlySetupOf: (other, overrides) => createReadOnlySetup(config, other, { ...options, ...overrides }),
+    readOnlySetupOf: (other, overrides) =>
+      createReadOnlySetup(config, other, { ...options, ...overrides }),
     openOtherSource: options.openOtherSource,
     openRenderers: options.openRenderers,
     stacksOnBranch: () =>

@@ -12,7 +12,11 @@ type Files = Readonly<Record<string, FakeEntry | null>>;
  * Runs the parent `prod`, which reads `clusters/prod` and has a child for each folder of `/apps` and
  * each Stack document.
  */
-export async function runParent(initialFiles: Files, settings: JsonObject = {}, agent = runFakeManager()) {
+export async function runParent(
+  initialFiles: Files,
+  settings: JsonObject = {},
+  agent = runFakeManager(),
+) {
   const source = agent.repository("prod");
   const files = new Map<string, FakeEntry>();
 

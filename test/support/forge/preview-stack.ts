@@ -60,8 +60,8 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
     repository,
     commit,
     stop,
-    start() {
-      agent = spawnLockstep(["run"], options);
+    start(...args: string[]) {
+      agent = spawnLockstep(["run", ...args], options);
     },
     run: async (...args: string[]) => lockstep(args, options),
     /** Counts the previews rendered since the agent last started. */

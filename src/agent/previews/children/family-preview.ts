@@ -105,7 +105,9 @@ export class FamilyPreview {
       previous: tree,
       declarationsOf: ({ name }) =>
         this.#declarations.get(name) ??
-        (tree.children.has(name) ? ports.relatives.children.familyOf(name).declarations : undefined),
+        (tree.children.has(name)
+          ? ports.relatives.children.familyOf(name).declarations
+          : undefined),
     });
   }
 
@@ -118,7 +120,10 @@ export class FamilyPreview {
       name,
       change: running === undefined ? "added" : "changed",
       isForeign: isForeign(stack, this.#tree) || isForeign(running, this.#family.tree),
-      notes: changedKeys.length === 0 ? [] : [`Its settings change: ${changedKeys.map(markdownCode).join(", ")}.`],
+      notes:
+        changedKeys.length === 0
+          ? []
+          : [`Its settings change: ${changedKeys.map(markdownCode).join(", ")}.`],
     } as const;
     if (parent?.invalid !== undefined) {
       const { problems } = parent.invalid;

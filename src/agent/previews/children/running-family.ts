@@ -104,7 +104,9 @@ export class RunningFamily {
       if (parent?.invalid?.hasLastGood === false) continue;
       const isRedeclared = parent !== undefined && changes.touches([parent.file]);
       const mayChange =
-        parent === undefined || (children?.folders.length ?? 0) > 0 || this.mayTouch(stack, changes);
+        parent === undefined ||
+        (children?.folders.length ?? 0) > 0 ||
+        this.mayTouch(stack, changes);
       if (!mayChange && !isRedeclared) continue;
       const planner = await this.plannerOf(stack);
       const key = mayChange ? await planner.computeInputKey(merge) : undefined;

@@ -172,7 +172,11 @@ async function planFiles(
   drifts: readonly ProposedDrift[],
   initialCapacity: ProposalBudget,
 ): Promise<NewestAdoption> {
-  const { budget, desired: { manifests }, setup } = context;
+  const {
+    budget,
+    desired: { manifests },
+    setup,
+  } = context;
   const readFile = openManifestFiles(context);
   const driftedKeys = new Set(drifts.map(({ id }) => objectKey(id)));
   const driftedManifests = manifests.filter(({ id }) => driftedKeys.has(objectKey(id)));
@@ -280,7 +284,10 @@ async function planRenderedEdits(
  *
  * @throws {SourceError}
  */
-function openManifestFiles({ setup, revision }: EditContext): (path: string) => Promise<string | undefined> {
+function openManifestFiles({
+  setup,
+  revision,
+}: EditContext): (path: string) => Promise<string | undefined> {
   const { source } = setup.ports;
   let entries: Promise<readonly TreeEntry[]> | undefined;
   return async (path) => {

@@ -94,7 +94,10 @@ export class ProposalExchange {
   get #family(): readonly StackConfig[] {
     const { config, stacks } = this.#setup;
     if (!declaresChildren(config)) return [config];
-    return [config, ...stacks.current.all.filter((each) => each.parent?.lineage[0] === config.name)];
+    return [
+      config,
+      ...stacks.current.all.filter((each) => each.parent?.lineage[0] === config.name),
+    ];
   }
 
   #storedTextOf(name: string): string | undefined {

@@ -8,11 +8,16 @@ import { type DriftScan, updateProposals } from "../../../core/drift/proposals/t
 import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { Timer } from "../../runtime/timers.ts";
+import type { Relatives } from "../../stacks/tip-state.ts";
 import type { PublisherContext } from "../context.ts";
 import type { ReportPublisher } from "../reports.ts";
-import { findWithholdReason, isUpToDate, type PullRequestContext, type PullRequestState } from "./edits.ts";
+import {
+  findWithholdReason,
+  isUpToDate,
+  type PullRequestContext,
+  type PullRequestState,
+} from "./edits.ts";
 import { ProposalExchange } from "./exchange.ts";
-import type { Relatives } from "../../stacks/tip-state.ts";
 import { labelPullRequest, scheduleNextUpdate, updatePullRequest } from "./update.ts";
 
 const BACKOFF: Backoff = { firstMs: 30_000 };
@@ -23,7 +28,7 @@ const RACE_RETRY_MS = 1_000;
 /** The number of consecutive lost races that are tolerated before an error is reported. */
 const LOST_RACES_MAX = 5;
 
-type Context = Omit<PublisherContext, "currentStatus">;
+type Context = Omit<PublisherContext, "currentStatus"> & { readonly relatives: Relatives };
 
 /**
  * Keeps the stack's drift pull request up to date, one update at a time. While the forge is down,
@@ -52,11 +57,11 @@ export class PullRequestPublisher {
   #retryAtMs = 0;
   #timerAtMs = Infinity;
 
-  constructor(context: Context, reports: Pick<ReportPublisher, "files">, relatives: Relatives) {
+  constructor(context: Context, reports: Pick<ReportPublisher, "files">) {
     const { elector, setup, source, state } = context;
     this.#context = context;
     this.#timer = new Timer(setup.ports.clock);
-    this.#exchange = new ProposalExchange(setup, relatives);
+    this.#exchange = new ProposalExchange(setup, context.relatives);
     this.#updateContext = {
       exchange: this.#exchange,
       elector,

@@ -328,7 +328,9 @@ async function renderContent(
   );
   // Each stack has its own report, so for several the link is to their folder.
   const reportPath =
-    otherStacks.length === 0 ? reportPaths({ path, cluster, stack }).markdown : `${path}/${cluster}`;
+    otherStacks.length === 0
+      ? reportPaths({ path, cluster, stack }).markdown
+      : `${path}/${cluster}`;
   const url = await forge.findFilePage({ branch, path: reportPath });
   return renderPullRequest({
     stack: config.name,

@@ -179,9 +179,10 @@ function ofChild(proposal: ProposedChange | undefined): string {
  * A file that lists the children's changes that have no edit. It lets a pull request exist that only
  * reports them, as a stack's own report does. `undefined` if there are none.
  */
-export function renderChildChanges(
-  { adoption, proposals }: Pick<PullRequestContent, "adoption" | "proposals">,
-): string | undefined {
+export function renderChildChanges({
+  adoption,
+  proposals,
+}: Pick<PullRequestContent, "adoption" | "proposals">): string | undefined {
   const refused = adoption.refused.filter(({ drift }) => proposals.get(drift)?.stack !== undefined);
   if (refused.length === 0) return undefined;
   const table = unadoptedTable({ adoption: { ...adoption, refused }, proposals });
@@ -195,7 +196,10 @@ function unadoptedTable({
   return {
     columns: ["Difference", "Reason"],
     rows: refused.map((each) =>
-      markdownRow([formatField(each.drift) + ofChild(proposals.get(each.drift)), renderUnadoptedReason(each)]),
+      markdownRow([
+        formatField(each.drift) + ofChild(proposals.get(each.drift)),
+        renderUnadoptedReason(each),
+      ]),
     ),
   };
 }

@@ -28,7 +28,9 @@ export function withoutValues(review: Review): Review {
   return {
     ...review,
     changes: review.changes.map((each) =>
-      each.diff === undefined ? each : { ...each, diff: { ...each.diff, source: "git", fields: [] } },
+      each.diff === undefined
+        ? each
+        : { ...each, diff: { ...each.diff, source: "git", fields: [] } },
     ),
     failures: review.failures.map((each) =>
       isMissingPermission(each.message) || each.code === "prune-limit"
@@ -88,8 +90,10 @@ export function renderStackReviews(
   const rows = sorted.map(({ name, change, review }) =>
     markdownRow([markdownCode(name), change, summarizeReview(review)]),
   );
-  const table = markdownTable({ columns: ["Stack", "Change", "Objects"], rows }, ROWS_MAX, (more) =>
-    more === 0 ? [] : [`… and ${more} more.`],
+  const table = markdownTable(
+    { columns: ["Stack", "Change", "Objects"], rows },
+    ROWS_MAX,
+    (more) => (more === 0 ? [] : [`… and ${more} more.`]),
   );
   let text = `${renderReview(title, head, MARKDOWN_LENGTH_MAX / 4)}\n${table.join("\n")}\n`;
   let omittedCount = 0;

@@ -1,6 +1,6 @@
 import { groupBy } from "../../model/base/group-by.ts";
-import { listNames } from "../messages/child-names.ts";
 import type { Notification } from "../documents/notification.ts";
+import { listNames } from "../messages/child-names.ts";
 import { limitDetails } from "./state-changes.ts";
 
 /** What several children did. */

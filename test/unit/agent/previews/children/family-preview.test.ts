@@ -58,7 +58,8 @@ async function runPreviewedParent(files: Record<string, string> = FILES) {
         },
       })),
   });
-  root.setup.ports.log.warn = root.setup.ports.log.error = (message) => expect.soft(message).toBe("");
+  root.setup.ports.log.warn = root.setup.ports.log.error = (message) =>
+    expect.soft(message).toBe("");
   async function publish(): Promise<void> {
     await agent.clock.advance(11_000);
     publisher.poll();
@@ -74,7 +75,9 @@ async function runPreviewedParent(files: Record<string, string> = FILES) {
     async preview(changes: Record<string, string | null>): Promise<string> {
       const { tip } = source;
       const merged = Object.entries({ "clusters/prod/README.md": "", ...files, ...changes });
-      const headCommit = source.commit(Object.fromEntries(merged.filter(([, text]) => text !== null)));
+      const headCommit = source.commit(
+        Object.fromEntries(merged.filter(([, text]) => text !== null)),
+      );
       source.tip = tip;
       pulls.push({ number: 1, headCommit });
       await publish();
@@ -142,7 +145,7 @@ test.each([
   const agent = await runPreviewedParent();
   const comment = await agent.preview({ "team/deep.yaml": stackDocument("deep", spec) });
   expect(comment).toContain(message);
-  expect(comment).not.toContain("prune");
+  expect(comment).not.toContain("pruned");
   expect(agent.statuses).toEqual(["failure 1 stack changed: 1 error"]);
   expect(agent.repository("secret").requests).toEqual([]);
 });

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { PreviewPublisher } from "../../../../../src/agent/previews/publisher.ts";
 import { PreviewRepositories } from "../../../../../src/agent/previews/repository/repository.ts";
+import { StackRegistry } from "../../../../../src/agent/stacks/registry.ts";
 import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
 import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import { setLeader } from "../../../../support/agent/leadership.ts";
@@ -49,6 +50,7 @@ function openRepository() {
     const publisher = new PreviewPublisher(fake.stack, {
       key,
       repositories,
+      relatives: new StackRegistry(),
       openForge: () => forge,
       reportBranch: fake.reportBranch,
       openSource: () => source,

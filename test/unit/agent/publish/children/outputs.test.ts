@@ -30,9 +30,11 @@ describe("the report branch", () => {
 
   test("gets a child's closing report after a restart", async () => {
     const agent = await runReportingParent(APPS);
+    await agent.install({ prod: { ...agent.prod, mode: "observe" } });
     agent.edit("a/a", "edited");
     await agent.clock.advance(10_000);
     await agent.stop();
+    agent.edit("a/a", "1");
     await agent.startReplica();
     expect(agent.reportBranch.commits).toEqual([
       expect.stringMatching(/^Drift of a /),
@@ -94,7 +96,7 @@ describe("a commit", () => {
 
 test.each([
   ["rolled out", {}, undefined],
-  ["invalid", { "apps/b/x.yaml": INVALID }, "stack b is"],
+  ["invalid", { "apps/b/x.yaml": INVALID }, "stack b has not applied"],
   [
     "skipped",
     { "clusters/prod/b.yaml": stackDocument("b", { source: { path: "apps/b" }, mode: "off" }) },
