@@ -57,7 +57,7 @@ interface PreviewRecord extends Marker {
  */
 export class PreviewPublisher {
   readonly #stack: Stack;
-  readonly #ports: PreviewPorts;
+  readonly #ports: FamilyPorts;
   readonly #source: SourcePort;
   readonly #repository: PreviewRepository;
   readonly #leaveRepository: () => Promise<void>;

@@ -1,7 +1,6 @@
 import { maskCredentials } from "../../model/base/masking.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { countText, truncate } from "../../model/base/text.ts";
-import type { ChildrenStatus } from "../documents/children-status.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isSettled, isTipRejected } from "../documents/status-predicates.ts";
 import { explainHeld } from "./blockers.ts";
@@ -65,7 +64,7 @@ interface Verdict {
 }
 
 /** A commit succeeds once all children have rolled it out, and fails once the others cannot go on. */
-function withChildren(own: Verdict, children: ChildrenStatus): Verdict {
+function withChildren(own: Verdict, children: NonNullable<StackStatus["children"]>): Verdict {
   const { total, inSync, rolledOut, progressing, notInSync, rejected } = children;
   const ownText = own.state === "success" ? "" : `; ${own.text}`;
   if (rejected.length > 0) return { state: "failure", text: problemText(rejected) + ownText };
