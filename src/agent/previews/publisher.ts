@@ -13,10 +13,10 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
-import { FamilyPreview, type FamilyResult } from "./children/family-preview.ts";
-import { type FamilyPorts, isCatchingUp, RunningFamily } from "./children/running-family.ts";
 import { MARKER_PREFIX, type Marker, parseMarker, renderMarker } from "./marker.ts";
-import type { PreviewedStack } from "./planner.ts";
+import { FamilyPreview, type FamilyResult } from "./planning/family-preview.ts";
+import type { PreviewedStack } from "./planning/planner.ts";
+import { type FamilyPorts, isCatchingUp, RunningFamily } from "./planning/running-family.ts";
 import { mergeSource, readChanges } from "./repository/merged-source.ts";
 import type {
   PreviewRepositories,

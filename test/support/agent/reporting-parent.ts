@@ -52,7 +52,7 @@ export async function runReportingParent(
     reportBranch,
     notifications,
     /** Changes `data.x` of a ConfigMap, given as `namespace/name`, as a user would. */
-    edit(id: string, x: string): void {
+    edit: (id: string, x: string): void => {
       const live = agent.cluster.objects.get(keyFrom(`ConfigMap/${id}`)) ?? {};
       agent.cluster.put(editObject(live, "kubectl-edit", { data: { x } }));
     },

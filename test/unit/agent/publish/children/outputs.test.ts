@@ -96,7 +96,7 @@ describe("a commit", () => {
 
 test.each([
   ["rolled out", {}, undefined],
-  ["invalid", { "apps/b/x.yaml": INVALID }, "stack b has not applied"],
+  ["invalid", { "apps/b/x.yaml": INVALID }, "stack b has not applied its newest commit"],
   [
     "skipped",
     { "clusters/prod/b.yaml": stackDocument("b", { source: { path: "apps/b" }, mode: "off" }) },
@@ -118,7 +118,5 @@ test.each([
   const commit = await agent.push({ "apps/a/x.yaml": configMapText("a", "2") });
   await agent.clock.advance(80_000);
   expect(pushed).toEqual(reason === undefined ? [commit] : []);
-  expect(agent.statusOf("prod")?.promotion?.reason).toEqual(
-    reason && expect.stringContaining(reason),
-  );
+  expect(agent.statusOf("prod")?.promotion?.reason).toBe(reason);
 });

@@ -1,24 +1,24 @@
 import { isDeepStrictEqual } from "node:util";
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { describeRef } from "../../core/config/git/ref.ts";
-import { isWithin } from "../../core/manifests/files/source-tree.ts";
-import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
-import { SecretValues } from "../../core/manifests/inputs/secret-values.ts";
-import type { Manifest } from "../../core/manifests/manifest.ts";
-import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
-import type { Problem } from "../../core/model/base/problem.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
-import { type Review, reviewPlan } from "../../core/report/diff/review.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { Comparison } from "../../core/report/previews/comparison.ts";
-import { reviewPullRequest } from "../../core/report/previews/disclosure.ts";
-import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import type { Renderer } from "../../ports/renderer.ts";
-import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
-import type { SourcePort } from "../../ports/source-port.ts";
-import { addDiffs } from "../reconcile/planning/diffs.ts";
-import { Reconciler } from "../reconcile/reconciler.ts";
-import type { StackSetup } from "../runtime/setup.ts";
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { describeRef } from "../../../core/config/git/ref.ts";
+import { isWithin } from "../../../core/manifests/files/source-tree.ts";
+import { withPlaceholders } from "../../../core/manifests/inputs/placeholders.ts";
+import { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
+import type { Manifest } from "../../../core/manifests/manifest.ts";
+import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
+import type { Problem } from "../../../core/model/base/problem.ts";
+import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import { type Review, reviewPlan } from "../../../core/report/diff/review.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { Comparison } from "../../../core/report/previews/comparison.ts";
+import { reviewPullRequest } from "../../../core/report/previews/disclosure.ts";
+import { emptyStatus } from "../../../core/report/status/empty-status.ts";
+import type { Renderer } from "../../../ports/renderer.ts";
+import type { ReportBranchPort } from "../../../ports/report-branch-port.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+import { addDiffs } from "../../reconcile/planning/diffs.ts";
+import { Reconciler } from "../../reconcile/reconciler.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
 import {
   buildCheckOutOptions,
   type CheckOutOptions,
@@ -26,13 +26,13 @@ import {
   type Checkout,
   checkOut,
   readManifests,
-} from "../source/checkout.ts";
-import type { InputOptions } from "../source/inputs.ts";
-import { findChildFolders } from "../source/render/declarations.ts";
-import { selectSource } from "../source/render/files.ts";
-import { readInputKeys } from "../source/render/outputs.ts";
-import { openSourceCache } from "../source/render/source-cache.ts";
-import { type RegisteredStack, StackRegistry } from "../stacks/registry.ts";
+} from "../../source/checkout.ts";
+import type { InputOptions } from "../../source/inputs.ts";
+import { findChildFolders } from "../../source/render/declarations.ts";
+import { selectSource } from "../../source/render/files.ts";
+import { readInputKeys } from "../../source/render/outputs.ts";
+import { openSourceCache } from "../../source/render/source-cache.ts";
+import { type RegisteredStack, StackRegistry } from "../../stacks/registry.ts";
 import { PreviewRelease } from "./release.ts";
 
 /**

@@ -28,7 +28,7 @@ import {
   PreviewPlanner,
   type Renders,
   reviewOf,
-} from "../planner.ts";
+} from "./planner.ts";
 import type { Impact, RunningFamily } from "./running-family.ts";
 import { readDeclaredInputs } from "./settings.ts";
 

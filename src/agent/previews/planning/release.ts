@@ -1,6 +1,6 @@
-import type { Digest } from "../../core/model/base/digest.ts";
-import type { LookupPort, Release } from "../../ports/renderer.ts";
-import type { ReleaseRevision } from "../source/release/release.ts";
+import type { Digest } from "../../../core/model/base/digest.ts";
+import type { LookupPort, Release } from "../../../ports/renderer.ts";
+import type { ReleaseRevision } from "../../source/release/release.ts";
 
 /**
  * The Helm release as previews render it. `lookup` finds nothing, because the author of a pull

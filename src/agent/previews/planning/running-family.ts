@@ -11,14 +11,14 @@ import { Memos } from "../../../core/model/base/memoize.ts";
 import { haveSameCommits } from "../../../core/plan/stacks/stack-set.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { findTipState, type Relatives } from "../../stacks/tip-state.ts";
+import { mergeSource } from "../repository/merged-source.ts";
 import {
   type Baseline,
   type Merge,
   type PreviewedStack,
   PreviewPlanner,
   type PreviewPorts,
-} from "../planner.ts";
-import { mergeSource } from "../repository/merged-source.ts";
+} from "./planner.ts";
 
 /** The most stacks whose renders are kept for the next pull request. */
 const PLANNERS_MAX = 100;
@@ -99,26 +99,39 @@ export class RunningFamily {
     );
     const touched = new Set<string>();
     const keys: unknown[] = [];
-    for (const stack of this.stacks.filter((each) => this.isOnBranch(each))) {
-      const { name, parent, children } = stack;
-      if (parent?.invalid?.hasLastGood === false) continue;
-      const isRedeclared = parent !== undefined && changes.touches([parent.file]);
-      const mayChange =
-        parent === undefined ||
-        (children?.folders.length ?? 0) > 0 ||
-        this.mayTouch(stack, changes);
-      if (!mayChange && !isRedeclared) continue;
-      const planner = await this.plannerOf(stack);
-      const key = mayChange ? await planner.computeInputKey(merge) : undefined;
-      if (key !== undefined) touched.add(name);
-      if (key === undefined && !isRedeclared) continue;
-      const { suspended, chart } = this.get(name)?.status ?? {};
-      const inputs = key ?? (await planner.readTipKey());
-      keys.push(parent === undefined ? inputs : [inputs, stack, suspended, chart?.version]);
+    for (const stack of this.stacks.filter((each) => this.#isRendered(each))) {
+      const key = await this.#computeKey(stack, merge, changes);
+      if (key !== undefined) touched.add(stack.name);
+      if (stack.parent === undefined) keys.push(key);
+      else if (key !== undefined || changes.touches([stack.parent.file])) {
+        keys.push(key, await this.#describeChild(stack));
+      }
     }
     // A stack without children has the key that its existing comments record.
     const inputKey = declaresChildren(this.root.setup.config) ? JSON.stringify(keys) : keys.join();
     return { changes, touched, inputKey: touched.size === 0 ? undefined : inputKey };
+  }
+
+  #isRendered(stack: StackConfig): boolean {
+    return this.isOnBranch(stack) && stack.parent?.invalid?.hasLastGood !== false;
+  }
+
+  /** A footprint does not cover the folders that declare children. */
+  async #computeKey(
+    stack: StackConfig,
+    merge: Merge,
+    changes: TreeChanges,
+  ): Promise<string | undefined> {
+    const { children, parent } = stack;
+    const mayChange =
+      parent === undefined || (children?.folders.length ?? 0) > 0 || this.mayTouch(stack, changes);
+    return mayChange ? (await this.plannerOf(stack)).computeInputKey(merge) : undefined;
+  }
+
+  /** What the preview of a child depends on, whether its files or its declaration change. */
+  async #describeChild(stack: StackConfig): Promise<unknown> {
+    const { suspended, chart } = this.get(stack.name)?.status ?? {};
+    return [await (await this.plannerOf(stack)).readTipKey(), stack, suspended, chart?.version];
   }
 
   /** The planner of a stack on the branch, with its running settings. */
