@@ -163,7 +163,7 @@ export class Reconciler {
     this.promoter = new Promoter({ setup, currentStatus, elector, otherStacks, queue });
     this.reports = new ReportPublisher({ setup, currentStatus, elector, errors, queue, source });
     this.pullRequests = new PullRequestPublisher(
-      { setup, elector, errors, queue, source, state, relatives: registry },
+      { setup, elector, errors, queue, source, state },
       this.reports,
     );
     this.commitStatuses = new CommitStatusPublisher({ setup, currentStatus, elector, errors });

@@ -41,7 +41,9 @@ export interface RegisteredStack extends Pick<Relative, "health"> {
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasLoopStopped">;
   readonly state: Pick<StateStore, "allowsWrites" | "current">;
-  readonly pullRequests: { readonly onPassEnded: () => void };
+  readonly pullRequests: {
+    readonly exchange: { onRegistered(registry: StackRegistry): void; onPassEnded(): void };
+  };
   readonly errors: Pick<StackErrors, "get" | "has">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly status: StackStatus;
@@ -100,6 +102,7 @@ export class StackRegistry {
   add(name: string, stack: RegisteredStack): void {
     this.delete(name);
     this.#stacks.set(name, stack);
+    stack.pullRequests.exchange.onRegistered(this);
     this.#notifiedProgress.set(name, new Map());
     this.#uncollected.add(name);
     this.#referring.add(name);
@@ -171,7 +174,7 @@ export class StackRegistry {
       this.#waits.get(name) ?? { stacks: new Set(), orphans: new Map() };
     this.#setWaits(name, currentWaits);
     const stack = this.#stacks.get(name);
-    stack?.pullRequests.onPassEnded();
+    stack?.pullRequests.exchange.onPassEnded();
     if (stack?.cache.referringKeys.size === 0) this.#referring.delete(name);
     const waiters = this.#waiters.get(name);
     if (stack === undefined || waiters.size === 0) return;

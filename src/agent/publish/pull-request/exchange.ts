@@ -3,6 +3,7 @@ import { declaresChildren, rootNameOf } from "../../../core/config/children/tree
 import { applyOutcomes, copyChildProposals } from "../../../core/drift/proposals/children.ts";
 import type { ProposalList } from "../../../core/drift/proposals/proposal.ts";
 import { parseProposals } from "../../../core/drift/proposals/storage.ts";
+import { invariant } from "../../../core/model/base/invariant.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { RegisteredStack } from "../../stacks/registry.ts";
 import { findTipState, type Relatives } from "../../stacks/tip-state.ts";
@@ -13,13 +14,22 @@ import { findTipState, type Relatives } from "../../stacks/tip-state.ts";
  */
 export class ProposalExchange {
   readonly #setup: StackSetup;
-  readonly #relatives: Relatives;
+  #registry: Relatives | undefined;
   #parsed = new Map<string, ProposalList>();
   #announced = "";
 
-  constructor(setup: StackSetup, relatives: Relatives) {
+  constructor(setup: StackSetup) {
     this.#setup = setup;
-    this.#relatives = relatives;
+  }
+
+  /** Called when the stack joins the others of its process. */
+  onRegistered(registry: Relatives): void {
+    this.#registry = registry;
+  }
+
+  get #relatives(): Relatives {
+    invariant(this.#registry !== undefined, "a stack is registered before its first pass");
+    return this.#registry;
   }
 
   /** For a configured stack: its proposals, with the current ones of its children. */
@@ -56,8 +66,8 @@ export class ProposalExchange {
     return applyOutcomes(proposals, copies);
   }
 
-  /** Requeues the stacks that read this one's proposals, if the stored ones have changed. */
-  announce(): void {
+  /** Requeues the stacks that read this one's proposals, if any replica has changed the stored ones. */
+  onPassEnded(): void {
     const { config } = this.#setup;
     const text = this.#storedTextOf(config.name);
     if (text === undefined || text === this.#announced) return;

@@ -8,7 +8,6 @@ import { type DriftScan, updateProposals } from "../../../core/drift/proposals/t
 import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { Timer } from "../../runtime/timers.ts";
-import type { Relatives } from "../../stacks/tip-state.ts";
 import type { PublisherContext } from "../context.ts";
 import type { ReportPublisher } from "../reports.ts";
 import {
@@ -28,13 +27,14 @@ const RACE_RETRY_MS = 1_000;
 /** The number of consecutive lost races that are tolerated before an error is reported. */
 const LOST_RACES_MAX = 5;
 
-type Context = Omit<PublisherContext, "currentStatus"> & { readonly relatives: Relatives };
+type Context = Omit<PublisherContext, "currentStatus">;
 
 /**
  * Keeps the stack's drift pull request up to date, one update at a time. While the forge is down,
  * changes are queued. A child only tracks its proposals, which its configured stack publishes.
  */
 export class PullRequestPublisher {
+  readonly exchange: ProposalExchange;
   readonly #context: Context;
   readonly #timer: Timer;
   readonly #pullRequestState: PullRequestState = {
@@ -46,7 +46,6 @@ export class PullRequestPublisher {
     lastSeenKey: "",
     renderedEditsCache: new WeakMap(),
   };
-  readonly #exchange: ProposalExchange;
   readonly #updateContext: PullRequestContext;
   #delivery: Promise<void> | undefined;
   #needsDelivery = false;
@@ -61,9 +60,9 @@ export class PullRequestPublisher {
     const { elector, setup, source, state } = context;
     this.#context = context;
     this.#timer = new Timer(setup.ports.clock);
-    this.#exchange = new ProposalExchange(setup, context.relatives);
+    this.exchange = new ProposalExchange(setup);
     this.#updateContext = {
-      exchange: this.#exchange,
+      exchange: this.exchange,
       elector,
       setup,
       source,
@@ -112,20 +111,15 @@ export class PullRequestPublisher {
       proposalRules,
     );
     if (isChild) {
-      this.#pullRequestState.proposals = this.#exchange.withOutcomes(proposals);
+      this.#pullRequestState.proposals = this.exchange.withOutcomes(proposals);
       // The next pass puts them into the status.
       if (this.#pullRequestState.proposals !== proposals) this.#context.queue.requestPass();
       return;
     }
-    this.#pullRequestState.proposals = this.#exchange.collect(proposals);
+    this.#pullRequestState.proposals = this.exchange.collect(proposals);
     if (isUpToDate(this.#updateContext)) return;
     this.#needsDelivery = true;
     this.#start();
-  }
-
-  /** Call it on every replica, because another one may have stored the proposals. */
-  onPassEnded(): void {
-    this.#exchange.announce();
   }
 
   /**

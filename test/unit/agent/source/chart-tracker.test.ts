@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { expect, test } from "vitest";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
-import { PreviewPlanner } from "../../../../src/agent/previews/planner.ts";
+import { PreviewPlanner } from "../../../../src/agent/previews/planning/planner.ts";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { StackCheckout } from "../../../../src/agent/stacks/stack-checkout.ts";
 import { RenderError } from "../../../../src/core/manifests/render/error.ts";
@@ -235,10 +235,10 @@ test("previews and other stacks see the applied version, without asking the repo
     openRenderers: setup.openRenderers,
   };
   const head = source.commit({ "a.yaml": configMapText("added", "1") });
-  const { review } = await new PreviewPlanner(stack, ports, source).preview({
-    head,
-    sourceAt: () => source,
-  });
+  const baseline = { stack, source, commit: stack.status.revision };
+  const planner = new PreviewPlanner({ setup, baseline }, ports, source);
+  const merge = { head, sourceAt: () => source };
+  const { review } = await planner.plan(merge, await planner.render(merge), {});
   expect(JSON.stringify(review)).toContain("added");
   expect(JSON.stringify(review)).not.toContain("settings");
   expect(registry.checkCount).toBe(1);
