@@ -5,6 +5,7 @@ import {
   type IgnoreRuleConfig,
   type StackConfig,
 } from "../../core/config/agent-config.ts";
+import type { Declarations } from "../../core/config/children/declarations.ts";
 import { compilePattern } from "../../core/drift/ownership/rules/field-managers.ts";
 import type { ProposalRules } from "../../core/drift/proposals/tracking.ts";
 import type { IgnoreRule } from "../../core/drift/unmanaged/unmanaged-path.ts";
@@ -96,8 +97,10 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
    * by placeholders.
    */
   readonly isUnmerged?: boolean;
-  /** In a preview: another stack's manifests after the merge, if they are known without a render. */
-  readonly desiredOf?: (stack: StackConfig) => DesiredState | undefined;
+  /** In a preview: another stack's content after the merge, if it is known without a render. */
+  readonly checkoutOf?: (
+    stack: StackConfig,
+  ) => { readonly desired: DesiredState; readonly declarations?: Declarations } | undefined;
 }
 
 interface SetupOptions {

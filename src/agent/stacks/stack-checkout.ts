@@ -73,9 +73,10 @@ export class StackCheckout {
   async refresh(openSource: () => SourcePort): Promise<void> {
     const previous = this.#checkout;
     this.invalidate();
-    const desired = this.#setup.desiredOf?.(this.#stack);
-    if (desired !== undefined) {
-      this.#checkout = { desired, warnings: [], skippedInputs: [], unknownKinds: [] };
+    const known = this.#setup.checkoutOf?.(this.#stack);
+    if (known !== undefined) {
+      this.#checkout = { warnings: [], skippedInputs: [], unknownKinds: [], ...known };
+      this.#tip = known.desired.revision;
       return;
     }
     try {

@@ -10,7 +10,6 @@ import {
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
-import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { Review } from "../../../core/report/diff/review.ts";
 import { markdownCode } from "../../../core/report/messages/markdown.ts";
 import {
@@ -21,6 +20,7 @@ import {
 } from "../../../core/report/previews/children.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { ConfiguredStacks } from "../../runtime/configured-stacks.ts";
+import type { Checkout } from "../../source/checkout.ts";
 import {
   type Merge,
   type OtherStacks,
@@ -59,7 +59,7 @@ export class FamilyPreview {
   readonly #impact: Impact;
   readonly #entries: Entry[] = [];
   readonly #declarations = new Map<string, Declarations | undefined>();
-  readonly #desired = new Map<string, DesiredState>();
+  readonly #checkouts = new Map<string, Checkout>();
   /** The sources of other repositories, which are closed at the end. */
   readonly #opened: SourcePort[] = [];
   /** The stacks after the merge. */
@@ -159,8 +159,8 @@ export class FamilyPreview {
         : await family.plannerOf(stack);
       const renders = await planner.render(merge);
       if (renders.merged.ok) {
-        const { declarations, desired } = renders.merged.value;
-        this.#desired.set(stack.name, desired);
+        const { declarations } = renders.merged.value;
+        this.#checkouts.set(stack.name, renders.merged.value);
         if (declaresChildren(stack)) this.#declarations.set(stack.name, declarations);
       }
       return { planner, merge, renders };
@@ -212,7 +212,7 @@ export class FamilyPreview {
     const planner = new PreviewPlanner({ setup, baseline, isRemoved: true }, family.ports, source);
     const merge = this.#merge;
     const renders = await planner.render(merge);
-    if (renders.merged.ok) this.#desired.set(stack.name, renders.merged.value.desired);
+    if (renders.merged.ok) this.#checkouts.set(stack.name, renders.merged.value);
     this.#entries.push({
       name: stack.name,
       change: "removed",
@@ -225,8 +225,8 @@ export class FamilyPreview {
   async #planAll(removed: readonly StackConfig[], signal: AbortSignal): Promise<FamilyResult> {
     const others = this.#describeOthers(removed);
     const owners = new Map(
-      [...this.#desired].flatMap(([name, { manifests }]) =>
-        manifests.map(({ id }): [string, string] => [objectKey(id), name]),
+      [...this.#checkouts].flatMap(([name, { desired }]) =>
+        desired.manifests.map(({ id }): [string, string] => [objectKey(id), name]),
       ),
     );
     const stacks: StackReview[] = [];
@@ -273,14 +273,14 @@ export class FamilyPreview {
       stacks: declaresChildren(config)
         ? new ConfiguredStacks([...this.#tree.stacks, ...removed])
         : undefined,
-      desiredOf: (stack) => {
+      checkoutOf: (stack) => {
         const { name, parent } = stack;
-        if (affected.has(name)) return this.#desired.get(name);
+        if (affected.has(name)) return this.#checkouts.get(name);
         const isUnchanged =
           rootNameOf(stack) === config.name
             ? !touched.has(name)
             : parent !== undefined && !family.mayTouch(stack, changes);
-        return isUnchanged ? family.get(name)?.source.desired : undefined;
+        return isUnchanged ? family.get(name)?.source.active : undefined;
       },
     };
   }

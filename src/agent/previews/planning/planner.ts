@@ -103,7 +103,7 @@ export interface Renders {
 }
 
 /** The other stacks after the merge. */
-export interface OtherStacks extends Required<Pick<StackSetup, "desiredOf">> {
+export interface OtherStacks extends Required<Pick<StackSetup, "checkoutOf">> {
   /** `undefined` if they are the running ones. */
   readonly stacks: StackSetup["stacks"] | undefined;
 }
@@ -387,7 +387,7 @@ export class PreviewPlanner {
   }
 
   /** The stack's setup without anything that publishes, decrypts or sends credentials. */
-  #setupFor({ sourceAt }: Merge, { stacks, desiredOf }: OtherStacks): StackSetup {
+  #setupFor({ sourceAt }: Merge, { stacks, checkoutOf }: OtherStacks): StackSetup {
     const { openRenderers } = this.#ports;
     const own = this.#subject.setup;
     const setup =
@@ -404,7 +404,7 @@ export class PreviewPlanner {
     return {
       ...setup,
       isUnmerged: true,
-      desiredOf,
+      checkoutOf,
       rules: { ...setup.rules, isPreflighted: true },
       concurrency: Math.min(setup.concurrency, CONCURRENCY),
       config: {
