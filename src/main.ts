@@ -288,6 +288,7 @@ function homeFolder(): string {
 
 function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSource): SourcePort {
   const { source } = stack;
+  if (stack.parent?.isRemoved === true) return sources.openForRemoval(source, options);
   return preview.adHoc === "working-tree"
     ? openFolderRevision(source.url, source.path)
     : openPinned(stack, preview, (own) => sources.openPreviewed(source, options, own));

@@ -1,4 +1,5 @@
-import { join } from "node:path";
+import { rm } from "node:fs/promises";
+import { join, sep } from "node:path";
 import pLimit from "p-limit";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -39,6 +40,21 @@ export class SourcePool {
     const shared = this.#repositories.get(key) ?? this.#openShared(key, config, options);
     this.#repositories.set(key, shared);
     return shared.view(config.path);
+  }
+
+  /** Like `open`, but closing it deletes the work folder, unless that has a clone that others use. */
+  openForRemoval(config: SourceConfig, options: SourceOptions): SourcePort {
+    const source = this.open(config, options);
+    const { workDir } = options;
+    return {
+      ...source,
+      close: async () => {
+        await source.close();
+        if ([...this.#usedFolders].some((each) => (each + sep).startsWith(workDir + sep))) return;
+        // The folder is only a cache, so a failure must not stop the agent.
+        await rm(workDir, { recursive: true, force: true }).catch(() => undefined);
+      },
+    };
   }
 
   /**

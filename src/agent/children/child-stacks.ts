@@ -2,6 +2,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import {
   buildStackTree,
   declaresChildren,
+  rootNameOf,
   type StackTree,
 } from "../../core/config/children/tree.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
@@ -17,7 +18,11 @@ import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Family } from "./family.ts";
+import { FamilyMember } from "./family-member.ts";
+import { PruneTotals } from "./prune-totals.ts";
 import type { Relative } from "./relative.ts";
+import { findRemovalHold, indexTree, type Kin } from "./removal-holds.ts";
+import { StateWatch } from "./state-watch.ts";
 
 /**
  * How many children render and plan a new commit at once. More would only fill the memory, and the
@@ -36,9 +41,25 @@ export class ChildStacks {
   /** Each child's state when its parent was last requeued for it. */
   readonly #reportedStates = new Map<string, string>();
   #slots: Slots | undefined;
+  readonly #kin: Kin;
+  readonly #totals: PruneTotals;
+  /** Open while a parent runs. */
+  #states: StateWatch | undefined;
 
-  constructor(running: (name: string) => Relative | undefined) {
+  constructor(
+    running: (name: string) => Relative | undefined,
+    isInTransition: (name: string) => boolean,
+  ) {
     this.#running = running;
+    this.#kin = {
+      running,
+      isInTransition,
+      tree: () => this.#tree,
+      index: () => this.#memos.call(indexTree, this.#tree),
+      familyOf: (name) => this.#families.get(name),
+      stateOf: (name) => this.#states?.stateOf(name),
+    };
+    this.#totals = new PruneTotals(this.#kin);
   }
 
   /** The result of the last `expand`. */
@@ -48,13 +69,21 @@ export class ChildStacks {
 
   /** The configured stacks, followed by all children that are known so far. */
   expand(configured: readonly StackConfig[], agentNamespace: string): readonly StackConfig[] {
-    this.#tree = buildStackTree({
-      configured,
-      agentNamespace,
-      memos: this.#memos,
-      declarationsOf: ({ name }) => this.#families.get(name)?.declarations,
-      previous: this.#tree,
-    });
+    if (!configured.some(declaresChildren)) this.close();
+    const build = (previous: StackTree): StackTree =>
+      buildStackTree({
+        configured,
+        agentNamespace,
+        memos: this.#memos,
+        declarationsOf: ({ name }) => this.#families.get(name)?.declarations,
+        states: this.#states?.owners,
+        previous,
+      });
+    const tree = build(this.#tree);
+    // A name's holder is looked up in the previous tree, where it may be missing or not yet removed.
+    const hasRejected = [...tree.children.values()].some(({ rejected }) => rejected.length > 0);
+    this.#tree = hasRejected ? build(tree) : tree;
+    this.#totals.requeueWaiters(undefined);
     for (const map of [this.#families, this.#reportedStates]) {
       for (const name of map.keys()) if (!this.#tree.byName.has(name)) map.delete(name);
     }
@@ -65,6 +94,16 @@ export class ChildStacks {
   slotsOf(clock: ClockPort): Slots {
     this.#slots ??= new Slots(PASS_LIMITS, (...timer) => clock.after(...timer));
     return this.#slots;
+  }
+
+  /** Stops watching the states of children. */
+  close(): void {
+    this.#states?.stop();
+    this.#states = undefined;
+  }
+
+  memberOf(setup: StackSetup, stack: Relative): FamilyMember {
+    return new FamilyMember({ setup, stack, kin: this.#kin, totals: this.#totals });
   }
 
   familyOf(parent: string): Family {
@@ -88,7 +127,7 @@ export class ChildStacks {
 
   /** Connects a stack's source to its parent's, and to those of its children. */
   linkOf(
-    { config, ports }: Pick<StackSetup, "config" | "ports">,
+    { agentNamespace, config, ports }: Pick<StackSetup, "agentNamespace" | "config" | "ports">,
     stack: Relative,
   ): { readonly findTip: () => Promise<string>; readonly onActivated: () => Promise<void> } {
     return {
@@ -99,7 +138,14 @@ export class ChildStacks {
         return isOutdated ? stack.source.tip : tip;
       },
       onActivated: async () => {
-        if (declaresChildren(config)) await this.familyOf(config.name).follow(stack, ports.source);
+        if (!declaresChildren(config)) return;
+        if (this.onChange !== undefined && this.#running(config.name) === stack) {
+          this.#states ??= new StateWatch({ agentNamespace, ports }, (name) =>
+            this.#onOwnerChanged(name),
+          );
+          await this.#states.listed;
+        }
+        await this.familyOf(config.name).follow(stack, ports.source);
       },
     };
   }
@@ -116,8 +162,13 @@ export class ChildStacks {
     const { stacks = [], rejected = [] } = this.#tree.children.get(parent.name) ?? {};
     return summarizeChildren(
       stacks.map((each) => this.#stateOf(each)),
-      rejected,
+      [...rejected, ...[this.#states?.problem].filter((each) => each !== undefined)],
     );
+  }
+
+  /** For a removed child, why its removal does not go on; `undefined` if it does. */
+  findRemovalHold(child: StackConfig): string | undefined {
+    return findRemovalHold(child, this.#kin);
   }
 
   /**
@@ -133,13 +184,30 @@ export class ChildStacks {
     return { ...health, fetchedAtMs, passEndedAtMs: Math.max(passEndedAtMs, health.passEndedAtMs) };
   }
 
-  /** Requeues the parent if its summary of this child has changed. */
+  /** Requeues the stacks whose prunes wait for this one, and its parent if its summary has changed. */
   onStatus(child: StackConfig): void {
+    this.#totals.requeueWaiters(rootNameOf(child));
     if (child.parent === undefined) return;
     const state = JSON.stringify(this.#stateOf(child));
     if (this.#reportedStates.get(child.name) === state) return;
     this.#reportedStates.set(child.name, state);
     this.#running(child.parent.name)?.queue.requestPass();
+  }
+
+  /** @param name `undefined` after a list, or when the watch fails. */
+  #onOwnerChanged(name: string | undefined): void {
+    if (name !== undefined && this.#isRecordedAsDeclared(name)) return;
+    this.onChange?.();
+    if (name !== undefined) return;
+    for (const each of this.#families.keys()) this.#running(each)?.queue.requestPass();
+  }
+
+  /** Each child writes its state when it starts, which changes nothing unless it has left a parent. */
+  #isRecordedAsDeclared(name: string): boolean {
+    const { parent } = this.#tree.byName.get(name) ?? {};
+    const owner = this.#states?.owners.get(name) ?? "foreign";
+    if (owner === "foreign" || owner.parent !== parent?.name) return false;
+    return parent.isRemoved !== true && !this.#kin.index().hasFormerParents;
   }
 
   #stateOf({ name }: StackConfig): ChildState {

@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import pLimit from "p-limit";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
@@ -140,6 +141,7 @@ export class Family {
     const previous = this.#declarations;
     const isSame =
       previous?.isComplete === declarations?.isComplete &&
+      dequal(previous?.problems, declarations?.problems) &&
       previous?.children.length === declarations?.children.length &&
       declarations?.children.every((each, index) => each === previous?.children[index]) !== false;
     if (isSame) return;

@@ -1,8 +1,10 @@
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
+import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
+import type { StateStore } from "../state/store.ts";
 
 /** What a running parent and its running children see of each other. */
 export interface Relative {
@@ -17,9 +19,12 @@ export interface Relative {
     | "fetchTrigger"
     | "activate"
   >;
-  readonly errors: Pick<StackErrors, "has">;
+  readonly errors: Pick<StackErrors, "has" | "get">;
   readonly queue: Pick<WorkQueue, "requestPass">;
+  readonly state: Pick<StateStore, "allowsWrites" | "current" | "read" | "write">;
+  readonly cache: Pick<ClusterCache, "orphans">;
   readonly status: StackStatus;
+  readonly ownStatus: StackStatus;
   readonly health: StackHealth;
   readonly isIdle: boolean;
 }

@@ -198,6 +198,7 @@ export class StackManager {
       this.#replica.leave(),
     ]);
     for (const name of this.#stacks.keys()) registry.setInTransition(name, false);
+    registry.children.close();
     this.#failure.signal.throwIfAborted();
   }
 

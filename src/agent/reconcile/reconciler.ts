@@ -147,14 +147,11 @@ export class Reconciler {
     const { elector, errors } = this;
     const currentStatus = (): StackStatus => this.#status.current;
     this.#dependencies = new StackDependencies({ setup, currentStatus, otherStacks, requests });
+    const sharedParts = { cache, otherStacks, queue, requests, source, state };
     this.planning = new PlannerState(setup, {
-      cache,
+      ...sharedParts,
+      family: registry.children.memberOf(setup, this),
       dependencies: this.#dependencies,
-      otherStacks,
-      queue,
-      requests,
-      source,
-      state,
       planner: overrides.planner ?? new Planner(),
     });
     this.#unwatchedSecrets = new UnwatchedSecrets(setup.ports);
@@ -296,6 +293,7 @@ export class Reconciler {
       this.#isInPass ||
       declaresChildren(this.setup.config) ||
       status.orphans.length > 0 ||
+      status.removed === true ||
       this.#dependencies.awaitedStacks.length > 0 ||
       withoutReady(status.objects).some(({ blockers }) =>
         blockers.some(({ reason }) => reason === "OwnedByOther"),
@@ -423,6 +421,7 @@ export class Reconciler {
     const summary = this.#status.summarize(planned.snapshot, execution, isPreview);
     if (mayWrite) {
       await this.recorder.record({ ...summary, plan, index: planned.index, previous }, isLeader);
+      await planning.family.onRecorded(planned, stacks, isLeader);
     }
     return {
       steps: execution.steps,

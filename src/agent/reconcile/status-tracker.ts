@@ -7,7 +7,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { describeFights } from "../../core/report/entries/drift.ts";
 import { explainListForbidden } from "../../core/report/messages/errors.ts";
 import { markTenant } from "../../core/report/messages/permissions.ts";
-import { withChildren } from "../../core/report/status/children.ts";
+import { withChildren, withRemoval } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { type PassSummary, StatusSummarizer } from "../../core/report/status/summary.ts";
 import { withSuspension } from "../../core/report/status/suspension.ts";
@@ -41,7 +41,7 @@ interface Parts {
  */
 export class StatusTracker {
   readonly #parts: Parts;
-  readonly #children: Pick<ChildStacks, "summarize">;
+  readonly #children: Pick<ChildStacks, "findRemovalHold" | "summarize">;
   readonly #summarizer: Pick<StatusSummarizer, "summarize">;
   #current: StackStatus;
   /** `#current` with the stack's parent and children, and the status that it was made from. */
@@ -51,7 +51,7 @@ export class StatusTracker {
 
   constructor(
     parts: Parts,
-    children: Pick<ChildStacks, "summarize">,
+    children: Pick<ChildStacks, "findRemovalHold" | "summarize">,
     summarizer: Pick<StatusSummarizer, "summarize"> = new StatusSummarizer(),
   ) {
     this.#summarizer = summarizer;
@@ -75,7 +75,11 @@ export class StatusTracker {
     const { parent } = setup.config;
     const summary = this.#children.summarize(setup.config);
     const named = parent === undefined ? own : { ...own, parent: parent.name };
-    const status = summary === undefined ? named : withChildren(named, summary);
+    const related = summary === undefined ? named : withChildren(named, summary);
+    const status =
+      parent?.isRemoved === true
+        ? withRemoval(related, parent.file, this.#children.findRemovalHold(setup.config))
+        : related;
     const previous = this.#related?.status;
     this.#related = { own, status: status === own ? own : reuseIfEqual(previous ?? own, status) };
     return this.#related.status;
@@ -83,7 +87,7 @@ export class StatusTracker {
 
   /** Restores a stored status, so that each condition keeps its start time. */
   restore(status: StackStatus): void {
-    const { rollout: _, children: __, parent: ___, ...storedFields } = status;
+    const { rollout: _, children: __, parent: ___, removed: ____, ...storedFields } = status;
     const { setup, state } = this.#parts;
     this.#lastSeenAt =
       status.notEnforcing?.lastSeenAt ?? lastWriteOf(state.current?.live, setup.rules.manager);

@@ -21,7 +21,7 @@ import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { compileTemplates } from "../../core/rollout/restart/rules.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
-import { type Content, type ContentOptions, readContent } from "./render/content.ts";
+import { type Content, type ContentOptions, NO_CONTENT, readContent } from "./render/content.ts";
 import type { BuildOptions } from "./render/desired-state.ts";
 
 /** The maximum number of validation errors reported for one revision. */
@@ -43,6 +43,8 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
   readonly onSecrets?: (secrets: readonly string[]) => void;
   /** The errors in a child stack's declaration, which make every commit invalid. */
   readonly declarationProblems?: readonly Problem[] | undefined;
+  /** Set for a removed child, whose checkout is empty. Its earlier manifests are read as usual. */
+  readonly isRemoved?: boolean | undefined;
 }
 
 export interface Checkout {
@@ -84,7 +86,8 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   if (options.variables?.ok === false) return { ...options.variables, skippedInputs: [] };
   const variables = options.variables?.value;
   const { builder } = options.cache;
-  const content = await readContent(commit, options, variables);
+  const content =
+    options.isRemoved === true ? NO_CONTENT : await readContent(commit, options, variables);
   const { skippedInputs, retryAtMs } = content;
   const assembled = await builder.assemble(content.objects, options);
   const { assembly, samples, scopeOf } = assembled;
@@ -117,7 +120,9 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const desired = { revision: commit, manifests, graph: maskGraph(graph, secretValues), skipped };
   const declarations = {
     children: options.cache.declarations.read(content.children, options, secretValues),
-    isComplete: skippedInputs.every(({ fault }) => fault === null),
+    // A declaration with a misspelled group is an object of an unknown kind.
+    isComplete: unknownKinds.length === 0 && skippedInputs.every(({ fault }) => fault === null),
+    problems: secretValues.maskMessages(content.children.problems),
   };
   const messages = secretValues.maskMessages({ warnings, skippedInputs });
   const { footprint } = content;
@@ -196,6 +201,7 @@ export function buildCheckOutOptions(
     children: config.children,
     allow: config.allow,
     isChartOnly: config.parent?.isChartOnly,
+    isRemoved: config.parent?.isRemoved,
     declarationProblems: config.parent?.invalid?.problems,
     capabilities: async () => cluster.readCapabilities(false),
     now: () => dependencies.clock.now(),

@@ -9,11 +9,13 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { withPreconditions } from "../../core/plan/desired/request-body.ts";
+import { CHILD_LABELS } from "../../core/plan/inventory/child-record.ts";
 import {
   INPUTS_LABEL,
   inputsSecretId,
   isInputsSecret,
 } from "../../core/plan/inventory/inputs-secret.ts";
+import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
 import { releaseSchema, type StoredRelease } from "./release/release.ts";
@@ -92,7 +94,7 @@ export class InputHistory {
 
   /** Reads the history. Without access to the Secret, it returns only what this process applied. */
   async read(): Promise<readonly Inputs[]> {
-    const { stateId, earlierStateIds, ports } = this.#setup;
+    const { config, stateId, earlierStateIds, ports } = this.#setup;
     const id = inputsSecretId(stateId);
     const observation = await ports.agentCluster.read({ id, apiVersion: "v1" });
     this.#secret = observation.kind === "present" ? observation.object : undefined;
@@ -103,7 +105,12 @@ export class InputHistory {
         `${observation.reason}; a stack with charts, variables or SOPS needs get, create and patch on this Secret`,
       );
     } else if (this.#secret === undefined) {
-      const refs = earlierStateIds.map((each) => ({ id: inputsSecretId(each), apiVersion: "v1" }));
+      const { formerName } = config.parent ?? {};
+      const ids =
+        formerName === undefined
+          ? earlierStateIds
+          : [stateConfigMapId(formerName, stateId.namespace)];
+      const refs = ids.map((each) => ({ id: inputsSecretId(each), apiVersion: "v1" }));
       for (const earlierSecret of (await ports.agentCluster.readMany(refs)).values()) {
         if (earlierSecret.kind === "present" && isInputsSecret(earlierSecret.object)) {
           this.#load(earlierSecret.object);
@@ -159,7 +166,10 @@ export class InputHistory {
     const metadata = {
       name: ref.id.name,
       namespace: ref.id.namespace,
-      labels: { [INPUTS_LABEL]: config.name },
+      labels: {
+        [INPUTS_LABEL]: config.name,
+        ...(config.parent && { [CHILD_LABELS.parent]: config.parent.name }),
+      },
     };
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
     try {

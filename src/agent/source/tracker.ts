@@ -8,7 +8,6 @@ import { memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
-import { confirmsPrune } from "../../core/plan/inventory/state-config-map.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackErrors } from "../runtime/errors.ts";
@@ -50,8 +49,8 @@ interface Parts {
 }
 
 export interface ActiveRevision extends Checkout {
-  /** Whether the commit message confirms deletes above the prune limit. */
-  readonly confirmsPrune: boolean;
+  /** The commit message, which may confirm deletes above the prune limit. */
+  readonly message: string;
 }
 
 interface RejectedTip {
@@ -501,10 +500,12 @@ export class SourceTracker {
     const epoch = this.#epoch;
     try {
       const { result, release } = await rendered;
-      const message = result.ok ? (await ports.source.readCommit(commit)).message : "";
+      // A removed child is at its parent's commit, which its own repository may not have.
+      const hasCommit = result.ok && config.parent?.isRemoved !== true;
+      const message = hasCommit ? (await ports.source.readCommit(commit)).message : "";
       if (epoch !== this.#epoch) return;
       if (result.ok) {
-        this.#active = { ...result.value, confirmsPrune: confirmsPrune(message, config.name) };
+        this.#active = { ...result.value, message };
         this.inputs.activate(result.value.desired, inputs, release);
       }
       if (!isTip) return;

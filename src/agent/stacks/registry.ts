@@ -7,14 +7,12 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { ChildStacks } from "../children/child-stacks.ts";
 import type { Relative } from "../children/relative.ts";
-import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
-import type { StateStore } from "../state/store.ts";
 import { ReachReader } from "./reach-reader.ts";
 import { SecretCollector } from "./secrets.ts";
 
@@ -37,14 +35,17 @@ export interface RegisteredStack extends Pick<Relative, "health"> {
     | "desired"
     | "privateValues"
   >;
-  readonly cache: Pick<ClusterCache, "rollouts" | "referringKeys" | "version" | "watches">;
+  readonly cache: Pick<
+    ClusterCache,
+    "orphans" | "rollouts" | "referringKeys" | "version" | "watches"
+  >;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasLoopStopped">;
-  readonly state: Pick<StateStore, "allowsWrites" | "current">;
+  readonly state: Relative["state"];
+  readonly errors: Relative["errors"];
   readonly pullRequests: {
     readonly exchange: { onRegistered(registry: StackRegistry): void; onPassEnded(): void };
   };
-  readonly errors: Pick<StackErrors, "get" | "has">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly status: StackStatus;
   /** The status without the stack's children. */
@@ -71,7 +72,10 @@ export class StackRegistry {
   readonly memos = new Memos();
   readonly secrets = new SecretCollector();
   readonly reaches = new ReachReader();
-  readonly children = new ChildStacks((name) => this.get(name));
+  readonly children = new ChildStacks(
+    (name) => this.get(name),
+    (name) => this.isInTransition(name),
+  );
   readonly #stacks = new Map<string, RegisteredStack>();
   readonly #waits = new Map<string, StackWaits>();
   /** By stack: the stacks that wait for it. */

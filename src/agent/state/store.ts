@@ -34,6 +34,7 @@ import type { ClusterPort, WatchState } from "../../ports/cluster-port.ts";
 import { CONFLICTS_MAX, liveOrThrow } from "../runtime/errors.ts";
 import { hasCaughtUp, isNewer, memberLabelSelector } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { checkNameOfChild } from "./child-name.ts";
 import { stateReaderOf } from "./state-reader.ts";
 
 /** What `writeAhead` stores: the revisions, the inventory (`scope`) and the hook outcomes. */
@@ -118,6 +119,8 @@ export class StateStore {
   async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt += 1) {
       const current = await this.read();
+      // A removed child ends by deleting its state, which must not come back.
+      if (current.live === undefined && this.#setup.config.parent?.isRemoved === true) return false;
       const changes = change(current.content);
       const child = chooseRecord(this.#setup.config, current.content.child);
       const content = { ...current.content, ...changes, child };
@@ -249,6 +252,7 @@ export class StateStore {
     const hasVanished = this.#exists && live === undefined;
     this.#exists = live !== undefined;
     if (hasVanished) this.#onVanished();
+    await checkNameOfChild(this.#setup, live);
     if (live === undefined) return { live, content: await this.#rebuildContent() };
     if (isForeignApplySet(live, this.#setup.rules.applySetId)) {
       throw new ClusterError(

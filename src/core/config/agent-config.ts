@@ -95,6 +95,12 @@ export interface Parentage {
   readonly isChartOnly?: true;
   /** What the state ConfigMap records about the child. */
   readonly record?: ChildRecord;
+  /** Set once no parent declares the child. It has no manifests, and ends by deleting its state. */
+  readonly isRemoved?: true;
+  /** Set for a child that declares no children, while the states of its earlier ones remain. */
+  readonly hasFormerChildren?: true;
+  /** The undeclared sibling that the child continues under a new name, and whose inputs it takes over. */
+  readonly formerName?: string;
   /** Set while the declaration is invalid. No new commit is applied, and nothing is pruned. */
   readonly invalid?: {
     readonly problems: readonly Problem[];

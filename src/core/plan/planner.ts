@@ -61,11 +61,14 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
       untilMs > snapshot.nowMs ? untilMs : undefined,
     ),
   ];
+  // A renamed child takes over the hook runs of its removed predecessor.
+  const keepsHooks =
+    snapshot.family?.removal !== undefined && decided.orphans.every(({ step }) => !step);
   return {
     revision: snapshot.desired.revision,
     queries: [...context.queries.values()],
     ...decided,
-    hookState: state.hookState,
+    hookState: keepsHooks ? undefined : state.hookState,
     externalTargets: [...context.externalTargets.values()],
     warnings: findWarnings(context, snapshot),
     requeueAtMs: earliest(times),

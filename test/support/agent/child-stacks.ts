@@ -1,6 +1,8 @@
-import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
+import { keyFrom } from "../plan/snapshot-builder.ts";
 import { runFakeManager } from "./fake-manager.ts";
 import type { FakeEntry } from "./fake-source.ts";
+import { applyObject } from "./server-side-apply.ts";
 
 export function stackDocument(name: string, spec: JsonObject): string {
   return JSON.stringify({ apiVersion: "lockstep.dev/v1", kind: "Stack", metadata: { name }, spec });
@@ -21,12 +23,18 @@ export async function runParent(
   const files = new Map<string, FakeEntry>();
 
   /** Commits changes, where `null` deletes a file. */
-  function commit(changes: Files): string {
+  function commit(changes: Files, message?: string): string {
     for (const [path, content] of Object.entries(changes)) {
       if (content === null) files.delete(path);
       else files.set(path, content);
     }
-    return source.commit(Object.fromEntries(files));
+    return source.commit(Object.fromEntries(files), message);
+  }
+
+  /** Stops all stacks, which forget all that they had in memory. */
+  async function uninstall(): Promise<void> {
+    agent.manager.setStacks([]);
+    await agent.clock.advance(1_000);
   }
 
   const prod = {
@@ -40,10 +48,29 @@ export async function runParent(
     ...agent,
     prod,
     firstCommit,
+    uninstall,
     commit,
+    /** Stops all stacks, commits, and starts them with nothing in memory. */
+    async restart(changes: Files = {}): Promise<void> {
+      await uninstall();
+      commit(changes);
+      await agent.install({ prod });
+    },
+    has: (id: string) => agent.cluster.objects.has(keyFrom(id)),
+    deletes: () => agent.cluster.requests.flatMap((line) => /^delete (.*)/.exec(line)?.[1] ?? []),
+    /** Sets keys of a stack's state ConfigMap, as a command would. */
+    async editState(stack: string, data: JsonObject): Promise<void> {
+      const live = agent.cluster.objects.get(keyFrom(`ConfigMap/agents/lockstep-${stack}`));
+      const { metadata: _, ...rest } = live ?? {};
+      const { labels = {}, annotations = {}, name = "" } = objectAt(live, "metadata") ?? {};
+      const metadata = { name, namespace: "agents", labels, annotations };
+      const body = { ...rest, metadata, data: { ...objectAt(live, "data"), ...data } };
+      agent.cluster.put(applyObject(live, body));
+      await agent.clock.advance(10_000);
+    },
     /** Commits, and lets the stacks settle. */
-    async push(changes: Files): Promise<string> {
-      const id = commit(changes);
+    async push(changes: Files, message?: string): Promise<string> {
+      const id = commit(changes, message);
       await agent.clock.advance(10_000);
       return id;
     },

@@ -23,11 +23,12 @@ export class FakeSource implements SourcePort {
   readonly requests: string[] = [];
   onRequest: (line: string) => void | Promise<void> = () => undefined;
   readonly #trees = new Map<string, readonly TreeEntry[]>();
+  readonly #messages = new Map<string, string>();
   readonly #blobs = new Map<string, Buffer>();
   readonly #watchers = new Set<() => void>();
 
   /** Commits these files, keyed by path, as the whole tree, and returns the commit's id. */
-  commit(files: Readonly<Record<string, FakeEntry>>): string {
+  commit(files: Readonly<Record<string, FakeEntry>>, message = "change"): string {
     const entries = Object.entries(files).map(([path, entry]): TreeEntry => {
       if (typeof entry === "object" && "submodule" in entry) {
         return { path, kind: "submodule", oid: entry.submodule };
@@ -38,7 +39,8 @@ export class FakeSource implements SourcePort {
       this.#blobs.set(oid, bytes);
       return { path, kind: isLink ? "symlink" : "file", oid };
     });
-    this.tip = sha1Of(JSON.stringify(files));
+    this.tip = sha1Of(JSON.stringify(files) + (message === "change" ? "" : message));
+    this.#messages.set(this.tip, message);
     this.#trees.set(this.tip, entries);
     for (const callback of this.#watchers) callback();
     return this.tip;
@@ -81,7 +83,7 @@ export class FakeSource implements SourcePort {
 
   async readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }> {
     if (!this.#trees.has(commit)) throw new SourceError("lost-commit", `${commit} is lost`);
-    return Promise.resolve({ message: "change", author: "someone" });
+    return Promise.resolve({ message: this.#messages.get(commit) ?? "", author: "someone" });
   }
 
   async relate(commit: string, other: string): Promise<CommitRelation> {

@@ -5,8 +5,8 @@ import { type ObjectRef, parseKind } from "../../../core/model/object/object-id.
 import { ANY_KIND } from "../../../core/plan/inventory/apply-set.ts";
 import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
+import { failedRelease, releaseObject } from "../../apply/release.ts";
 import { listMembers } from "../../cache/member-kinds.ts";
-import { failedRelease, releaseObject } from "./object.ts";
 import { deleteStackState, readStateConfigMaps, type StackToRelease } from "./state.ts";
 
 /** The result of releasing a stack. */

@@ -13,9 +13,9 @@ import {
 } from "../../../core/plan/inventory/state-config-map.ts";
 import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
 import type { LeasePort } from "../../../ports/lease-port.ts";
+import { failedRelease } from "../../apply/release.ts";
 import { liveOrThrow, retryConflicts } from "../../runtime/errors.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
-import { failedRelease } from "./object.ts";
 
 /** A stack that is released in whole or in part. It may already have left the configuration. */
 export interface StackToRelease extends Pick<StackConfig, "name" | "parent"> {

@@ -9,7 +9,7 @@ import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/o
 import { withKeptLookups } from "../../../core/plan/desired/live-release.ts";
 import { findHistoryUpdates } from "../../../core/plan/history.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
-import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
+import { confirmsPrune, type StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../../core/plan/model/snapshot.ts";
 import type { Planner } from "../../../core/plan/planner.ts";
@@ -18,6 +18,7 @@ import type { StackStatus } from "../../../core/report/documents/status-document
 import { findUnmanagedBlockers } from "../../../core/report/status/waits.ts";
 import type { ClusterCache } from "../../cache/cluster-cache.ts";
 import type { RevisionIndex } from "../../cache/revision-index.ts";
+import type { FamilyMember } from "../../children/family-member.ts";
 import { scopeOfKey } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { WorkQueue } from "../../runtime/work-queue.ts";
@@ -56,6 +57,7 @@ interface Parts extends QueryParts {
   readonly state: StateStore;
   readonly otherStacks: Pick<OtherStacks, "closeOutdated" | "describe" | "invalidate" | "refresh">;
   readonly dependencies: StackDependencies;
+  readonly family: FamilyMember;
   readonly cache: ClusterCache;
   readonly queue: WorkQueue;
   readonly planner: Pick<Planner, "planInSteps">;
@@ -117,6 +119,10 @@ export class PlannerState {
     this.external = new ExternalTargets(setup);
   }
 
+  get family(): FamilyMember {
+    return this.#parts.family;
+  }
+
   get history(): HistoryStore {
     return this.#builder.history;
   }
@@ -169,6 +175,7 @@ export class PlannerState {
     } finally {
       this.#isQuerying = false;
     }
+    if (plan.queries.length === 0) this.#parts.family.onPlanned(plan, snapshot);
     return { plan, snapshot, index };
   }
 
@@ -222,7 +229,7 @@ export class PlannerState {
     active: ActiveRevision,
     options: PlanOptions,
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
-    const { cache, otherStacks, requests, state } = this.#parts;
+    const { cache, family, otherStacks, requests, state } = this.#parts;
     const { ports, rules, stacks } = this.#setup;
     const { desired, unknownKinds } = active;
     const observed = await cache.observe(desired, {
@@ -268,10 +275,15 @@ export class PlannerState {
       isSuspended: state.suspension !== undefined,
       otherStacks: otherStacks.describe(cache.orphans),
       stackWaits: this.#parts.dependencies.beginPass(desired),
-      confirmedPrune: active.confirmsPrune
-        ? desired.revision
-        : await this.#checkConfirmation(content.confirmedPrune),
-      hooks: { state: content.hooks, retry: live && annotationOf(live, RETRY_KEY) },
+      family: family.describe(cache.orphans.size > 0),
+      confirmedPrune:
+        confirmsPrune(active.message, rules.name) || family.isConfirmed(desired.revision)
+          ? desired.revision
+          : await this.#checkConfirmation(content.confirmedPrune),
+      hooks: {
+        state: content.hooks || (content.revision === "" ? family.findEarlierHooks(desired) : ""),
+        retry: live && annotationOf(live, RETRY_KEY),
+      },
       hasReceipt: this.receipts.createCheck(
         this.#parts.source.inputs.receiptSecret ?? observed.sources?.keys?.digest(NO_CONTENT),
       ),

@@ -24,6 +24,8 @@ import {
   type ChildOptions,
   findChildFolders,
   findDeclaredPaths,
+  holdsOnlyDeclarations,
+  mentionsFolder,
   rejectUnexpected,
 } from "./declarations.ts";
 import { type SourceSelection, selectSource } from "./files.ts";
@@ -42,6 +44,13 @@ export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "child
   readonly isChartOnly?: boolean | undefined;
 }
 
+/** A file of declarations that cannot be parsed. It holds only the children that it may declare. */
+interface BrokenDeclarations {
+  readonly path: string;
+  readonly text: string;
+  readonly problems: readonly Problem[];
+}
+
 /** The manifests of a commit, with their validation errors and warnings. */
 export interface Content {
   /** The objects of each file. An unchanged file gives the same array as before. */
@@ -55,6 +64,17 @@ export interface Content {
   readonly footprint: Footprint;
 }
 
+export const NO_CONTENT: Content = {
+  objects: [],
+  problems: [],
+  warnings: [],
+  skippedInputs: [],
+  decryptedValues: [],
+  retryAtMs: undefined,
+  children: { folders: [], documents: [], problems: [] },
+  footprint: ["."],
+};
+
 /** Selects, renders and parses the files of a commit. */
 export async function readContent(
   commit: string,
@@ -63,7 +83,7 @@ export async function readContent(
 ): Promise<Content> {
   const folders = await findChildFolders(commit, options);
   const sourceSelection = await selectOwnFiles(commit, folders, options, variables);
-  const { parsed, rendered, warnings } = await parseSelection(
+  const { parsed, rendered, warnings, broken } = await parseSelection(
     commit,
     sourceSelection,
     options,
@@ -77,7 +97,12 @@ export async function readContent(
   const objects = files.map((each) => each.objects);
   const documents = files.flatMap((each) => each.documents);
   return {
-    children: { folders, documents },
+    children: {
+      // An unreadable document may replace the default settings of a folder that it names.
+      folders: folders.filter((each) => !broken.some(({ text }) => mentionsFolder(text, each))),
+      documents,
+      problems: broken.flatMap(({ problems }) => problems),
+    },
     footprint: footprintOf(options, rendered, sourceSelection),
     objects:
       options.createNamespace === true
@@ -95,7 +120,11 @@ export async function readContent(
       ...warnings,
       ...validFiles.flatMap(({ value }) => value.warnings),
     ],
-    skippedInputs: [...sourceSelection.unread, ...skippedInputs],
+    skippedInputs: [
+      ...sourceSelection.unread,
+      ...skippedInputs,
+      ...broken.map(({ path }) => ({ where: path, fault: "its declarations cannot be parsed" })),
+    ],
     decryptedValues: rendered.files.flatMap(({ secrets = [] }) => secrets),
     retryAtMs: rendered.retryAtMs,
   };
@@ -147,6 +176,7 @@ async function parseSelection(
   readonly parsed: readonly ParsedFile[];
   readonly rendered: Outputs;
   readonly warnings: readonly Warning[];
+  readonly broken: readonly BrokenDeclarations[];
 }> {
   const { cache, conventions } = options;
   // One slot for each plain file, in order. `cached` is filled in once the file is parsed.
@@ -162,6 +192,7 @@ async function parseSelection(
   );
   const pendingSlots = new Map(uncachedSlots.map((slot) => [slot.file.path, slot]));
   const builtFiles: ParsedFile[] = [];
+  const broken: BrokenDeclarations[] = [];
   let objectCount = 0;
   for (const output of rendered.files) {
     // Stop early: a revision with this many objects is rejected anyway.
@@ -172,6 +203,10 @@ async function parseSelection(
     const hasSkipMarker = !isBuilt && text.includes(SKIP_MARKER);
     if (hasSkipMarker && conventions === "argocd") continue;
     const parsed = await parseRendered(output, cache, variables);
+    if (!parsed.ok && slot !== undefined && !isBuilt && holdsOnlyDeclarations(text, options)) {
+      broken.push({ path, text, problems: parsed.problems });
+      continue;
+    }
     const cached = { parsed, textLength: text.length, hasSkipMarker };
     objectCount += objectsOf(parsed).length;
     if (slot === undefined) builtFiles.push(parsed);
@@ -194,7 +229,7 @@ async function parseSelection(
     ...selection.builds.flatMap(({ path }) => warnIfExcluded(path, false, selection, conventions)),
   ];
   const parsed = includedSlots.flatMap(({ cached }) => cached?.parsed ?? []);
-  return { parsed: [...parsed, ...builtFiles], rendered, warnings };
+  return { parsed: [...parsed, ...builtFiles], rendered, warnings, broken };
 }
 
 function objectsOf(parsed: ParsedFile): readonly ParsedManifest[] {

@@ -24,6 +24,8 @@ export interface ChildOptions extends Partial<Pick<StackConfig, "children" | "al
 export interface ChildContent {
   readonly folders: readonly string[];
   readonly documents: readonly ParsedManifest[];
+  /** The errors in files of declarations that cannot be parsed. */
+  readonly problems: readonly Problem[];
 }
 
 export async function findChildFolders(
@@ -46,6 +48,30 @@ export function findDeclaredPaths(
       ? [path]
       : [];
   });
+}
+
+/**
+ * Whether a file that cannot be parsed visibly has only Stack documents, so that the rest of the
+ * commit can be applied without it. That is not so if it may name a path below the stack's own,
+ * whose files the stack would then take for its own.
+ */
+export function holdsOnlyDeclarations(text: string, { children, path }: ChildOptions): boolean {
+  if (children?.from.includes("lockstep") !== true) return false;
+  const stackPath = normalizeFolder(path);
+  if (stackPath === "." ? text.includes("path") : text.includes(`${stackPath}/`)) return false;
+  const documents = text
+    .replaceAll(/^[ \t]*#.*$/gm, "")
+    .split(/^---.*$/m)
+    .filter((each) => each.trim() !== "");
+  return documents.every((each) => {
+    const header = (each.match(/^(?:apiVersion|kind):.*$/gm) ?? []).toSorted().join("\n");
+    return /^apiVersion: +["']?lockstep\.dev\/v1\b.*\nkind: +["']?Stack\b.*$/.test(header);
+  });
+}
+
+/** Whether a text has the folder's name as a word. */
+export function mentionsFolder(text: string, folder: string): boolean {
+  return text.split(/[^\w.-]+/).includes(folder.slice(folder.lastIndexOf("/") + 1));
 }
 
 export function rejectUnexpected(

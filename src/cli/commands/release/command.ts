@@ -1,5 +1,5 @@
+import { releaseObject } from "../../../agent/apply/release.ts";
 import { withExclusiveAccess } from "../../../agent/operations/release/exclusive-access.ts";
-import { releaseObject } from "../../../agent/operations/release/object.ts";
 import {
   ownershipOptions,
   type ReleaseResult,

@@ -22,6 +22,8 @@ export interface Declarations {
   readonly children: readonly Declaration[];
   /** False if a file could not be read. A child that is missing may then still be declared. */
   readonly isComplete: boolean;
+  /** The errors in files of declarations that cannot be parsed. */
+  readonly problems?: readonly Problem[];
 }
 
 /**

@@ -21,11 +21,12 @@ export function recordOf(child: ChildConfig, { spec }: Pick<Declaration, "spec">
     spec: {
       // An orphan's mode annotation is read from the commit that it was applied at.
       source: spec["source"],
-      helm: { chart: helm.chart, skipCrds: helm.skipCrds },
+      helm: { chart: helm.chart, releaseName: helm.releaseName, skipCrds: helm.skipCrds },
       namespace: child.namespace,
       serviceAccount: serviceAccount && `${serviceAccount.namespace}/${serviceAccount.name}`,
       allow: child.allow,
-      mode: child.mode,
+      // The parent's mode at the time of the removal limits it.
+      mode: spec["mode"],
       prune: { enabled: child.prune.isEnabled },
       dependsOn: spec["dependsOn"],
       associations: spec["associations"],
@@ -43,7 +44,8 @@ export function chooseRecord(
   { parent }: Pick<StackConfig, "parent">,
   stored: ChildRecord | undefined,
 ): ChildRecord | undefined {
-  return parent?.invalid?.hasLastGood === false ? (stored ?? parent.record) : parent?.record;
+  const keepsStored = parent?.isRemoved === true || parent?.invalid?.hasLastGood === false;
+  return keepsStored ? (stored ?? parent.record) : parent?.record;
 }
 
 /** The record as a declaration. It is validated like one from Git, because users can edit it. */

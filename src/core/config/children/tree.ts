@@ -3,17 +3,20 @@ import { invariant } from "../../model/base/invariant.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
-import type { StackConfig } from "../agent-config.ts";
-import { STRING_CHECKS } from "../values/text.ts";
+import type { Parentage, StackConfig } from "../agent-config.ts";
 import type { Declaration, Declarations } from "./declarations.ts";
 import { type ChildConfig, inherit } from "./inheritance.ts";
+import { declaresChildren, type NameInput, StackNames } from "./names.ts";
 import { findRefusals } from "./permissions.ts";
 import { declarationOf, recordOf } from "./record.ts";
+import { indexFormerNames } from "./renames.ts";
 import { parseSpec } from "./spec.ts";
+
+export { declaresChildren, rootNameOf } from "./names.ts";
 
 /** The children of one parent. */
 export interface Children {
-  /** Those with a usable name. An invalid one has `parent.invalid`. */
+  /** Those with a usable name. An invalid one has `parent.invalid`, and a removed one `parent.isRemoved`. */
   readonly stacks: readonly ChildConfig[];
   /** Declarations that are no stack at all: their name is invalid or in use, or a limit is reached. */
   readonly rejected: readonly Problem[];
@@ -32,39 +35,78 @@ export interface StackTree {
   readonly lastGood: ReadonlyMap<string, Declaration>;
 }
 
-interface TreeInput {
-  readonly configured: readonly StackConfig[];
+interface TreeInput extends NameInput {
   readonly agentNamespace: string;
   /** With the same memos, an unchanged declaration gives the same settings, which are cheap to compare. */
   readonly memos: Memos;
-  /** `undefined` while the parent has no valid commit. */
-  readonly declarationsOf: (parent: StackConfig) => Declarations | undefined;
   /** A child of the previous tree keeps its name, and its last valid settings. */
   readonly previous?: StackTree | undefined;
 }
 
-/** Whether the stack looks for declarations. */
-export function declaresChildren({ children }: Pick<StackConfig, "children">): boolean {
-  return children !== undefined && children.folders.length + children.from.length > 0;
-}
-
-/** The configured stack at the top of a stack's lineage. */
-export function rootNameOf({ name, parent }: Pick<StackConfig, "name" | "parent">): string {
-  return parent?.lineage[0] ?? name;
-}
-
 export function buildStackTree(input: TreeInput): StackTree {
-  const stacks = [...input.configured];
-  const names = new StackNames(input);
-  const children = new Map<string, Children>();
-  const lastGood = new Map<string, Declaration>();
-  for (const parent of stacks) {
-    const declarations = declaresChildren(parent) ? input.declarationsOf(parent) : undefined;
-    if (declarations === undefined) continue;
+  return new TreeBuilder(input).build();
+}
+
+const NO_DECLARATIONS: Declarations = { children: [], isComplete: true };
+
+/** The children of one parent, while they are being found. */
+interface FoundChildren extends Children {
+  readonly stacks: ChildConfig[];
+}
+
+class TreeBuilder {
+  readonly #input: TreeInput;
+  readonly #names: StackNames;
+  readonly #stacks: StackConfig[];
+  readonly #children = new Map<string, FoundChildren>();
+  readonly #lastGood = new Map<string, Declaration>();
+  readonly #recordsByParent: ReadonlyMap<string, readonly RecordedChild[]>;
+
+  constructor(input: TreeInput) {
+    const { configured, previous, states } = input;
+    const configuredByName = new Map(configured.map((each) => [each.name, each]));
+    const records = [...(states?.values() ?? [])].filter((each) => each !== "foreign");
+    this.#input = input;
+    this.#names = new StackNames(
+      input,
+      (name) => configuredByName.get(name) ?? previous?.byName.get(name),
+    );
+    this.#stacks = [...configured];
+    this.#recordsByParent = groupBy(records, ({ parent }) => parent);
+  }
+
+  build(): StackTree {
+    const stacks = this.#stacks;
+    let readCount = 0;
+    for (const parent of stacks) {
+      // All known declarations come first, because a child may have moved to another parent.
+      for (let next = stacks[readCount]; next !== undefined; next = stacks[readCount]) {
+        this.#addDeclared(next);
+        readCount += 1;
+      }
+      this.#addUndeclared(parent);
+    }
+    const byName = new Map(stacks.map((each) => [each.name, each]));
+    return { stacks, children: this.#children, lastGood: this.#lastGood, byName };
+  }
+
+  #addDeclared(parent: StackConfig): void {
+    if (!declaresChildren(parent)) return;
+    const declarations =
+      parent.parent?.isRemoved === true ? NO_DECLARATIONS : this.#input.declarationsOf(parent);
+    if (declarations === undefined) return;
+    const names = this.#names;
+    const groups = groupBy(declarations.children, ({ name }) => name);
+    const findFormerName = indexFormerNames(
+      this.#recordsOf(parent).flatMap((each) =>
+        groups.has(each.name) ? [] : this.#configureRecorded(each, parent),
+      ),
+      this.#input.states,
+    );
     const found: ChildConfig[] = [];
-    const rejected: Problem[] = [];
+    const rejected = [...(declarations.problems ?? [])];
     // Existing children come first, so that a limit rejects the new ones.
-    const byName = [...groupBy(declarations.children, ({ name }) => name).values()].toSorted(
+    const byName = [...groups.values()].toSorted(
       (a, b) => Number(names.isNew(a[0]?.name)) - Number(names.isNew(b[0]?.name)),
     );
     for (const [declaration, ...duplicates] of byName) {
@@ -74,70 +116,74 @@ export function buildStackTree(input: TreeInput): StackTree {
         rejected.push(problem);
         continue;
       }
-      const { child, source } = resolve(parent, declaration, duplicates, input);
-      found.push(child);
-      if (source !== undefined) lastGood.set(child.name, source);
+      const { child, source } = resolve(parent, declaration, duplicates, this.#input);
+      const formerName = findFormerName(child);
+      found.push(formerName === undefined ? child : withParentage(child, { formerName }));
+      if (source !== undefined) this.#lastGood.set(child.name, source);
     }
-    found.sort((a, b) => (a.name < b.name ? -1 : 1));
     const isComplete = declarations.isComplete && rejected.length === 0;
-    children.set(parent.name, { stacks: found, rejected, isComplete });
-    stacks.push(...found);
+    const children = { stacks: [], rejected, isComplete };
+    this.#children.set(parent.name, children);
+    for (const child of found.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+      this.#add(child, children);
+    }
   }
-  return { stacks, children, lastGood, byName: new Map(stacks.map((each) => [each.name, each])) };
+
+  /** Adds the children that have state, and that no parent declares. */
+  #addUndeclared(parent: StackConfig): void {
+    const children = this.#children.get(parent.name);
+    if (children === undefined) return;
+    for (const recorded of this.#recordsOf(parent)) {
+      if (!this.#names.claimUndeclared(recorded.name)) continue;
+      if (children.isComplete) {
+        this.#add(asRemoved(this.#configureRecorded(recorded, parent)), children);
+        continue;
+      }
+      const { child, source } = resolve(parent, unreadDeclarationOf(recorded), [], this.#input);
+      this.#add(child, children);
+      if (source !== undefined) this.#lastGood.set(child.name, source);
+    }
+  }
+
+  #add(child: ChildConfig, children: FoundChildren): void {
+    const hasFormerChildren = !declaresChildren(child) && this.#recordsByParent.has(child.name);
+    const stack = hasFormerChildren ? withParentage(child, { hasFormerChildren }) : child;
+    children.stacks.push(stack);
+    this.#stacks.push(stack);
+  }
+
+  #recordsOf({ name, renamedFrom }: StackConfig): readonly RecordedChild[] {
+    return [name, ...renamedFrom].flatMap((each) => this.#recordsByParent.get(each) ?? []);
+  }
+
+  #configureRecorded(recorded: RecordedChild, parent: StackConfig): ChildConfig {
+    const { agentNamespace, memos } = this.#input;
+    return memos.call(configureRecorded, recorded, parent, agentNamespace);
+  }
 }
 
-/** Gives each name to one stack, within the limits of each configured stack. */
-class StackNames {
-  readonly #input: TreeInput;
-  readonly #used: Set<string>;
-  readonly #countByRoot = new Map<string, number>();
+function withParentage(child: ChildConfig, changes: Partial<Parentage>): ChildConfig {
+  return { ...child, parent: { ...child.parent, ...changes } };
+}
 
-  constructor(input: TreeInput) {
-    this.#input = input;
-    this.#used = new Set(input.configured.flatMap((each) => [each.name, ...each.renamedFrom]));
-  }
+/**
+ * A removed child is at its parent's commit, which removed it. Its own source and its stored inputs
+ * only serve to read the commits that its objects were applied at.
+ */
+function asRemoved(child: ChildConfig): ChildConfig {
+  const { chart: _, ...helm } = child.helm;
+  return withParentage(
+    { ...child, helm, substitute: undefined },
+    { isRemoved: true, sharesCommit: true },
+  );
+}
 
-  isNew(name = ""): boolean {
-    return this.#input.previous?.byName.has(name) !== true;
-  }
-
-  /** @returns why the declaration cannot have its name. */
-  claim(parent: StackConfig, { name, where }: Declaration): Problem | undefined {
-    const checked = STRING_CHECKS.stackName(name);
-    if (!checked.ok) {
-      return { where, what: `the stack's name ${checked.what}`, expected: checked.expected };
-    }
-    if (this.#used.has(name) || this.#isKeptByOther(name, parent)) {
-      return {
-        where,
-        what: `the name ${name} is used by another stack`,
-        expected: "a unique name",
-      };
-    }
-    const root = rootNameOf(parent);
-    const count = (this.#countByRoot.get(root) ?? 0) + 1;
-    const { stacks = 0, depth = 0 } = parent.children?.limit ?? {};
-    if (count > stacks) {
-      const what = `stack ${root} has more than ${stacks} children`;
-      return { where, what, expected: "fewer, or a higher children.limit.stacks" };
-    }
-    if ((parent.parent?.lineage.length ?? 0) >= depth) {
-      const what = `children are nested more than ${depth} deep`;
-      return { where, what, expected: "fewer levels, or a higher children.limit.depth" };
-    }
-    this.#countByRoot.set(root, count);
-    this.#used.add(name);
-    return undefined;
-  }
-
-  /** Whether the name's previous parent is another stack, which may still declare it. */
-  #isKeptByOther(name: string, parent: StackConfig): boolean {
-    const { previous, declarationsOf } = this.#input;
-    const holderName = previous?.byName.get(name)?.parent?.name ?? parent.name;
-    const holder = holderName === parent.name ? undefined : previous?.byName.get(holderName);
-    if (holder === undefined) return false;
-    return declarationsOf(holder)?.children.some((each) => each.name === name) === true;
-  }
+/** Stands for the declaration of a child that is missing while not all declarations can be read. */
+function unreadDeclarationOf(recorded: RecordedChild): Declaration {
+  const declaration = declarationOf(recorded);
+  const what = `the declaration of stack ${recorded.name} is missing or cannot be read`;
+  const expected = `no invalid file, unknown kind or rejected declaration in stack ${recorded.parent}`;
+  return { ...declaration, problems: [{ where: declaration.where, what, expected }] };
 }
 
 /** @returns the child, and the valid declaration that its settings come from. */
@@ -200,11 +246,11 @@ export function configureRecorded(
   if (result.ok) return result.value;
   const child = placeholderOf(parent, declaration);
   const invalid = { problems: result.problems, hasLastGood: false };
-  return { ...child, parent: { ...child.parent, invalid } };
+  return withParentage(child, { invalid });
 }
 
 function withRecord(child: ChildConfig, declaration: Pick<Declaration, "spec">): ChildConfig {
-  return { ...child, parent: { ...child.parent, record: recordOf(child, declaration) } };
+  return withParentage(child, { record: recordOf(child, declaration) });
 }
 
 /** A stack with only its parent's settings, which stands for an invalid declaration in the status. */

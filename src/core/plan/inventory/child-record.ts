@@ -20,6 +20,8 @@ export interface ChildRecord {
 /** A child as its state ConfigMap records it. */
 export interface RecordedChild extends ChildRecord {
   readonly name: string;
+  /** Whether it has a Helm release. */
+  readonly hasRelease: boolean;
 }
 
 /** `undefined` unless the object is the state ConfigMap of a child stack. */
@@ -30,5 +32,6 @@ export function readRecordedChild(state: JsonObject): RecordedChild | undefined 
   const { name } = idOf(state);
   if (parent === undefined || root === undefined || !name.startsWith(prefix)) return undefined;
   const settings = textAt(state, "data", CHILD_SETTINGS_KEY) ?? "";
-  return { name: name.slice(prefix.length), parent, root, settings };
+  const hasRelease = textAt(state, "data", "release") !== undefined;
+  return { name: name.slice(prefix.length), parent, root, settings, hasRelease };
 }

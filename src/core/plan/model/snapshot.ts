@@ -28,6 +28,7 @@ import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import type { ExternalStatus } from "../../rollout/versions/external.ts";
 import type { ReceiptCheck, Verification } from "../inventory/receipts.ts";
+import type { FamilyPrunes } from "./family.ts";
 import type { ModeRules } from "./mode.ts";
 import type { SkipRules } from "./skip.ts";
 
@@ -215,6 +216,8 @@ export interface Snapshot {
   readonly dependents: ReadonlyMap<ObjectKey, FoundDependents>;
   /** The revision for which a user confirmed the prune, or empty. */
   readonly confirmedPrune: string;
+  /** Set for a parent or a child that has orphans or is removed. */
+  readonly family?: FamilyPrunes | undefined;
   /** The rollout status of observed objects. A fresh read replaces the cached one. */
   readonly rollouts: ReadonlyMap<ObjectKey, RolloutStatus>;
   /** The results of external targets, by `externalKey`. */

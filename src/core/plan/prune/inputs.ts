@@ -4,7 +4,6 @@ import type { ObjectKey } from "../../model/object/object-id.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import { findHookHold } from "../hooks/cleanup.ts";
 import type { ObjectPlan, Query } from "../model/plan.ts";
-import { findMissingConfirmation } from "../policy/confirmation.ts";
 import { findAddressSuccessors, withoutDependentsAwaitingSuccessor } from "./address-successors.ts";
 import { findCycleBreakers, findOrphanCycles } from "./cycles.ts";
 import {
@@ -87,14 +86,7 @@ export function buildPruneInputs(
       successors.has(orphan.key)
         ? withoutQueries(undefined)
         : findUnreadySuccessor(orphan, prunable, heldBehindOrphans(), context),
-    // Orphans that need their own confirmation do not count towards the limit, or they would hold
-    // the others.
-    limitError: explainPruneLimit(
-      prunable.filter(
-        ({ object }) => findMissingConfirmation(object, context.snapshot) === undefined,
-      ),
-      context.snapshot,
-    ),
+    limitError: explainPruneLimit(orphans, context.snapshot),
   };
 }
 

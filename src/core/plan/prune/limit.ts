@@ -6,34 +6,80 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { createdAt, isTerminating } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
-import { findLive, type Snapshot } from "../model/snapshot.ts";
+import type { Plan } from "../model/plan.ts";
+import { findLive, type Snapshot, type StackRules } from "../model/snapshot.ts";
+import { findMissingConfirmation } from "../policy/confirmation.ts";
 import type { Orphan } from "./dependents.ts";
+import { findDataHolder } from "./removal.ts";
+
+type Counted = Pick<Orphan, "ref" | "object">;
 
 /**
- * Why the prune needs confirmation: Git has no objects, or the prune limit is exceeded. A wrong
- * path, a renamed folder or truncated generator output looks just like an intended removal.
- *
- * @param prunable The orphans that would be deleted.
+ * Why the prune needs confirmation: Git has no objects, a removed child holds data, or the prune
+ * limit is exceeded. A wrong path, a renamed folder or truncated generator output looks just like an
+ * intended removal. The limit counts a configured stack together with all stacks below it.
  */
 export function explainPruneLimit(
-  prunable: readonly Orphan[],
+  orphans: readonly Orphan[],
   snapshot: Snapshot,
 ): string | undefined {
-  const { desired, members, rules } = snapshot;
-  if (snapshot.confirmedPrune === desired.revision) return undefined;
-  const toDelete = prunable.filter(
-    ({ object }) => !isTerminating(object) && retentionOf(object) !== "disposable",
+  const { confirmedPrune, desired, family, rules } = snapshot;
+  if (confirmedPrune === desired.revision) return undefined;
+  const cause = findCause(orphans, snapshot);
+  const trailer = `${PRUNE_TRAILER}: ${family?.confirmer ?? rules.name}`;
+  return cause && `${cause}: to confirm pruning, add the commit trailer "${trailer}"`;
+}
+
+function findCause(orphans: readonly Orphan[], snapshot: Snapshot): string | undefined {
+  const { desired, family, members, rules } = snapshot;
+  const isRemoved = family?.removal !== undefined;
+  const holder = isRemoved
+    ? findDataHolder(
+        orphans.map(({ key, keepReason }) => ({ key, isKept: keepReason !== undefined })),
+        snapshot,
+      )
+    : undefined;
+  if (holder !== undefined) return `stack ${rules.name} was removed, and ${holder} holds data`;
+  const ownCount = countPrunes(
+    orphans.filter(({ keepReason }) => keepReason === undefined),
+    snapshot,
   );
-  const count = withoutReplaced(toDelete, snapshot).length;
-  if (count === 0) return undefined;
-  const isEmpty = desired.manifests.length === 0;
-  const exceedsLimit =
-    count > rules.prune.objectsMax && count * 100 > rules.prune.percentMax * members.size;
-  if (!isEmpty && !exceedsLimit) return undefined;
-  const cause = isEmpty
-    ? "Git contains no objects"
-    : `prune limit exceeded (${countText(count, "object")} of ${members.size})`;
-  return `${cause}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"`;
+  if (ownCount === 0) return undefined;
+  if (desired.manifests.length === 0 && !isRemoved) return "Git contains no objects";
+  const count = ownCount + (family?.otherOrphans ?? 0);
+  const total = members.size + (family?.otherMembers ?? 0);
+  return exceedsLimit(count, total, rules.prune)
+    ? `prune limit exceeded (${countText(count, "object")} of ${total})`
+    : undefined;
+}
+
+export function exceedsLimit(
+  count: number,
+  members: number,
+  { objectsMax, percentMax }: Pick<StackRules["prune"], "objectsMax" | "percentMax">,
+): boolean {
+  return count > objectsMax && count * 100 > percentMax * members;
+}
+
+/** How many of a plan's orphans count towards the limit for the other stacks. Confirmed ones do not. */
+export function countPlannedPrunes({ orphans, revision }: Plan, snapshot: Snapshot): number {
+  if (snapshot.confirmedPrune === revision) return 0;
+  const prunable = orphans.flatMap(({ ref, action, hook }) => {
+    const object = action === "keep" || hook ? undefined : findLive(objectKey(ref.id), snapshot);
+    return object === undefined ? [] : [{ ref, object }];
+  });
+  return countPrunes(prunable, snapshot);
+}
+
+/** Orphans that need their own confirmation do not count, or they would hold the others. */
+function countPrunes(prunable: readonly Counted[], snapshot: Snapshot): number {
+  const toDelete = prunable.filter(
+    ({ object }) =>
+      !isTerminating(object) &&
+      retentionOf(object) !== "disposable" &&
+      findMissingConfirmation(object, snapshot) === undefined,
+  );
+  return withoutReplaced(toDelete, snapshot).length;
 }
 
 /**
@@ -53,7 +99,7 @@ const GENERATED_SUFFIX = /[-.](?:[a-z]*\d[a-z\d]*|[a-f]{5,})(?:[-.]\d+)*$/;
  * kustomize's hash certainly marks a version. Other suffixes may just number separate objects, so
  * each new object then replaces only one orphan.
  */
-function withoutReplaced(orphans: readonly Orphan[], snapshot: Snapshot): readonly Orphan[] {
+function withoutReplaced(orphans: readonly Counted[], snapshot: Snapshot): readonly Counted[] {
   const matchedManifests = new Set<Manifest>();
   return orphans.filter(({ ref, object }) => {
     const stem = stemOf(ref.id);

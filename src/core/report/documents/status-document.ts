@@ -407,6 +407,8 @@ export const stackSchema = z.object({
   name: z.string(),
   /** For a child stack, its parent's name. Its `revision` is the last commit that touched it. */
   parent: z.string().exactOptional(),
+  /** Set for a child that its parent no longer declares, until its objects and its state are gone. */
+  removed: z.literal(true).exactOptional(),
   /** For a parent. Its `inSync` and `rollout` include the children. */
   children: childrenSchema.exactOptional(),
   /** The active commit; empty before the first one. */

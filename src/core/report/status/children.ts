@@ -59,3 +59,22 @@ export function withChildren(own: StackStatus, children: ChildrenStatus): StackS
     ...(own.rollout !== undefined && !isRolledOut && { rollout: "incomplete" }),
   };
 }
+
+/**
+ * A removed child is not in sync for as long as it exists.
+ * @param hold Why its removal does not go on.
+ */
+export function withRemoval(
+  own: StackStatus,
+  where: string,
+  hold: string | undefined,
+): StackStatus {
+  const what = `the stack is no longer declared, and is being removed${hold === undefined ? "" : `: ${hold}`}`;
+  return {
+    ...own,
+    removed: true,
+    inSync: false,
+    lints: [{ where, what }, ...own.lints],
+    ...(own.inSync && hold === undefined && { reconciling: true }),
+  };
+}

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { releaseObject } from "../../../../src/agent/operations/release/object.ts";
+import { releaseObject } from "../../../../src/agent/apply/release.ts";
 import { ownershipOptions } from "../../../../src/agent/operations/release/stack.ts";
 import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { releaseObject } from "../../../../src/agent/operations/release/object.ts";
+import { releaseObject } from "../../../../src/agent/apply/release.ts";
 import { ownershipOptions } from "../../../../src/agent/operations/release/stack.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";

@@ -12,8 +12,8 @@ export function checkConfirmation({
 }: PruneSubject): PruneCheck {
   const trailerRequest = inputs.limitError ?? findUnconfirmed(key, inputs);
   if (trailerRequest === undefined) return PASS;
-  const { otherStacks, stackChecks, desired, rules } = context.snapshot;
-  const command = `lockstep sync --stack ${rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
+  const { otherStacks, stackChecks, desired, family, rules } = context.snapshot;
+  const command = `lockstep sync --stack ${family?.confirmer ?? rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
   // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
   const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);
   return holdWith(

@@ -3,6 +3,7 @@ import { checkDeleteBackoff } from "./backoff.ts";
 import { checkConfirmation } from "./confirmation.ts";
 import { checkDependents } from "./dependents.ts";
 import { checkFailedLists } from "./failed-lists.ts";
+import { checkFamilyPlans, checkRemoval } from "./family.ts";
 import { checkForbiddenLists } from "./forbidden-lists.ts";
 import { checkInvalidOrder } from "./invalid-order.ts";
 import { checkOtherStacks } from "./other-stacks.ts";
@@ -30,7 +31,9 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkRunningHook,
     checkPendingHooks,
     checkRunningJob,
+    checkFamilyPlans,
     checkConfirmation,
+    checkRemoval,
     checkDependents,
     checkForbiddenLists,
     checkDeleteBackoff,
@@ -44,5 +47,12 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
 /** Checked instead for a hook that runs past the progress deadline. Newer hooks wait for its delete. */
 export const OVERDUE_HOOK_RULES: RuleList<PruneSubject, PruneHold> = {
   stopAt: ["hold"],
-  rules: [checkFailedLists, checkUnparsedFiles, checkConfirmation, checkDeleteBackoff],
+  rules: [
+    checkFailedLists,
+    checkUnparsedFiles,
+    checkFamilyPlans,
+    checkConfirmation,
+    checkRemoval,
+    checkDeleteBackoff,
+  ],
 };

@@ -1,5 +1,5 @@
 import { findStackBlockers } from "../../gates/stacks.ts";
-import { holdWith } from "../rule.ts";
+import { holdWith, PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /** Holds a prune until the stacks of `dependsOn` have rolled out. */
@@ -11,5 +11,8 @@ export function checkStackRollouts({ orphan, context }: PruneSubject): PruneChec
   if (queries.length > 0) {
     return holdWith({ reason: "checking the stacks that it depends on" }, "event", queries);
   }
+  // Nobody can correct the `dependsOn` of a removed child.
+  const isInvalid = first?.reason === "TargetNotFound" || first?.reason === "Cycle";
+  if (isInvalid && context.snapshot.family?.removal !== undefined) return PASS;
   return holdFor(first && `waits for Stack/${first.to.name}: ${first.have}`, "event");
 }

@@ -1,13 +1,13 @@
-import { planObjectRelease } from "../../../core/drift/ownership/release.ts";
-import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
-import { ClusterError, type ClusterErrorCode } from "../../../core/model/base/errors.ts";
-import type { JsonObject } from "../../../core/model/object/json.ts";
-import { labelOf } from "../../../core/model/object/live-object.ts";
-import { type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
-import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
-import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { ClusterPort } from "../../../ports/cluster-port.ts";
-import { CONFLICTS_MAX, liveOrThrow } from "../../runtime/errors.ts";
+import { planObjectRelease } from "../../core/drift/ownership/release.ts";
+import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
+import { ClusterError, type ClusterErrorCode } from "../../core/model/base/errors.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { labelOf } from "../../core/model/object/live-object.ts";
+import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
+import type { ReleasedObject } from "../../core/report/documents/release-document.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
+import { CONFLICTS_MAX, liveOrThrow } from "../runtime/errors.ts";
 
 interface ReleaseOptions {
   readonly cluster: ClusterPort;

@@ -1,0 +1,83 @@
+import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
+import { parseHookState } from "../../core/manifests/hooks/state.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
+import type { FamilyPrunes } from "../../core/plan/model/family.ts";
+import type { Plan } from "../../core/plan/model/plan.ts";
+import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { PruneTotals } from "./prune-totals.ts";
+import type { Relative } from "./relative.ts";
+import { continueRemoval } from "./removal.ts";
+import type { Kin } from "./removal-holds.ts";
+
+interface Parts {
+  readonly setup: StackSetup;
+  readonly stack: Relative;
+  readonly kin: Kin;
+  readonly totals: PruneTotals;
+}
+
+/** What a stack's pass asks of the other stacks of its root. For a stack on its own, it does nothing. */
+export class FamilyMember {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  describe(hasOrphans: boolean): FamilyPrunes | undefined {
+    const { config } = this.#parts.setup;
+    const mayPrune = hasOrphans || config.parent?.isRemoved === true;
+    return mayPrune && this.#hasFamily ? this.#parts.totals.describe(config) : undefined;
+  }
+
+  isConfirmed(revision: string): boolean {
+    const { setup, totals } = this.#parts;
+    return setup.config.parent !== undefined && totals.isConfirmed(setup.config, revision);
+  }
+
+  onPlanned(plan: Plan, snapshot: Snapshot): void {
+    const { setup, stack, totals } = this.#parts;
+    if (this.#hasFamily) totals.onPlanned(setup.config, stack, plan, snapshot);
+  }
+
+  /**
+   * The recorded hook runs of an undeclared stack that had the same hooks, so that a renamed child
+   * does not run them again. Empty if there is none.
+   */
+  findEarlierHooks({ graph, manifests }: DesiredState): string {
+    const { kin, setup } = this.#parts;
+    if (setup.config.parent === undefined || graph.hooks === undefined) return "";
+    const keys = manifests.flatMap(({ id, hook }) => (hook === undefined ? [] : objectKey(id)));
+    const texts = (kin.index().byRoot.get(rootNameOf(setup.config)) ?? [])
+      .filter(({ parent }) => (parent?.isRemoved ?? parent?.invalid) !== undefined)
+      .map(({ name }) => readStoredState(kin.stateOf(name) ?? {}).hooks);
+    return texts.find((text) => keys.some((key) => parseHookState(text)?.runs.has(key))) ?? "";
+  }
+
+  /**
+   * Call it after the leader has recorded a pass.
+   * @param stacks The set of stacks when planning began.
+   * @throws {ClusterError}
+   */
+  async onRecorded(
+    { plan, snapshot }: { readonly plan: Plan; readonly snapshot: Snapshot },
+    stacks: StackSet,
+    isLeader: () => boolean,
+  ): Promise<void> {
+    const { setup } = this.#parts;
+    await continueRemoval(this.#parts, {
+      plan,
+      snapshot,
+      mayWrite: () => isLeader() && setup.stacks.current === stacks,
+    });
+  }
+
+  get #hasFamily(): boolean {
+    const { config } = this.#parts.setup;
+    const isRelated = config.parent !== undefined || declaresChildren(config);
+    return isRelated && this.#parts.kin.tree().byName.has(config.name);
+  }
+}

@@ -1,0 +1,162 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
+import { confirmsPrune } from "../../core/plan/inventory/state-config-map.ts";
+import type { FamilyPrunes } from "../../core/plan/model/family.ts";
+import type { Plan } from "../../core/plan/model/plan.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import { countPlannedPrunes, exceedsLimit } from "../../core/plan/prune/limit.ts";
+import { findMoves } from "../../core/plan/prune/removal.ts";
+import type { Relative } from "./relative.ts";
+import { ancestorsOf, findRemovalHold, type Kin } from "./removal-holds.ts";
+
+/** What a stack's last complete plan adds to the prune limit of its root. */
+interface Tally {
+  readonly revision: string;
+  readonly orphans: number;
+  readonly members: number;
+}
+
+interface Totals extends Omit<Tally, "revision"> {
+  readonly unplanned: readonly string[];
+}
+
+/** A stack whose prunes or removal depend on the other stacks. */
+interface Waiter {
+  readonly config: StackConfig;
+  readonly stack: Relative;
+  readonly tally: Tally;
+  /** The stacks that its orphans are moving to. */
+  readonly successors: readonly string[];
+  /** What its plan was based on. It is requeued when this changes. */
+  basis: string;
+}
+
+/** API errors after which the stack soon plans again. */
+const BRIEF_ERRORS: ReadonlySet<string> = new Set(["throttled", "conflict"]);
+
+/** Adds up the prunes of each root's stacks, and requeues the stacks that wait for the result. */
+export class PruneTotals {
+  readonly #kin: Kin;
+  readonly #tallies = new WeakMap<Relative, Tally>();
+  readonly #waiters = new Map<string, Waiter>();
+
+  constructor(kin: Kin) {
+    this.#kin = kin;
+  }
+
+  /** It takes time in proportion to the root's stacks, so call it only for a stack that may prune. */
+  describe(config: StackConfig): FamilyPrunes {
+    return this.#describe(config, this.#sum(rootNameOf(config)));
+  }
+
+  /** Whether a trailer or `--confirm-prune` names the stack, or an ancestor at the same commit. */
+  isConfirmed(config: StackConfig, revision: string): boolean {
+    const names = [...(config.parent?.lineage ?? []), config.name];
+    return names.some((name) => {
+      const stack = this.#kin.running(name);
+      const active = stack?.source.active;
+      if (active?.desired.revision !== revision) return false;
+      return (
+        stack?.state.current?.content.confirmedPrune === revision ||
+        names.some((each) => confirmsPrune(active.message, each))
+      );
+    });
+  }
+
+  /** Call it with each complete plan, before that is executed. */
+  onPlanned(config: StackConfig, stack: Relative, plan: Plan, snapshot: Snapshot): void {
+    const { family, confirmedPrune, members } = snapshot;
+    const { revision } = plan;
+    const tally = { revision, orphans: countPlannedPrunes(plan, snapshot), members: members.size };
+    this.#tallies.set(stack, tally);
+    const isWaiting =
+      family?.removal !== undefined || plan.orphans.some(({ action }) => action === "hold");
+    this.#waiters.delete(config.name);
+    if (family === undefined || !isWaiting) return;
+    const successors = family.removal ? [...new Set(findMoves(plan, snapshot).values())] : [];
+    const waiter = { config, stack, tally, successors };
+    const basis = this.#basisOf(waiter, family, confirmedPrune === revision);
+    this.#waiters.set(config.name, { ...waiter, basis });
+  }
+
+  /** Call it when a stack of the root has ended a pass, or the tree has changed. */
+  requeueWaiters(root: string | undefined): void {
+    const totalsByRoot = new Map<string, Totals>();
+    for (const [name, waiter] of this.#waiters) {
+      const { config, stack, tally } = waiter;
+      const waiterRoot = rootNameOf(config);
+      if (this.#kin.running(name) !== stack) this.#waiters.delete(name);
+      else if (waiterRoot === (root ?? waiterRoot)) {
+        const totals = totalsByRoot.get(waiterRoot) ?? this.#sum(waiterRoot);
+        totalsByRoot.set(waiterRoot, totals);
+        const isConfirmed = this.isConfirmed(config, tally.revision);
+        const basis = this.#basisOf(waiter, this.#describe(config, totals), isConfirmed);
+        if (basis !== waiter.basis) stack.queue.requestPass();
+        waiter.basis = basis;
+      }
+    }
+  }
+
+  #basisOf(
+    { config, tally, successors }: Omit<Waiter, "basis">,
+    { otherOrphans, otherMembers, unplanned, removal }: FamilyPrunes,
+    isConfirmed: boolean,
+  ): string {
+    const [orphans, members] = [tally.orphans + otherOrphans, tally.members + otherMembers];
+    const limit = exceedsLimit(orphans, members, config.prune) ? orphans : 0;
+    return JSON.stringify([
+      unplanned === undefined ? limit : "unplanned",
+      isConfirmed,
+      removal,
+      successors.map((name) => this.#kin.running(name)?.ownStatus.inSync),
+    ]);
+  }
+
+  #describe(config: StackConfig, totals: Totals): FamilyPrunes {
+    const own = this.#countOf(config);
+    const sharers = [config, ...ancestorsOf(config, this.#kin.tree())];
+    return {
+      confirmer: (sharers.find(({ parent }) => parent?.sharesCommit !== true) ?? config).name,
+      otherOrphans: totals.orphans - (own?.orphans ?? 0),
+      otherMembers: totals.members - (own?.members ?? 0),
+      unplanned: totals.unplanned.find((name) => name !== config.name),
+      removal: config.parent?.isRemoved && { hold: findRemovalHold(config, this.#kin) },
+    };
+  }
+
+  #sum(root: string): Totals {
+    const totals = { orphans: 0, members: 0, unplanned: new Array<string>() };
+    for (const config of this.#kin.index().byRoot.get(root) ?? []) {
+      const count = this.#countOf(config);
+      if (count === undefined) totals.unplanned.push(config.name);
+      totals.orphans += count?.orphans ?? 0;
+      totals.members += count?.members ?? 0;
+    }
+    return totals;
+  }
+
+  /** `undefined` while the stack is about to plan. A broken stack holds no other, so it has no orphans. */
+  #countOf({ name, parent }: StackConfig): Omit<Tally, "revision"> | undefined {
+    const stack = this.#kin.running(name);
+    if (stack === undefined) {
+      return this.#kin.isInTransition(name) ? undefined : { orphans: 0, members: 0 };
+    }
+    const { errors, source } = stack;
+    const tally = this.#tallies.get(stack);
+    const isAboutToFollow =
+      errors.get("source")?.code === "held-by-parent" &&
+      this.#kin.familyOf(parent?.name ?? "")?.isAtTip === true;
+    if (isAboutToFollow) return undefined;
+    if (isBroken(stack)) return { orphans: 0, members: tally?.members ?? 0 };
+    return tally?.revision === source.tip ? tally : undefined;
+  }
+}
+
+function isBroken({ errors, source }: Relative): boolean {
+  const clusterError = errors.get("cluster");
+  return (
+    errors.has("source") ||
+    (source.tip !== "" && source.isTipRejected) ||
+    (clusterError !== undefined && !BRIEF_ERRORS.has(clusterError.code))
+  );
+}

@@ -1,0 +1,101 @@
+import { dequal } from "dequal";
+import type { StateOwners } from "../../core/config/children/names.ts";
+import { setOrDelete } from "../../core/model/base/collections.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
+import { stackObjectName } from "../../core/model/base/stack-object-name.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { isTerminating } from "../../core/model/object/live-object.ts";
+import { type ObjectKey, objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
+import { type RecordedChild, readRecordedChild } from "../../core/plan/inventory/child-record.ts";
+import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
+import type { ResourceWatch } from "../../ports/cluster-port.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { pause } from "../runtime/timers.ts";
+
+/** How long a parent waits for the first list before it starts its children without it. */
+const FIRST_LIST_MS = 10_000;
+
+/**
+ * Who has each stack name in the cluster, from one watch of the ConfigMaps in the agent's namespace.
+ * It has no label selector, because a ConfigMap without labels takes a name too.
+ */
+export class StateWatch {
+  readonly #owners = new Map<string, RecordedChild | "foreign">();
+  readonly #namespace: string;
+  readonly #watch: ResourceWatch;
+  readonly #listing = new AbortController();
+  /** Resolves when the first list has ended, or takes too long. */
+  readonly listed: Promise<void>;
+
+  /** @param onChange Gets the name whose owner has changed, or `undefined` if any may have. */
+  constructor(
+    { agentNamespace, ports }: Pick<StackSetup, "agentNamespace" | "ports">,
+    onChange: (name: string | undefined) => void,
+  ) {
+    this.#namespace = agentNamespace;
+    this.#watch = ports.agentCluster.watch(
+      {
+        apiVersion: "v1",
+        kind: "ConfigMap",
+        namespace: agentNamespace,
+        labelSelector: "",
+        name: "",
+      },
+      (key) => {
+        const name = key === undefined ? undefined : stackNameOf(key);
+        if (key === undefined) this.#readAll();
+        else if (name === undefined || !this.#read(name)) return;
+        onChange(name);
+      },
+    );
+    this.#readAll();
+    this.listed = pause(ports.clock, FIRST_LIST_MS, this.#listing.signal);
+  }
+
+  get owners(): StateOwners {
+    return this.#owners;
+  }
+
+  /** Why `owners` may lack a removed child; `undefined` if it is complete. */
+  get problem(): Problem | undefined {
+    const { kind, reason, version } = this.#watch.state();
+    if (kind === "synced" || (kind === "syncing" && version > 0)) return undefined;
+    return {
+      where: `namespace ${this.#namespace}`,
+      what: `removed children cannot be found, because its ConfigMaps cannot be listed: ${reason}`,
+      expected: "the right to list and watch them",
+    };
+  }
+
+  stateOf(name: string): JsonObject | undefined {
+    return this.#watch.state().objects.get(objectKey(stateConfigMapId(name, this.#namespace)));
+  }
+
+  stop(): void {
+    this.#watch.stop();
+    this.#listing.abort();
+  }
+
+  #readAll(): void {
+    const { kind, objects } = this.#watch.state();
+    const names = [...objects.keys()].flatMap((key) => stackNameOf(key) ?? []);
+    for (const name of new Set([...this.#owners.keys(), ...names])) this.#read(name);
+    if (kind !== "syncing") this.#listing.abort();
+  }
+
+  /** @returns whether the owner has changed. If not, it keeps its identity. */
+  #read(name: string): boolean {
+    const state = this.stateOf(name);
+    const owner =
+      state === undefined || isTerminating(state)
+        ? undefined
+        : (readRecordedChild(state) ?? "foreign");
+    return !dequal(owner, this.#owners.get(name)) && setOrDelete(this.#owners, name, owner);
+  }
+}
+
+function stackNameOf(key: ObjectKey): string | undefined {
+  const prefix = stackObjectName("");
+  const name = parseObjectId(key)?.name ?? "";
+  return name.startsWith(prefix) ? name.slice(prefix.length) : undefined;
+}

@@ -1,0 +1,30 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import type { StackConfig } from "../agent-config.ts";
+import type { ChildConfig } from "./inheritance.ts";
+import type { StateOwners } from "./names.ts";
+
+/**
+ * Finds the undeclared child of the same parent that a child continues: the same Helm release, or
+ * else the same files in the same namespace.
+ *
+ * @param undeclared The children that the parent no longer declares, as their states record them.
+ */
+export function indexFormerNames(
+  undeclared: readonly ChildConfig[],
+  states: StateOwners | undefined,
+): (child: StackConfig) => string | undefined {
+  if (undeclared.length === 0) return () => undefined;
+  const byKey = groupBy(undeclared, (each) => {
+    const state = states?.get(each.name);
+    return state !== "foreign" && state?.hasRelease === true ? releaseKey(each) : filesKey(each);
+  });
+  return (child) => (byKey.get(releaseKey(child)) ?? byKey.get(filesKey(child)))?.[0]?.name;
+}
+
+function releaseKey({ namespace, helm }: StackConfig): string {
+  return `${namespace}\n${helm.releaseName}`;
+}
+
+function filesKey({ namespace, source }: StackConfig): string {
+  return `${namespace}\n${source.url}\n${source.path}`;
+}

@@ -1,0 +1,12 @@
+/** What a stack's prunes depend on among the other stacks of its root: the configured stack and all below it. */
+export interface FamilyPrunes {
+  /** The stack to name in a confirmation: the highest that is at the same commit. */
+  readonly confirmer: string;
+  /** The orphans of the other stacks that count towards the prune limit. */
+  readonly otherOrphans: number;
+  readonly otherMembers: number;
+  /** A stack that has not planned its commit, so that the counts may be too low. */
+  readonly unplanned: string | undefined;
+  /** Set for a child that its parent no longer declares. `hold` is why nothing is deleted yet. */
+  readonly removal: { readonly hold: string | undefined } | undefined;
+}

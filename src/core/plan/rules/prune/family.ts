@@ -1,0 +1,26 @@
+import { holdWith, PASS } from "../rule.ts";
+import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
+
+/** How often a prune checks again for a stack that has not planned, in case that fails to start. */
+const RECHECK_MS = 5_000;
+
+/**
+ * Holds a prune until all stacks of its root have planned their commits. Otherwise the first child
+ * to plan would prune before the limit is known to be exceeded.
+ */
+export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject): PruneCheck {
+  const { family, otherStacks, stackChecks, nowMs } = context.snapshot;
+  if (family?.unplanned === undefined) return PASS;
+  // An orphan that only moves to another stack must not count against the others meanwhile.
+  const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);
+  return holdWith(
+    { reason: "waits until the other stacks of its parent are planned", endsByItself: true },
+    nowMs + RECHECK_MS,
+    mayMove ? [{ type: "other-stacks", ref }] : [],
+  );
+}
+
+/** Holds the prunes of a removed child until it is certainly removed, and nothing depends on it. */
+export function checkRemoval({ context }: PruneSubject): PruneCheck {
+  return holdFor(context.snapshot.family?.removal?.hold, "event");
+}

@@ -1,0 +1,389 @@
+import { describe, expect, test } from "vitest";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
+import { labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+type Agent = Awaited<ReturnType<typeof runParent>>;
+
+function live({ cluster }: Agent, id: string): JsonObject {
+  return cluster.objects.get(keyFrom(id)) ?? {};
+}
+
+/** A child that is declared in a folder, with one ConfigMap of its name. */
+function child(name: string, spec: JsonObject = {}, folder = "clusters/prod") {
+  return {
+    [`${folder}/${name}.yaml`]: stackDocument(name, { source: { path: name }, ...spec }),
+    [`${name}/a.yaml`]: configMapText(name, "1"),
+  };
+}
+
+const PARENT = { children: { from: ["lockstep"] } };
+const APP = { "apps/a/a.yaml": configMapText("a", "1") };
+const WITHOUT_DB = { "clusters/prod/db.yaml": null };
+const CLAIM = "{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data } }";
+const CONFIRMATION = "Remove it\n\nLockstep-Confirm-Prune: prod";
+
+describe("a child that is no longer declared", () => {
+  test("loses its objects, then its state, but not its namespace", async () => {
+    const agent = await runParent({ ...APP, ...child("db") });
+    await agent.push({ "apps/a/a.yaml": null });
+    expect(agent.deletes()).toEqual(["ConfigMap/a/a", "ConfigMap/agents/lockstep-a"]);
+    expect([agent.has("Namespace/a"), agent.has("ConfigMap/agents/lockstep-a")]).toEqual([
+      true,
+      false,
+    ]);
+    expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 1 } });
+  });
+
+  test("is found after a restart", async () => {
+    const agent = await runParent({ ...APP, ...child("db") });
+    await agent.restart(WITHOUT_DB);
+    expect(["ConfigMap/shop/db", "ConfigMap/agents/lockstep-db"].filter(agent.has)).toEqual([]);
+    expect(agent.has("ConfigMap/a/a")).toBe(true);
+  });
+
+  test("keeps its parent out of sync, and resumes when it is declared again", async () => {
+    const agent = await runParent(child("db"));
+    agent.cluster.onRequest = (line) => {
+      if (line.startsWith("delete ")) throw new ClusterError("forbidden", "no");
+    };
+    await agent.push(WITHOUT_DB);
+    expect(agent.statusOf("db")).toMatchObject({ removed: true, inSync: false });
+    expect(agent.statusOf("prod")?.inSync).toBe(false);
+    await agent.push({ ...child("db"), "db/a.yaml": configMapText("db", "2") });
+    expect(live(agent, "ConfigMap/shop/db")["data"]).toEqual({ x: "2" });
+    expect(agent.statusOf("db")?.removed).toBeUndefined();
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  });
+
+  test("goes after its dependents and its own children", async () => {
+    const agent = await runParent({
+      ...child("db"),
+      ...child("team", { ...PARENT, dependsOn: ["db"] }),
+      ...child("web", {}, "team"),
+    });
+    await agent.push({ ...WITHOUT_DB, "clusters/prod/team.yaml": null });
+    expect(agent.deletes()).toEqual(
+      ["web", "team", "db"].flatMap((name) => [
+        `ConfigMap/shop/${name}`,
+        `ConfigMap/agents/lockstep-${name}`,
+      ]),
+    );
+    expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 0 } });
+  });
+
+  test("stays while a declared stack depends on it", async () => {
+    const agent = await runParent({ ...child("db"), ...child("web", { dependsOn: ["db"] }) });
+    await agent.push(WITHOUT_DB);
+    expect(agent.statusOf("db")?.orphans[0]?.reason).toContain("stack web, which still depends");
+    await agent.push(child("web"));
+    expect(agent.has("ConfigMap/shop/db")).toBe(false);
+  });
+
+  test("is removed when its parent drops `children` in Git", async () => {
+    const agent = await runParent({ ...child("team", PARENT), ...child("web", {}, "team") });
+    await agent.push({ ...child("team"), "team/web.yaml": null });
+    expect(agent.deletes()).toEqual(["ConfigMap/shop/web", "ConfigMap/agents/lockstep-web"]);
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  });
+
+  test("is removed from another repository", async () => {
+    const agent = await runParent(
+      {},
+      { children: { from: ["lockstep"], allow: { repositories: ["https://git.example/team/*"] } } },
+    );
+    agent.repository("other").commit({ "a.yaml": configMapText("db", "1") });
+    await agent.push(child("db", { source: { url: "https://git.example/team/other" } }));
+    await agent.push(WITHOUT_DB);
+    expect(agent.deletes()).toEqual(["ConfigMap/shop/db", "ConfigMap/agents/lockstep-db"]);
+  });
+
+  test.each([
+    ["a keep annotation", {}, "{ lockstep.dev/prune: disabled }"],
+    ["a mode annotation", {}, "{ lockstep.dev/mode: create-only }"],
+    ["prune.enabled: false", { prune: { enabled: false } }, "{}"],
+  ])("releases an object with %s", async (_, spec, annotations) => {
+    const agent = await runParent({
+      ...child("db", spec),
+      "db/a.yaml": configMapText("db", "1", annotations),
+    });
+    await agent.restart({ ...WITHOUT_DB, "db/a.yaml": null });
+    expect(live(agent, "ConfigMap/shop/db")["data"]).toEqual({ x: "1" });
+    expect(labelOf(live(agent, "ConfigMap/shop/db"), "lockstep.dev/stack")).toBeUndefined();
+    expect(agent.has("ConfigMap/agents/lockstep-db")).toBe(false);
+  });
+
+  test("deletes nothing while its parent observes", async () => {
+    const agent = await runParent(child("db"));
+    await agent.install({ prod: { ...agent.prod, mode: "observe" } });
+    await agent.push(WITHOUT_DB);
+    expect(
+      agent.cluster.writes().filter((line) => !line.includes("apply ConfigMap/agents")),
+    ).toEqual([]);
+    await agent.install({ prod: agent.prod });
+    expect(agent.has("ConfigMap/shop/db")).toBe(false);
+  });
+
+  test("deletes nothing while its parent is suspended", async () => {
+    const agent = await runParent(child("db"));
+    await agent.editState("prod", { suspendedSince: "2026-01-01T00:00:00Z" });
+    await agent.push(WITHOUT_DB);
+    expect(agent.deletes()).toEqual([]);
+    await agent.editState("prod", { suspendedSince: "" });
+    expect(agent.has("ConfigMap/shop/db")).toBe(false);
+  });
+
+  test("stays when `children` or the parent leaves the configuration", async () => {
+    const agent = await runParent(APP);
+    await agent.install({ prod: { source: agent.prod.source } });
+    await agent.uninstall();
+    expect(["ConfigMap/a/a", "ConfigMap/agents/lockstep-a"].every(agent.has)).toBe(true);
+  });
+
+  test("is not pruned with rights that its parent has lost", async () => {
+    const agent = await runParent(child("db", { allow: { namespaces: ["shop"] } }));
+    await agent.uninstall();
+    agent.commit(WITHOUT_DB);
+    await agent.install({ prod: { ...agent.prod, allow: { namespaces: ["other"] } } });
+    expect(agent.has("ConfigMap/shop/db")).toBe(true);
+    expect(agent.statusOf("db")?.problems[0]?.what).toContain("adds shop");
+  });
+});
+
+describe("an unreadable declaration", () => {
+  const SYNTAX_ERROR = "apiVersion: lockstep.dev/v1\nkind: Stack\nmetadata: { name: db\n";
+
+  test.each([
+    ["a syntax error", SYNTAX_ERROR],
+    ["a misspelled group", stackDocument("db", {}).replace("lockstep.dev", "lockstep.dv")],
+    ["an invalid name", stackDocument("DB", {})],
+    ["a file that is no manifest", "{{ template"],
+  ])("with %s is not a removed one, also after a restart", async (_, text) => {
+    const agent = await runParent(child("db"));
+    agent.cluster.unservedKinds.add("Stack.lockstep.dv");
+    await agent.push({ "clusters/prod/db.yaml": text });
+    expect(agent.statusOf("prod")?.inSync).toBe(false);
+    await agent.restart();
+    expect(["ConfigMap/shop/db", "ConfigMap/agents/lockstep-db"].every(agent.has)).toBe(true);
+    expect(agent.statusOf("prod")?.inSync).toBe(false);
+  });
+
+  test("holds no sibling, and is an error of the parent", async () => {
+    const agent = await runParent(APP);
+    await agent.push({
+      "clusters/prod/db.yaml": SYNTAX_ERROR,
+      "apps/a/a.yaml": configMapText("a", "2"),
+    });
+    expect(live(agent, "ConfigMap/a/a")["data"]).toEqual({ x: "2" });
+    expect(agent.statusOf("prod")?.children?.rejected[0]?.where).toContain("clusters/prod/db.yaml");
+  });
+
+  test.each([["apps/db"], ["clusters/prod/files"]])(
+    "does not let its files in %s be applied with other settings",
+    async (path) => {
+      const agent = await runParent({
+        "clusters/prod/db.yaml": stackDocument("db", {
+          namespace: "x",
+          createNamespace: true,
+          source: { path },
+        }),
+        [`${path}/a.yaml`]: configMapText("db", "1"),
+      });
+      await agent.push({
+        "clusters/prod/db.yaml": `${SYNTAX_ERROR}spec: { source: { path: ${path} } }`,
+      });
+      const ids = ["x", "db", "shop"].map((namespace) => `ConfigMap/${namespace}/db`);
+      expect(ids.filter(agent.has)).toEqual(["ConfigMap/x/db"]);
+    },
+  );
+});
+
+describe("the prune limit of a parent", () => {
+  const paths = Array.from({ length: 4 }, (_, index) => `apps/a${index}/a.yaml`);
+  const LIMIT = { prune: { limit: { objects: 3 } } };
+
+  function apps(text: string | null, count = paths.length) {
+    return Object.fromEntries(paths.slice(0, count).map((path) => [path, text]));
+  }
+
+  test("lets children go up to it", async () => {
+    const agent = await runParent(apps(configMapText("a", "1")), LIMIT);
+    await agent.push(apps(null, 3));
+    expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 1 } });
+  });
+
+  test.each([
+    ["removed children", null],
+    ["declared children", configMapText("b", "1")],
+  ])("adds up %s, although one is slow to start or plan", async (_, text) => {
+    const agent = await runParent(apps(configMapText("a", "1")), LIMIT);
+    async function delay(name: string): Promise<void> {
+      if (name.includes("a3")) {
+        await new Promise<void>((resolve) => void agent.clock.after(1_000, resolve));
+      }
+    }
+    agent.hooks.onOpen = delay;
+    agent.cluster.onRequest = async (line) => (line.startsWith("read ") ? delay(line) : undefined);
+    await agent.push(apps(text));
+    expect(agent.deletes()).toEqual([]);
+    expect(agent.statusOf("a0")?.orphans[0]?.reason).toMatch(/4 objects of \d.*Prune: prod"/);
+    await agent.push({}, CONFIRMATION);
+    expect(agent.deletes().filter((id) => id.endsWith("/a"))).toHaveLength(4);
+  });
+
+  test("is confirmed for one child by its name, and for all in the parent's state", async () => {
+    const agent = await runParent(apps(configMapText("a", "1")), {
+      prune: { limit: { objects: 1 } },
+    });
+    const commit = await agent.push(apps(null), "Remove them\n\nLockstep-Confirm-Prune: a1");
+    expect(agent.deletes()).toEqual(["ConfigMap/a1/a", "ConfigMap/agents/lockstep-a1"]);
+    await agent.editState("prod", { confirmedPrune: commit });
+    expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 0 } });
+  });
+
+  test("always asks before it removes a child with data, as in a renamed folder", async () => {
+    const agent = await runParent({ ...APP, "apps/a/claim.yaml": CLAIM });
+    await agent.push({
+      "apps/a/a.yaml": null,
+      "apps/a/claim.yaml": null,
+      "apps/b/a.yaml": APP["apps/a/a.yaml"],
+    });
+    expect(agent.deletes()).toEqual([]);
+    expect(agent.statusOf("a")?.orphans[0]?.reason).toContain(
+      "PersistentVolumeClaim/a/data holds data",
+    );
+    await agent.push({}, CONFIRMATION);
+    expect(agent.deletes()).toEqual(["ConfigMap/a/a", "ConfigMap/agents/lockstep-a"]);
+  });
+});
+
+describe("a renamed child", () => {
+  test("does not run a hook Job again", async () => {
+    const metadata = {
+      name: "migrate",
+      annotations: { "helm.sh/hook": "pre-install,pre-upgrade" },
+    };
+    const job = { apiVersion: "batch/v1", kind: "Job", metadata, spec: { template: {} } };
+    const agent = await runParent({ ...child("db"), "db/job.yaml": JSON.stringify(job) });
+    const created = live(agent, "Job.batch/shop/migrate");
+    const status = { succeeded: 1, conditions: [{ type: "Complete", status: "True" }] };
+    const version = { ...objectAt(created, "metadata"), resourceVersion: "1000000" };
+    agent.cluster.put({ ...created, metadata: version, status });
+    await agent.clock.advance(10_000);
+    await agent.push({ "clusters/prod/db.yaml": stackDocument("pg", { source: { path: "db" } }) });
+    expect(agent.deletes()).toEqual(["ConfigMap/agents/lockstep-db"]);
+    expect(uidOf(live(agent, "Job.batch/shop/migrate"))).toBe(uidOf(created));
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  });
+
+  const HOOK = configMapText("hook", "1", "{ helm.sh/hook: 'pre-install,pre-upgrade' }");
+  const RENAME = { "clusters/prod/db.yaml": stackDocument("pg", { source: { path: "db" } }) };
+
+  test.each(["push", "restart"] as const)("takes over all objects after a %s", async (step) => {
+    const agent = await runParent(
+      { ...child("db"), "db/claim.yaml": CLAIM, "db/hook.yaml": HOOK },
+      { prune: { limit: { objects: 0 } } },
+    );
+    const ids = ["ConfigMap/shop/db", "ConfigMap/shop/hook", "PersistentVolumeClaim/shop/data"];
+    const uids = ids.map((id) => uidOf(live(agent, id)));
+    await agent[step](RENAME);
+    expect(ids.map((id) => uidOf(live(agent, id)))).toEqual(uids);
+    expect(ids.map((id) => labelOf(live(agent, id), "lockstep.dev/stack"))).toEqual([
+      "pg",
+      "pg",
+      "pg",
+    ]);
+    expect(agent.has("ConfigMap/agents/lockstep-db")).toBe(false);
+  });
+});
+
+async function withFormerStack(settings: JsonObject = {}) {
+  const agent = await runParent({});
+  agent
+    .repository("db")
+    .commit({ "a.yaml": configMapText("db", "1"), "b.yaml": configMapText("b", "1") });
+  await agent.install({ prod: agent.prod, db: {} });
+  await agent.install({ prod: { ...agent.prod, ...settings } });
+  await agent.push(child("db"));
+  return agent;
+}
+
+describe("the name of a child", () => {
+  test("is not that of a formerly configured stack", async () => {
+    const agent = await withFormerStack();
+    expect(agent.cluster.writes().filter((line) => !line.endsWith("lockstep-prod"))).toEqual([]);
+    expect(agent.statusOf("prod")?.children?.rejected[0]?.what).toContain("the name db is in use");
+  });
+
+  test("is that of a former stack if the administrator lists it", async () => {
+    const agent = await withFormerStack({
+      children: { from: ["lockstep"], allow: { stacks: ["db"] } },
+    });
+    expect(agent.deletes()).toEqual(["ConfigMap/shop/b"]);
+    expect(labelOf(live(agent, "ConfigMap/agents/lockstep-db"), "lockstep.dev/child-of")).toBe(
+      "prod",
+    );
+  });
+
+  test.each([
+    ["ConfigMap", "lockstep-config"],
+    ["Secret", "lockstep-config-inputs"],
+  ])("does not take the %s %s", async (kind, name) => {
+    const agent = await runParent({});
+    const object = {
+      apiVersion: "v1",
+      kind,
+      metadata: { name, namespace: "agents", resourceVersion: "1" },
+    };
+    agent.cluster.put(object);
+    await agent.push(child("config"));
+    expect(agent.cluster.writes().filter((line) => line.includes("config"))).toEqual([]);
+    expect(agent.statusOf("prod")?.inSync).toBe(false);
+  });
+
+  test("goes to a configured stack, which is then no child", async () => {
+    const agent = await runParent(child("db"));
+    agent.repository("db").commit({ "a.yaml": configMapText("db", "2") });
+    await agent.install({ prod: agent.prod, db: {} });
+    await agent.push(WITHOUT_DB);
+    await agent.install({ prod: agent.prod });
+    expect(live(agent, "ConfigMap/shop/db")["data"]).toEqual({ x: "2" });
+  });
+
+  test("stays with the recorded parent after a restart", async () => {
+    const agent = await runParent({ ...child("team", PARENT), ...child("db", {}, "team") });
+    await agent.restart({
+      "clusters/prod/db.yaml": stackDocument("db", { source: { path: "x" } }),
+      "x/x.yaml": configMapText("x", "1"),
+    });
+    expect(agent.configOf("db")?.parent?.name).toBe("team");
+    expect(["ConfigMap/shop/db", "ConfigMap/shop/x"].filter(agent.has)).toEqual([
+      "ConfigMap/shop/db",
+    ]);
+  });
+
+  test("moves to a parent with the same rights, also one that is renamed", async () => {
+    const agent = await runParent({ ...child("team", PARENT), ...child("db") });
+    await agent.push({ ...WITHOUT_DB, ...child("db", {}, "team") });
+    await agent.push({
+      "clusters/prod/team.yaml": stackDocument("crew", { ...PARENT, source: { path: "team" } }),
+    });
+    expect(agent.deletes()).toEqual(["ConfigMap/agents/lockstep-team"]);
+    expect(agent.statusOf("db")).toMatchObject({ parent: "crew", inSync: true });
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  });
+
+  test("does not move to a parent with other rights", async () => {
+    const agent = await runParent({
+      ...child("team", { ...PARENT, allow: { namespaces: ["shop"] } }),
+      ...child("db"),
+      "db/claim.yaml": CLAIM,
+    });
+    await agent.push({ ...WITHOUT_DB, ...child("db", {}, "team") });
+    expect(agent.configOf("db")?.parent).toMatchObject({ name: "prod", isRemoved: true });
+    expect(agent.statusOf("team")?.children?.rejected[0]?.what).toContain("a child of prod");
+  });
+});
