@@ -96,6 +96,11 @@ export class ChildStacks {
     return this.#slots;
   }
 
+  /** The states of children, as the last `expand` or a later one sees them. */
+  get states(): StateWatch["owners"] | undefined {
+    return this.#states?.owners;
+  }
+
   /** Stops watching the states of children. */
   close(): void {
     this.#states?.stop();

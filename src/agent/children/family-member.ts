@@ -28,7 +28,8 @@ export class FamilyMember {
   }
 
   describe(hasOrphans: boolean): FamilyPrunes | undefined {
-    const { config } = this.#parts.setup;
+    const { config, previewedPrunes } = this.#parts.setup;
+    if (previewedPrunes !== undefined) return previewedPrunes;
     const mayPrune = hasOrphans || config.parent?.isRemoved === true;
     return mayPrune && this.#hasFamily ? this.#parts.totals.describe(config) : undefined;
   }

@@ -15,6 +15,7 @@ import type { Memos } from "../../core/model/base/memoize.ts";
 import type { ObjectId } from "../../core/model/object/object-id.ts";
 import { applySetId } from "../../core/plan/inventory/apply-set.ts";
 import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
+import type { FamilyPrunes } from "../../core/plan/model/family.ts";
 import type { DesiredState, StackRules } from "../../core/plan/model/snapshot.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { compileTemplates, type RestartRules } from "../../core/rollout/restart/rules.ts";
@@ -97,6 +98,8 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
    * by placeholders.
    */
   readonly isUnmerged?: boolean;
+  /** In a preview: what the other stacks of its root prune after the merge. */
+  readonly previewedPrunes?: FamilyPrunes | undefined;
   /** In a preview: another stack's content after the merge, if it is known without a render. */
   readonly checkoutOf?: (
     stack: StackConfig,

@@ -10,6 +10,7 @@ import {
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
+import { exceedsLimit } from "../../../core/plan/prune/limit.ts";
 import type { Review } from "../../../core/report/diff/review.ts";
 import { markdownCode } from "../../../core/report/messages/markdown.ts";
 import {
@@ -76,9 +77,7 @@ export class FamilyPreview {
   async run(signal: AbortSignal): Promise<FamilyResult> {
     try {
       await this.#renderDeclared(signal);
-      const removed = this.#findRemoved();
-      for (const stack of removed) await this.#renderRemoved(stack);
-      return await this.#planAll(removed, signal);
+      return this.#join(await this.#planAll(signal));
     } finally {
       await Promise.all(this.#opened.map(async (each) => each.close()));
     }
@@ -87,60 +86,73 @@ export class FamilyPreview {
   /** Goes down level by level, because each level declares the next. */
   async #renderDeclared(signal: AbortSignal): Promise<void> {
     const { config } = this.#family.root.setup;
-    let level: readonly StackConfig[] = [config];
-    while (level.length > 0) {
+    const { tree } = this.#family;
+    const visited = new Set<string>();
+    for (let level = [config]; level.length > 0; level = this.#findNextLevel(visited)) {
       const knownCount = this.#declarations.size;
-      for (const stack of level) if (!signal.aborted) await this.#visit(stack);
-      if (this.#declarations.size > knownCount) this.#tree = this.#buildTree();
-      level = level.flatMap(({ name }) => this.#tree.children.get(name)?.stacks ?? []);
+      for (const stack of level) {
+        visited.add(stack.name);
+        if (signal.aborted) return;
+        await this.#visit(stack, stack === config ? config : tree.byName.get(stack.name));
+      }
+      // Twice, because a name's holder is looked up in the previous tree.
+      if (this.#declarations.size > knownCount) this.#tree = this.#buildTree(this.#buildTree(tree));
     }
   }
 
-  #buildTree(): StackTree {
+  /** Removed stacks come last, because a parent further down may turn out to declare them. */
+  #findNextLevel(visited: ReadonlySet<string>): StackConfig[] {
+    const next = this.#tree.stacks.filter(
+      ({ name, parent }) => !visited.has(name) && visited.has(parent?.name ?? ""),
+    );
+    const declared = next.filter(({ parent }) => parent?.isRemoved !== true);
+    return declared.length > 0 ? declared : next;
+  }
+
+  #buildTree(previous: StackTree): StackTree {
     const { memos, ports, root, tree } = this.#family;
+    const { children } = ports.relatives;
     return buildStackTree({
       configured: tree.stacks.filter(({ parent }) => parent === undefined),
       agentNamespace: root.setup.agentNamespace,
       memos,
-      previous: tree,
+      previous,
+      states: children.states,
       declarationsOf: ({ name }) =>
         this.#declarations.get(name) ??
-        (tree.children.has(name)
-          ? ports.relatives.children.familyOf(name).declarations
-          : undefined),
+        (tree.children.has(name) ? children.familyOf(name).declarations : undefined),
     });
   }
 
-  async #visit(stack: StackConfig): Promise<void> {
-    const { name, parent } = stack;
-    const running = parent === undefined ? stack : this.#family.tree.byName.get(name);
+  async #visit(stack: StackConfig, running: StackConfig | undefined): Promise<void> {
+    const { name } = stack;
+    const change = findChange(running, stack);
+    if (change === undefined) return;
     const isTouched = this.#impact.touched.has(name);
-    const changedKeys = running === undefined ? [] : findChangedKeys(running, stack);
-    const entry = {
-      name,
-      change: running === undefined ? "added" : "changed",
-      isForeign: isForeign(stack, this.#tree) || isForeign(running, this.#family.tree),
-      notes:
-        changedKeys.length === 0
-          ? []
-          : [`Its settings change: ${changedKeys.map(markdownCode).join(", ")}.`],
-    } as const;
-    if (parent?.invalid !== undefined) {
-      const { problems } = parent.invalid;
-      if (!isTouched && findNew(problems, running?.parent?.invalid?.problems).length === 0) return;
-      const isParentForeign = isForeign(this.#tree.byName.get(parent.name), this.#tree);
-      const work = { review: reviewOf(problems) };
-      this.#entries.push({ ...entry, isForeign: isParentForeign, notes: [], work });
-      return;
-    }
-    const isRedeclared =
-      running === undefined || changedKeys.length > 0 || running.parent?.invalid !== undefined;
+    if (hasErrors(stack)) return this.#addInvalid(stack, running, change);
+    const notes = change === "changed" ? describeSettings(running ?? stack, stack) : [];
+    const isRedeclared = change !== "changed" || notes.length > 0 || hasErrors(running);
     if (!isTouched && !isRedeclared) return;
     const work =
-      this.#entries.length < RENDERED_MAX
+      change === "removed" || this.#entries.length < RENDERED_MAX
         ? await this.#render(stack, running, isRedeclared)
         : { review: { ...reviewOf([]), summary: `not previewed: over ${RENDERED_MAX} stacks` } };
-    this.#entries.push({ ...entry, work });
+    const isHidden = isForeign(stack, this.#tree) || isForeign(running, this.#family.tree);
+    this.#entries.push({ name, change, isForeign: isHidden, notes, work });
+  }
+
+  /** A declaration that is invalid already counts only if the pull request changes the child's files. */
+  #addInvalid(
+    { name, parent }: StackConfig,
+    running: StackConfig | undefined,
+    change: Entry["change"],
+  ): void {
+    const { problems = [] } = parent?.invalid ?? {};
+    const isNew = findNew(problems, running?.parent?.invalid?.problems).length > 0;
+    if (!isNew && !this.#impact.touched.has(name)) return;
+    const isHidden = isForeign(this.#tree.byName.get(parent?.name ?? ""), this.#tree);
+    const work = { review: reviewOf(problems) };
+    this.#entries.push({ name, change, isForeign: isHidden, notes: [], work });
   }
 
   async #render(
@@ -151,9 +163,10 @@ export class FamilyPreview {
     const family = this.#family;
     try {
       const source = await this.#openSource(stack);
-      const merge = family.isOnBranch(stack)
-        ? this.#merge
-        : { head: await source.findTip(), sourceAt: () => source };
+      const merge =
+        family.isOnBranch(stack) || stack.parent?.isRemoved === true
+          ? this.#merge
+          : { head: await source.findTip(), sourceAt: () => source };
       const planner = isRedeclared
         ? await this.#openPlanner(stack, running, source)
         : await family.plannerOf(stack);
@@ -193,64 +206,69 @@ export class FamilyPreview {
     return source;
   }
 
-  /** An unreadable declaration is never a removed one, so the nearest parent that stays must be complete. */
-  #findRemoved(): readonly StackConfig[] {
-    const { byName, children } = this.#tree;
-    return this.#family.stacks.filter(({ name, parent }) => {
-      if (parent === undefined || byName.has(name)) return false;
-      const holder = byName.get(parent.lineage.findLast((each) => byName.has(each)) ?? "");
-      if (holder === undefined || holder.parent?.invalid !== undefined) return false;
-      return !declaresChildren(holder) || children.get(holder.name)?.isComplete === true;
-    });
+  /** Plans each stack, and plans those that prune again if together they exceed the prune limit. */
+  async #planAll(signal: AbortSignal): Promise<ReadonlyMap<Entry, Preview>> {
+    const { prune } = this.#family.root.setup.config;
+    const members = this.#family.stacks.reduce(
+      (sum, { name }) => sum + this.#countMembers(name),
+      0,
+    );
+    const previews = new Map<Entry, Preview>();
+    const others = this.#describeOthers();
+    const plan = async (entry: Entry, otherOrphans: number): Promise<void> => {
+      const { name, work } = entry;
+      if (signal.aborted) return;
+      const previewedPrunes = others.stacks && {
+        confirmer: this.#family.root.setup.config.name,
+        otherOrphans,
+        otherMembers: members - this.#countMembers(name),
+        unplanned: undefined,
+        removal: entry.change === "removed" ? { hold: undefined } : undefined,
+      };
+      previews.set(
+        entry,
+        "planner" in work
+          ? await work.planner.plan(work.merge, work.renders, { ...others, previewedPrunes })
+          : work,
+      );
+    };
+    for (const entry of this.#entries) await plan(entry, 0);
+    const total = [...previews.values()].reduce((sum, { pruneCount = 0 }) => sum + pruneCount, 0);
+    if (!exceedsLimit(total, members, prune)) return previews;
+    for (const [entry, { pruneCount = 0 }] of previews) {
+      if (pruneCount > 0 && pruneCount < total) await plan(entry, total - pruneCount);
+    }
+    return previews;
   }
 
-  async #renderRemoved(stack: StackConfig): Promise<void> {
-    const family = this.#family;
-    const source = await this.#openSource(stack);
-    const setup = family.setupOf(stack, source);
-    const baseline = family.baselineOf(stack, source);
-    const planner = new PreviewPlanner({ setup, baseline, isRemoved: true }, family.ports, source);
-    const merge = this.#merge;
-    const renders = await planner.render(merge);
-    if (renders.merged.ok) this.#checkouts.set(stack.name, renders.merged.value);
-    this.#entries.push({
-      name: stack.name,
-      change: "removed",
-      isForeign: isForeign(stack, family.tree),
-      notes: [],
-      work: { planner, merge, renders },
-    });
+  #countMembers(name: string): number {
+    const { objects = [], orphans = [] } = this.#family.get(name)?.status ?? {};
+    return objects.length + orphans.length;
   }
 
-  async #planAll(removed: readonly StackConfig[], signal: AbortSignal): Promise<FamilyResult> {
-    const others = this.#describeOthers(removed);
+  #join(previews: ReadonlyMap<Entry, Preview>): FamilyResult {
     const owners = new Map(
       [...this.#checkouts].flatMap(([name, { desired }]) =>
         desired.manifests.map(({ id }): [string, string] => [objectKey(id), name]),
       ),
     );
-    const stacks: StackReview[] = [];
-    let isTransient = false;
-    for (const { name, change, work, notes, ...entry } of this.#entries) {
-      if (signal.aborted) break;
-      const preview =
-        "planner" in work ? await work.planner.plan(work.merge, work.renders, others) : work;
-      isTransient ||= preview.isTransient === true;
-      const rejected = this.#findRejected(name);
+    const stacks = [...previews].flatMap(([entry, preview]): readonly StackReview[] => {
+      const { name, change, notes } = entry;
+      const rejected = reviewOf(this.#findRejected(name)).failures;
       const isAffected = change !== "changed" || notes.length + rejected.length > 0;
       const own = preview.review ?? (isAffected ? reviewOf([]) : undefined);
-      if (own === undefined) continue;
+      if (own === undefined) return [];
       const { summary, ...counted } = withoutMoved(own, (id) => owners.get(id));
       const review: Review = {
         ...counted,
         ...(summary !== undefined && rejected.length === 0 && { summary }),
-        failures: [...reviewOf(rejected).failures, ...own.failures],
+        failures: [...rejected, ...own.failures],
         notes: [...notes, ...counted.notes],
       };
-      stacks.push({ name, change, review: entry.isForeign ? withoutValues(review) : review });
-    }
-    const rootName = rootNameOf(this.#family.root.setup.config);
-    return stacks.every(({ name }) => name === rootName)
+      return [{ name, change, review: entry.isForeign ? withoutValues(review) : review }];
+    });
+    const isTransient = [...previews.values()].some((each) => each.isTransient === true);
+    return stacks.every(({ name }) => name === this.#family.root.setup.config.name)
       ? { review: stacks[0]?.review, isTransient }
       : { review: joinReviews(stacks, this.#merge.head), stacks, isTransient };
   }
@@ -264,15 +282,13 @@ export class FamilyPreview {
   }
 
   /** Serves each plan the renders of this preview, and the active revision of a child that it does not touch. */
-  #describeOthers(removed: readonly StackConfig[]): OtherStacks {
+  #describeOthers(): OtherStacks {
     const family = this.#family;
     const { changes, touched } = this.#impact;
     const { config } = family.root.setup;
     const affected = new Set(this.#entries.map(({ name }) => name));
     return {
-      stacks: declaresChildren(config)
-        ? new ConfiguredStacks([...this.#tree.stacks, ...removed])
-        : undefined,
+      stacks: declaresChildren(config) ? new ConfiguredStacks(this.#tree.stacks) : undefined,
       checkoutOf: (stack) => {
         const { name, parent } = stack;
         if (affected.has(name)) return this.#checkouts.get(name);
@@ -286,13 +302,27 @@ export class FamilyPreview {
   }
 }
 
-/** The names of the settings that differ. Where a child is declared is no setting. */
-function findChangedKeys(before: StackConfig, after: StackConfig): readonly string[] {
-  if (before === after) return [];
+/** `undefined` for a stack that an earlier commit has removed. */
+function findChange(
+  before: StackConfig | undefined,
+  after: StackConfig,
+): Entry["change"] | undefined {
+  const wasDeclared = before !== undefined && before.parent?.isRemoved !== true;
+  if (after.parent?.isRemoved === true) return wasDeclared ? "removed" : undefined;
+  return wasDeclared ? "changed" : "added";
+}
+
+function hasErrors(stack: StackConfig | undefined): boolean {
+  return stack?.parent?.invalid !== undefined;
+}
+
+/** A note that names the settings that differ, if any do. Where a child is declared is no setting. */
+function describeSettings(before: StackConfig, after: StackConfig): readonly string[] {
   const earlier = new Map(Object.entries(before));
-  return Object.entries(after).flatMap(([key, value]) =>
-    key === "parent" || isDeepStrictEqual(value, earlier.get(key)) ? [] : [key],
+  const keys = Object.entries(after).flatMap(([key, value]) =>
+    key === "parent" || isDeepStrictEqual(value, earlier.get(key)) ? [] : [markdownCode(key)],
   );
+  return keys.length === 0 ? [] : [`Its settings change: ${keys.join(", ")}.`];
 }
 
 /** The errors that the base does not have. Lines move, so locations are not compared. */

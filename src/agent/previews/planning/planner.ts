@@ -8,6 +8,7 @@ import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import { countPlannedPrunes } from "../../../core/plan/prune/limit.ts";
 import { type Review, reviewPlan } from "../../../core/report/diff/review.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { Comparison } from "../../../core/report/previews/comparison.ts";
@@ -62,6 +63,8 @@ export interface Preview {
   readonly review: Review | undefined;
   /** Whether an error in the review may go away without a new commit. */
   readonly isTransient?: boolean;
+  /** How many objects count towards the prune limit. */
+  readonly pruneCount?: number;
 }
 
 type RenderResult = CheckOutResult & { readonly placeholders: readonly string[] };
@@ -89,7 +92,6 @@ interface Subject {
   readonly baseline: Baseline | undefined;
   /** Set if the pull request declares other settings than the running ones. */
   readonly inputs?: Pick<InputOptions, "helm" | "variables">;
-  readonly isRemoved?: boolean;
   /** The commit that input keys are compared with. */
   readonly tip?: string;
   /** The paths that declarations give to children. */
@@ -103,7 +105,9 @@ export interface Renders {
 }
 
 /** The other stacks after the merge. */
-export interface OtherStacks extends Required<Pick<StackSetup, "checkoutOf">> {
+export interface OtherStacks
+  extends Required<Pick<StackSetup, "checkoutOf">>,
+    Pick<StackSetup, "previewedPrunes"> {
   /** `undefined` if they are the running ones. */
   readonly stacks: StackSetup["stacks"] | undefined;
 }
@@ -120,7 +124,7 @@ export class PreviewPlanner {
   #tipInputKey: string | undefined;
 
   constructor(subject: Subject, ports: PreviewPorts, source: SourcePort) {
-    const { setup, baseline, inputs, isRemoved } = subject;
+    const { setup, baseline, inputs } = subject;
     const running = baseline?.stack.source;
     this.#subject = subject;
     this.#ports = ports;
@@ -131,9 +135,11 @@ export class PreviewPlanner {
       baseline?.source ?? source,
       running?.inputs.current,
     );
-    if (isRemoved === true) this.#options = withoutContent(this.#optionsOf(setup, source));
-    else if (inputs === undefined) this.#options = this.#activeOptions;
-    else this.#options = this.#optionsOf(setup, source, inputs);
+    this.#options = inputs ? this.#optionsOf(setup, source, inputs) : this.#activeOptions;
+  }
+
+  get #isRemoved(): boolean {
+    return this.#subject.setup.config.parent?.isRemoved === true;
   }
 
   #optionsOf(
@@ -179,8 +185,8 @@ export class PreviewPlanner {
 
   /** Renders the active revision, if there is one, and the merge. @throws {AgentError} */
   async render(merge: Merge): Promise<Renders> {
-    const { setup, baseline, isRemoved } = this.#subject;
-    if (isRemoved === true) {
+    const { setup, baseline } = this.#subject;
+    if (this.#isRemoved) {
       const merged = await this.#render(merge.head, this.#options);
       return { active: undefined, merged, isInstall: false };
     }
@@ -256,7 +262,7 @@ export class PreviewPlanner {
       mergedRender.value.desired.manifests,
     );
     const activePlaceholders = activeRender?.placeholders ?? [];
-    if (comparison.changed.size > 0 || this.#subject.isRemoved === true) {
+    if (comparison.changed.size > 0 || this.#isRemoved) {
       return this.#plan(this.#setupFor(merge, others), mergedRender.value, {
         comparison,
         placeholders: new SecretValues([...activePlaceholders, ...mergedRender.placeholders]),
@@ -319,7 +325,7 @@ export class PreviewPlanner {
     mergedRender: Checkout,
     changes: { readonly comparison: Comparison; readonly placeholders: SecretValues },
   ): Promise<Preview> {
-    const { baseline, isRemoved = false } = this.#subject;
+    const { baseline } = this.#subject;
     const inputs = baseline?.stack.source.inputs;
     const currentStatus = baseline?.stack.status ?? emptyStatus(setup.config.name);
     const desired = changes.comparison.desiredStateToPlan(mergedRender.desired);
@@ -342,7 +348,7 @@ export class PreviewPlanner {
       }
       const review = reviewPullRequest({
         ...changes,
-        isRemoved,
+        isRemoved: this.#isRemoved,
         current: currentStatus,
         snapshot: planned.snapshot,
         orphanPlans: planned.plan.orphans,
@@ -361,7 +367,11 @@ export class PreviewPlanner {
             error?.code === "forbidden" ||
             blockers.some(({ reason }) => reason === "Unreadable"),
         );
-      return { review, isTransient: isTransient && review.failures.length > 0 };
+      return {
+        review,
+        isTransient: isTransient && review.failures.length > 0,
+        pruneCount: countPlannedPrunes(planned.plan, planned.snapshot),
+      };
     } finally {
       await previewStack.close();
     }
@@ -387,7 +397,7 @@ export class PreviewPlanner {
   }
 
   /** The stack's setup without anything that publishes, decrypts or sends credentials. */
-  #setupFor({ sourceAt }: Merge, { stacks, checkoutOf }: OtherStacks): StackSetup {
+  #setupFor({ sourceAt }: Merge, { stacks, ...known }: OtherStacks): StackSetup {
     const { openRenderers } = this.#ports;
     const own = this.#subject.setup;
     const setup =
@@ -404,7 +414,7 @@ export class PreviewPlanner {
     return {
       ...setup,
       isUnmerged: true,
-      checkoutOf,
+      ...known,
       rules: { ...setup.rules, isPreflighted: true },
       concurrency: Math.min(setup.concurrency, CONCURRENCY),
       config: {
@@ -439,18 +449,6 @@ export class PreviewPlanner {
       },
     };
   }
-}
-
-/** The options for a stack that has no manifests any more. */
-function withoutContent(options: CheckOutOptions): CheckOutOptions {
-  return {
-    ...options,
-    isChartOnly: true,
-    helm: { ...options.helm, chart: undefined, values: {}, valuesFiles: [] },
-    kustomize: undefined,
-    createNamespace: false,
-    children: undefined,
-  };
 }
 
 export function reviewOf(problems: readonly Problem[]): Review {

@@ -113,7 +113,8 @@ export class RunningFamily {
   }
 
   #isRendered(stack: StackConfig): boolean {
-    return this.isOnBranch(stack) && stack.parent?.invalid?.hasLastGood !== false;
+    const { invalid, isRemoved } = stack.parent ?? {};
+    return this.isOnBranch(stack) && isRemoved !== true && invalid?.hasLastGood !== false;
   }
 
   /** A footprint does not cover the folders that declare children. */
@@ -142,7 +143,11 @@ export class RunningFamily {
     const setup = this.get(stack.name)?.setup ?? this.setupOf(stack, source);
     const declaredPaths = (this.tree.children.get(stack.name)?.stacks ?? []).flatMap((child) => {
       const path = normalizeFolder(child.source.path);
-      return child.parent.sharesCommit && !isWithin(child.parent.file, path) ? [path] : [];
+      return child.parent.sharesCommit &&
+        child.parent.isRemoved !== true &&
+        !isWithin(child.parent.file, path)
+        ? [path]
+        : [];
     });
     const planner = new PreviewPlanner(
       { setup, baseline: this.baselineOf(stack, source), tip: this.#tip, declaredPaths },

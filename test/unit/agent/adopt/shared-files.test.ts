@@ -20,3 +20,19 @@ test.each([
   const files = await SharedFiles.read([], new FakeSource(), [other]);
   expect(files.isFileShared("app/values.yaml", "helm.chart/Chart.yaml")).toBe(isShared);
 });
+
+test.each([
+  [".", false],
+  ["apps/web", true],
+])("a parent at %s shares the chart of its child at apps/web: %s", async (path, isShared) => {
+  const { config } = openFakeStack().stack.setup;
+  const parent = { ...config, source: { ...config.source, path } };
+  const child = {
+    ...config,
+    name: "web",
+    source: { ...config.source, path: "apps/web" },
+    parent: { name: config.name, lineage: [config.name], file: "apps/web", sharesCommit: true },
+  };
+  const files = await SharedFiles.read([], new FakeSource(), [parent], child);
+  expect(files.isBuildShared("apps/web/Chart.yaml")).toBe(isShared);
+});

@@ -150,6 +150,26 @@ test.each([
   expect(agent.repository("secret").requests).toEqual([]);
 });
 
+test("the prune limit counts the removed children together", async () => {
+  const paths = Array.from({ length: 12 }, (_, index) => `apps/app-${index}/a.yaml`);
+  const agent = await runPreviewedParent(
+    Object.fromEntries(paths.map((path) => [path, configMapText("a", "1")])),
+  );
+  const comment = await agent.preview(Object.fromEntries(paths.map((path) => [path, null])));
+  expect(comment).toMatch(
+    /prune limit exceeded \(12 objects of \d+\).*: prod" to the merge commit/,
+  );
+  expect(agent.statuses).toEqual(["failure 12 stacks removed: 1 error, 12 to prune"]);
+});
+
+test("the removal of a child that holds data needs a confirmation", async () => {
+  const claim = "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: { name: data }\nspec: {}\n";
+  const agent = await runPreviewedParent({ ...FILES, "deep/claim.yaml": claim });
+  const comment = await agent.preview({ "clusters/prod/team.yaml": null });
+  expect(comment).toMatch(/stack deep was removed, and \S+data holds data.*: prod" to the merge/);
+  expect(agent.statuses).toEqual([expect.stringMatching(/^failure 2 stacks removed/)]);
+});
+
 test("a name in use fails", async () => {
   const agent = await runPreviewedParent();
   const comment = await agent.preview({ "team/a.yaml": stackDocument("a", {}) });
