@@ -113,6 +113,23 @@ test("an event wakes only the stacks that had or have the object", async () => {
   expect(stacks.slice(0, 2).map(namesIn)).toEqual([[], ["x"]]);
 });
 
+test("a new list wakes only the stacks whose objects changed, or whose write it lacks", async () => {
+  const items = [member("a", "x", "5"), member("b", "y", "6")];
+  const { server, pool, allAt } = await startStacks({ items });
+  const woken = new Set<string>();
+  for (const name of ["a", "b", "c", "d"]) {
+    pool.watch({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${name}` }, () => woken.add(name));
+  }
+  await eventually("the first list is reported", () => woken.size === 4);
+  woken.clear();
+  pool.recordWrite("ConfigMap", member("c", "deleted-since", "11"));
+  items[1] = member("b", "y", "12");
+  server.version = "20";
+  server.watches[0].end();
+  await allAt("20");
+  expect([...woken].toSorted()).toEqual(["b", "c"]);
+});
+
 test.each([
   { namespaces: 16, remainingItemCount: 0, lists: 3, watches: 3 },
   { namespaces: 17, remainingItemCount: 0, lists: 2, watches: 1 },

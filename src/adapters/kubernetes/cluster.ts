@@ -290,7 +290,11 @@ export class KubernetesCluster implements ClusterPort {
 
   async #write(ref: ObjectRef, request: ApiRequest): Promise<ApiResponse> {
     const response = await this.#client.send(request);
-    if (response.status < 400) return response;
+    if (response.status < 400) {
+      const isDryRun = request.path.includes("dryRun=");
+      if (!isDryRun) this.#informers.recordWrite(ref.id.kind, response.body);
+      return response;
+    }
     const apiError = apiErrorOf(response, ref);
     if (apiError.code === "unknown-kind") this.#invalidateDiscovery();
     throw apiError;

@@ -1,9 +1,11 @@
+import { Index } from "../../../core/model/base/collections.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
 import type { ResourceWatch, Selection, WatchHandler } from "../../../ports/cluster-port.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import type { ApiClient } from "../http/client.ts";
 import { Informer, notify } from "./informer.ts";
-import { isWorthListing, type Partition, partitionOf } from "./partitions.ts";
+import { isWorthListing, type Partition, partitionOf, partitionValueOf } from "./partitions.ts";
 import { SharedWatch } from "./shared-watch.ts";
 import { WATCH_TIMES } from "./watch-stream.ts";
 
@@ -44,6 +46,8 @@ const EARLY_WATCHES_MAX = 1;
 export class InformerPool {
   readonly #options: PoolOptions;
   readonly #entries = new Map<string, Entry>();
+  /** Keyed by the kind and the `value` of the partition. */
+  readonly #byPartition = new Index<Informer>();
   readonly #groups = new Map<string, InformerGroup>();
 
   constructor(options: PoolOptions) {
@@ -68,6 +72,15 @@ export class InformerPool {
         if (handlers.delete(handler) && handlers.size === 0) stop();
       },
     };
+  }
+
+  /** Tells the informers of an object's ApplySet and name that we have written it. */
+  recordWrite(kind: string, object: JsonObject): void {
+    for (const by of ["applySet", "name"] as const) {
+      for (const informer of this.#byPartition.get(`${kind} ${partitionValueOf(object, by)}`)) {
+        informer.recordWrite(object);
+      }
+    }
   }
 
   /** Retries the kinds that were not served. */
@@ -106,7 +119,9 @@ export class InformerPool {
         for (const { onChange } of handlers) notify(onChange, key, log);
       },
     });
+    this.#byPartition.add(`${selection.kind} ${value}`, informer);
     const stop = (): void => {
+      this.#byPartition.delete(`${selection.kind} ${value}`, informer);
       handlers.clear();
       informer.stop();
       this.#entries.delete(keyOf(selection));

@@ -2,7 +2,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { recordEdits, type WatchedEdit } from "../../../core/drift/watched-edits.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
-import { idOf, uidOf } from "../../../core/model/object/live-object.ts";
+import { idOf, resourceVersionOf, uidOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type {
   ResourceWatch,
@@ -18,6 +18,7 @@ import { describeSelection, resourcePath, selectionQuery } from "../resources/pa
 import { shareEqualParts, trimForCache } from "./cached-object.ts";
 import type { SharedWatch, Subscriber } from "./shared-watch.ts";
 import {
+  isAfter,
   RECONNECT_MS,
   WATCH_TIMES,
   type WatchEvent,
@@ -63,6 +64,8 @@ export class Informer implements ResourceWatch {
   #readSharedVersion: (() => string) | undefined;
   /** Whether the next list must come from the server, because any running watch may be dead. */
   #needsFreshList = false;
+  /** The version of our newest write to the selection since the last list. */
+  #writtenVersion = "";
   #stream: WatchStream | undefined;
   /** Aborts the current list, watch or backoff. */
   #attemptController = new AbortController();
@@ -105,6 +108,11 @@ export class Informer implements ResourceWatch {
   stop(): void {
     this.#isStopped = true;
     this.#attemptController.abort();
+  }
+
+  recordWrite(object: JsonObject): void {
+    const version = resourceVersionOf(object);
+    if (isAfter(version, this.#writtenVersion)) this.#writtenVersion = version;
   }
 
   /** Ends the back-off of a kind that was not served. */
@@ -179,23 +187,35 @@ export class Informer implements ResourceWatch {
     });
     signal.throwIfAborted();
     this.#needsFreshList = false;
-    this.#replaceAll(
-      items.map((item) => [objectKey(idOf(item)), item]),
-      resourceVersion,
-    );
+    this.#replaceAll(new Map(items.map((item) => [objectKey(idOf(item)), item])), resourceVersion);
     return resourceVersion;
   }
 
-  #replaceAll(objects: Iterable<readonly [ObjectKey, JsonObject]>, resourceVersion: string): void {
+  #replaceAll(objects: ReadonlyMap<ObjectKey, JsonObject>, resourceVersion: string): void {
+    const isNews = !this.#isUpToDate(objects);
+    this.#readSharedVersion = undefined;
+    this.#resourceVersion = resourceVersion;
+    this.#writtenVersion = "";
+    this.#startReconnectTimer();
+    // The watch of a quiet kind may be silent, and so list again and again. That must wake no stack.
+    if (!isNews) return;
     this.#objects.clear();
     for (const [key, object] of objects) this.#objects.set(key, object);
     this.#edits.forgetAll();
-    this.#readSharedVersion = undefined;
-    this.#resourceVersion = resourceVersion;
-    this.#startReconnectTimer();
     // After a failure, only an open watch makes the cache synced again: the list may work while the
     // watch is forbidden.
     this.#updateState(this.#state.kind === "unreadable" ? {} : SYNCED);
+  }
+
+  /** Whether a list shows only what was known. It is news if it lacks a write of ours that no event showed. */
+  #isUpToDate(objects: ReadonlyMap<ObjectKey, JsonObject>): boolean {
+    const { kind, resourceVersion } = this.state();
+    return (
+      kind === "synced" &&
+      !isAfter(this.#writtenVersion, resourceVersion) &&
+      objects.size === this.#objects.size &&
+      [...objects].every(([key, object]) => isSameVersion(this.#objects.get(key), object))
+    );
   }
 
   #startReconnectTimer(): void {
@@ -306,6 +326,16 @@ export function notify(handler: WatchHandler, key: ObjectKey | undefined, log: L
   } catch (error) {
     log.error("a watch event handler failed; the watch continues", { error: stackOf(error) });
   }
+}
+
+function isSameVersion(known: JsonObject | undefined, listed: JsonObject): boolean {
+  const version = resourceVersionOf(listed);
+  return (
+    known !== undefined &&
+    version !== "" &&
+    resourceVersionOf(known) === version &&
+    uidOf(known) === uidOf(listed)
+  );
 }
 
 function stackOf(error: unknown): string {

@@ -11,6 +11,7 @@ import { describeSelection, resourcePath, selectionQuery } from "../resources/pa
 import { isWorthListing, type Partition, partitionValueOf } from "./partitions.ts";
 import { SharedList } from "./shared-list.ts";
 import {
+  isAfter,
   RECONNECT_MS,
   type WatchEvent,
   type WatchListener,
@@ -240,11 +241,6 @@ export class SharedWatch {
 }
 
 const STORED_ELSEWHERE = {};
-
-/** Compares resource versions as decimal numbers of any length. */
-function isAfter(version: string, other: string): boolean {
-  return version.length === other.length ? version > other : version.length > other.length;
-}
 
 /** The version of a list, and its length. The server gives no length for a list with a label selector. */
 async function probeList(
