@@ -14,6 +14,8 @@ export class CommitReader {
   readonly #store: ObjectStore;
   readonly #trees: TreeReader;
   readonly #blobs: BlobReader;
+  /** Each checkout reads its commit several times, and all children of a stack read the same one. */
+  readonly #commits = new LRUCache<string, GitCommit>({ max: 4, ttl: 1_000 });
 
   constructor(store: ObjectStore) {
     this.#store = store;
@@ -31,10 +33,13 @@ export class CommitReader {
   }
 
   async readCommit(id: string): Promise<GitCommit> {
+    const cached = this.#commits.get(id);
+    if (cached !== undefined) return cached;
     const commit = await this.findCommit(id);
     if (commit === undefined) {
       throw new DamagedStoreError(`commit ${id} is missing in ${this.#store.gitdir}`);
     }
+    this.#commits.set(id, commit);
     return commit;
   }
 
