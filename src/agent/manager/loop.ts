@@ -161,13 +161,19 @@ async function passLoop(
   const { clock } = setup.ports;
   const rateLimit = new PassRateLimit();
   const timer = new Timer(clock);
+  let hasApplied = false;
   queue.requestPass();
   while (!signal.aborted) {
     await queue.wait();
     timer.stop();
     if (signal.aborted) break;
-    const outcome = await runPass(stack, { ...options, signal });
+    // A pass over a new commit waits for a slot. So does the one that checks its writes, which then
+    // comes after the writes of the other stacks, and covers all events since. A revert does not.
+    const waits = hasApplied || !stack.source.isCurrent(stack.status.revision);
+    const slots: Slots | undefined = waits ? options.slots : undefined;
+    const outcome = await runPass(stack, { ...options, signal, slots });
     if (outcome === undefined) break;
+    hasApplied = outcome.steps.some(({ why }) => why === "create" || why === "change");
     options.onStatus(outcome.status, outcome);
     if (options.isDone?.(outcome) === true) break;
     rateLimit.recordPass(outcome, clock.now());
@@ -199,17 +205,12 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
   }
 }
 
-/**
- * A pass over a new commit waits for a slot. Others, such as a revert, do not.
- *
- * @returns `undefined` if the stack was stopped meanwhile.
- */
+/** @returns `undefined` if the stack was stopped while it waited for a slot. */
 async function passInTurn(
   stack: Reconciler,
   { signal, slots }: RunOptions,
 ): Promise<PassOutcome | undefined> {
-  const { source } = stack;
-  if (slots === undefined || source.isCurrent(stack.status.revision)) return stack.pass();
+  if (slots === undefined) return stack.pass();
   // Read the state first, so that the stacks that start together share the requests.
   await stack.restore().catch((error: unknown) => {
     // The pass reports it.

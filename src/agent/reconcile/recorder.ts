@@ -55,6 +55,9 @@ export class Recorder {
   readonly #stateChanges: StateChanges;
   readonly #slowKindsUntilMs = new Map<string, number>();
   #writtenAtMs = 0;
+  #writeAheadCount = 0;
+  /** The first revision at which a child was in sync since it started or became the leader. */
+  #startRevision: string | undefined;
   #lastMeasuredStatus: StackStatus | undefined;
   #serializedStatus: { readonly status: StackStatus; readonly text: string } | undefined;
 
@@ -90,11 +93,16 @@ export class Recorder {
     const { elector, planning, state } = this.#parts;
     if (state.current === undefined) return;
     const storedFights = planning.history.storedFights;
-    await state.write(() => (elector.isLeader ? { ...storedFights, ...this.#storedFields() } : {}));
+    await state.write((newest) =>
+      elector.isLeader
+        ? this.#unlessUntouched(newest, { ...storedFights, ...this.#storedFields() })
+        : {},
+    );
     planning.history.markStored(storedFights);
   }
 
   restore(stored: StackStatus): void {
+    this.#startRevision = undefined;
     this.#stateChanges.restore(stored);
   }
 
@@ -118,6 +126,11 @@ export class Recorder {
       endedJobs: history.endedJobs,
     };
     const fights = pass && history.storedFights;
+    // Children are many, so the passes that follow a child's new commit share one write.
+    if (setup.config.parent !== undefined && state.writeAheadCount !== this.#writeAheadCount) {
+      this.#writeAheadCount = state.writeAheadCount;
+      this.#writtenAtMs = clock.now();
+    }
     const dueInMs = this.#writtenAtMs + STATUS_EVERY_MS - clock.now();
     if (
       dueInMs > 0 &&
@@ -132,16 +145,34 @@ export class Recorder {
     }
     const isWritten = await state.write((newest) =>
       isLeader()
-        ? {
+        ? this.#unlessUntouched(newest, {
             ...urgentFields,
             ...fights,
             ...this.#storedFields(),
             ...(pass && withRevision(newest, revision)),
-          }
+          })
         : {},
     );
     if (fights !== undefined) history.markStored(fights);
     if (isWritten) this.#writtenAtMs = clock.now();
+  }
+
+  /**
+   * A child starts at its parent's tip, which may be many commits after the last one that touched
+   * it. If it is in sync at both, and nothing else differs, the stored commit stays.
+   */
+  #unlessUntouched(stored: StoredState, changes: Partial<StoredState>): Partial<StoredState> {
+    const status = this.#parts.currentStatus();
+    const { revision } = stored;
+    if (this.#parts.setup.config.parent?.sharesCommit !== true || !status.inSync) return changes;
+    this.#startRevision ??= status.revision;
+    if (status.revision !== this.#startRevision || status.revision === revision) return changes;
+    const atStored = {
+      ...changes,
+      revision,
+      status: renderStatusText({ ...status, revision, tip: revision }),
+    };
+    return isSameStoredState({ ...stored, ...atStored }, stored) ? atStored : changes;
   }
 
   /**

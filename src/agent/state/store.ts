@@ -56,7 +56,7 @@ export class StateStore {
   #hasEarlierNames: boolean;
   /** Whether the ConfigMap was there when it was last seen. */
   #exists = false;
-  #writtenAheadAtMs = 0;
+  #writeAheadCount = 0;
   readonly #onVanished: () => void;
 
   /**
@@ -91,9 +91,9 @@ export class StateStore {
     return this.#current !== undefined && this.suspension === undefined;
   }
 
-  /** When `writeAhead` last had to write. */
-  get writtenAheadAtMs(): number {
-    return this.#writtenAheadAtMs;
+  /** How often `writeAhead` has had to write. */
+  get writeAheadCount(): number {
+    return this.#writeAheadCount;
   }
 
   invalidate(): void {
@@ -172,7 +172,7 @@ export class StateStore {
         scope: unionScopes(newest.scope, scope ?? newest.scope),
       };
     });
-    this.#writtenAheadAtMs = this.#setup.ports.clock.now();
+    this.#writeAheadCount += 1;
     return isAllowed;
   }
 

@@ -1,0 +1,76 @@
+import { expect, test } from "vitest";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+
+const NAMES = Array.from({ length: 30 }, (_, index) => `app${index}`);
+
+function appsAt(value: string, names = NAMES): Record<string, string> {
+  return Object.fromEntries(
+    names.map((name) => [`apps/${name}/x.yaml`, configMapText("x", value)]),
+  );
+}
+
+type Agent = Awaited<ReturnType<typeof runParent>>;
+
+/** Stops all stacks, makes a commit, and starts them again. @returns their requests. */
+async function restart(agent: Agent, changes: Record<string, string>): Promise<readonly string[]> {
+  await agent.install({ prod: agent.prod }, []);
+  agent.commit(changes);
+  agent.declare({ prod: agent.prod });
+  await agent.clock.advance(10_000);
+  expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 30 } });
+  return agent.cluster.requests;
+}
+
+function stateWrites(requests: readonly string[]): readonly string[] {
+  return requests.flatMap(
+    (line) => /^apply ConfigMap\/agents\/lockstep-(app\d+)/.exec(line)?.[1] ?? [],
+  );
+}
+
+test("a restart shares the reads of the state, and writes nothing for a child that no commit touched", async () => {
+  const agent = await runParent(appsAt("1"));
+  const requests = await restart(agent, appsAt("2", ["app7"]));
+  expect(stateWrites(requests)).toEqual(["app7", "app7"]);
+  expect(requests.filter((line) => !/app7|lockstep-prod/.test(line)).length).toBeLessThan(15);
+});
+
+test("each child reads its own state if the list is forbidden", async () => {
+  const agent = await runParent(appsAt("1"));
+  agent.cluster.onRequest = (line) => {
+    if (line === "list ConfigMap") throw new ClusterError("forbidden", "no");
+  };
+  const requests = await restart(agent, {});
+  expect(
+    requests.filter((line) => line.startsWith("read ConfigMap/agents/lockstep-app")),
+  ).toHaveLength(30);
+  expect(stateWrites(requests)).toEqual([]);
+});
+
+test("a new child writes its state twice, and records no Event", async () => {
+  const agent = await runParent(appsAt("1", ["app0"]));
+  await agent.push(appsAt("1", ["app1"]));
+  expect(stateWrites(agent.cluster.requests)).toEqual(["app1", "app1"]);
+  expect(agent.cluster.events).toEqual([]);
+});
+
+test("eight children at a time take a new commit, and slow ones do not hold the others", async () => {
+  const names = NAMES.slice(0, 10);
+  const agent = await runParent(appsAt("1", names));
+  const waiting = new Set<string>();
+  agent.cluster.onRequest = async (line) => {
+    if (!/^(?:dry-run|apply) ConfigMap\/app/.test(line)) return;
+    if (line.startsWith("dry-run")) waiting.add(line);
+    await new Promise<void>((resolve) => agent.clock.after(2_900, resolve));
+  };
+  agent.commit(appsAt("2", names));
+  await agent.clock.advance(1_000);
+  expect(waiting.size).toBe(8);
+  expect(agent.statusOf("prod")?.inSync).toBe(false);
+  await agent.clock.advance(4_500);
+  expect(waiting.size).toBe(10);
+  agent.cluster.onRequest = () => undefined;
+  await agent.clock.advance(10_000);
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
+});
