@@ -101,6 +101,17 @@ export class ChildStacks {
     return this.#states?.owners;
   }
 
+  /**
+   * Gives the children that are not in sync their scheduled pass, because no event may announce what
+   * they wait for, such as a new permission. Children have no schedule of their own.
+   */
+  requeueOutOfSync(root: string): void {
+    for (const stack of this.#tree.stacks) {
+      const child = stack.parent?.lineage[0] === root ? this.#running(stack.name) : undefined;
+      if (child?.ownStatus.inSync === false) child.queue.requestPass();
+    }
+  }
+
   /** Stops watching the states of children. */
   close(): void {
     this.#states?.stop();

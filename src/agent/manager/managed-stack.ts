@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
@@ -131,6 +132,11 @@ export class ManagedStack {
     if (signal.aborted) stack.elector.stepDown();
     const joined = signal.aborted ? undefined : this.#claim.join(stack);
     const stopPreviews = previews?.start(schedule);
+    const { name, parent } = this.config;
+    const stopRetries =
+      parent === undefined && declaresChildren(this.config)
+        ? schedule.repeat(this.config.schedule, () => registry.children.requeueOutOfSync(name))
+        : undefined;
     const removeRoute = stack.followsParent
       ? undefined
       : webhooks.add(stack, () => previews?.refresh());
@@ -150,6 +156,7 @@ export class ManagedStack {
       await Promise.all([run, ended]);
     } finally {
       removeRoute?.();
+      stopRetries?.();
       // Release first: the publishers may take longer than a shutdown is given.
       await this.#leaveLease();
       await stopPreviews?.();

@@ -46,6 +46,14 @@ describe("a parent", () => {
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, revision: commit });
   });
 
+  test("gives a scheduled pass only to the children that are not in sync", async () => {
+    const observed = stackDocument("db", { source: { path: "db" }, mode: "observe" });
+    const agent = await runParent({ ...APPS, ...DB, "clusters/prod/db.yaml": observed });
+    for (const tick of agent.schedules) tick();
+    await agent.clock.advance(1_000);
+    expect(new Set(agent.passes)).toEqual(new Set(["prod", "db"]));
+  });
+
   test("lends an idle child the times of its last fetch and pass", async () => {
     const agent = await runParent(APPS);
     const beforeMs = agent.clock.now();
