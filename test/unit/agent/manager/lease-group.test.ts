@@ -22,7 +22,7 @@ async function countTimers(count: number): Promise<number> {
   const external = { allow: ["status.example"] };
   const { clock, heldLeases, schedules } = await runParent(apps(count), { external });
   expect([...heldLeases].toSorted()).toEqual(["lockstep-prod", ...GROUPS]);
-  expect(schedules.size).toBe(1);
+  expect(schedules.size).toBe(2);
   await clock.advance(60_000);
   let timerCount = 0;
   const after = clock.after.bind(clock);
