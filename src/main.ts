@@ -39,7 +39,7 @@ import { createMetrics } from "./adapters/metrics/metrics.ts";
 import { Receiver } from "./adapters/notifications/receiver.ts";
 import { abortRenders } from "./adapters/render/process/exit-handlers.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
-import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
+import { tuneV8 } from "./adapters/runtime/v8-flags.ts";
 import { PreviewPublisher, type PublisherPorts } from "./agent/previews/publisher.ts";
 import { PreviewRepositories } from "./agent/previews/repository/repository.ts";
 import { OutputPool, type Outputs } from "./agent/publish/children/outputs.ts";
@@ -113,7 +113,7 @@ export async function main(
   command: Exclude<Command, { readonly text: string }>,
   version: string,
 ): Promise<number> {
-  reduceMemoryUse(process.versions.node);
+  tuneV8(process.versions.node);
   if (command.logFormat !== undefined) useLogFormat(command.logFormat);
   // An uncaught error, such as one from a timer, is an internal error.
   process.on("uncaughtException", (error) => process.exit(handleError(error, "text")));

@@ -5,7 +5,7 @@ import { setFlagsFromString } from "node:v8";
  */
 const NEWEST_TESTED_NODE = 26;
 
-const FLAGS = [
+const MEMORY_FLAGS = [
   // By default, the heap grows to four times the live data before it is collected.
   "--heap-growing-percent=40",
   // Keeps the young generation at its size after start-up. On Node 24, it would grow by about 100 MiB.
@@ -15,10 +15,19 @@ const FLAGS = [
   "--no-wasm-dynamic-tiering",
 ];
 
+/** With V8's defaults, its background threads use up to 40% of the CPU time of a first sync. */
+const CPU_FLAGS = [
+  // A young generation this small is not worth waking other threads.
+  "--no-parallel-scavenge",
+  // The time is spread over thousands of functions, so deep inlining costs more than it saves.
+  "--max-inlined-bytecode-size-cumulative=100",
+];
+
 /**
- * Trades a little CPU for less resident memory. Call it after the imports: once a flag changes, Node can no longer use the
+ * Lowers V8's use of memory and CPU. Call it after the imports: once a flag changes, Node can no longer use the
  * precompiled code of its own modules.
  */
-export function reduceMemoryUse(nodeVersion: string): void {
-  if (Number.parseInt(nodeVersion, 10) <= NEWEST_TESTED_NODE) setFlagsFromString(FLAGS.join(" "));
+export function tuneV8(nodeVersion: string): void {
+  if (Number.parseInt(nodeVersion, 10) > NEWEST_TESTED_NODE) return;
+  setFlagsFromString([...MEMORY_FLAGS, ...CPU_FLAGS].join(" "));
 }
