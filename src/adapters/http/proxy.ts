@@ -50,7 +50,10 @@ export function isProxied(target: URL, { proxy = "", noProxy = "" }: ProxySettin
 export function openPool(
   origin: URL,
   settings: ProxySettings,
-  options: Pick<Pool.Options, "connections" | "keepAliveTimeout"> & {
+  options: Pick<
+    Pool.Options,
+    "connections" | "keepAliveTimeout" | "headersTimeout" | "bodyTimeout"
+  > & {
     readonly connect: buildConnector.BuildOptions;
   },
 ): Dispatcher {

@@ -1,4 +1,5 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
+import { once } from "../../core/model/base/memoize.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
 import {
@@ -49,7 +50,8 @@ import { InformerPool } from "./watch/informer-pool.ts";
  */
 const NAMES_TIMEOUT_MS = 3_000;
 
-type Query = Readonly<Record<string, string>>;
+const STRICT = "fieldValidation=Strict";
+const DRY_RUN = "&dryRun=All";
 
 interface KubernetesClusterOptions {
   readonly client: ApiClient;
@@ -68,6 +70,7 @@ interface KubernetesClusterOptions {
 export class KubernetesCluster implements ClusterPort {
   readonly #client: ApiClient;
   readonly #options: KubernetesClusterOptions;
+  readonly #managerQuery: string;
   readonly #discovery: Discovery;
   readonly #kindFacts: KindFactsReader;
   readonly #kindSearch = new KindSearch();
@@ -87,6 +90,7 @@ export class KubernetesCluster implements ClusterPort {
     const { client, manager, log } = options;
     this.#options = options;
     this.#client = client;
+    this.#managerQuery = new URLSearchParams({ fieldManager: manager }).toString();
     this.#discovery = agentCluster === undefined ? new Discovery(client) : agentCluster.#discovery;
     this.#kindFacts =
       agentCluster === undefined ? new KindFactsReader(client) : agentCluster.#kindFacts;
@@ -183,30 +187,34 @@ export class KubernetesCluster implements ClusterPort {
   }
 
   async apply({ ref, body, isDryRun, mayWrite }: ApplyRequest): Promise<ApplyResult> {
-    const query = {
-      force: "true",
-      fieldValidation: "Strict",
-      ...(isDryRun ? { dryRun: "All" } : {}),
-    };
+    const query = `${this.#managerQuery}&force=true&${STRICT}${isDryRun ? DRY_RUN : ""}`;
     const response = await this.#write(ref, {
       method: "PATCH",
-      path: `${pathOf(await this.#kindOf(ref), ref)}?${this.#query(query)}`,
+      path: `${pathOf(await this.#kindOf(ref), ref)}?${query}`,
       body,
       contentType: "application/apply-patch+yaml",
       mayWrite,
     });
     if (!isDryRun && changesDiscovery(ref.id)) this.#invalidateDiscovery();
-    const object = shareEqualParts(response.body, this.#lastApplyResults.get(ref.id.kind));
-    this.#lastApplyResults.set(ref.id.kind, object);
-    return { object, isCreated: response.status === 201 };
+    const readObject = once(() => {
+      const object = shareEqualParts(response.body, this.#lastApplyResults.get(ref.id.kind));
+      this.#lastApplyResults.set(ref.id.kind, object);
+      return object;
+    });
+    return {
+      isCreated: response.status === 201,
+      get object() {
+        return readObject();
+      },
+    };
   }
 
   async create({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
-    return this.#create(ref, body, {});
+    return this.#create(ref, body, "");
   }
 
   async probeCreate({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
-    return this.#create(ref, body, { dryRun: "All" });
+    return this.#create(ref, body, DRY_RUN);
   }
 
   async patchMetadata(request: {
@@ -216,7 +224,7 @@ export class KubernetesCluster implements ClusterPort {
     const { ref, patch } = request;
     const response = await this.#write(ref, {
       method: "PATCH",
-      path: `${pathOf(await this.#kindOf(ref), ref)}?${this.#query({})}`,
+      path: `${pathOf(await this.#kindOf(ref), ref)}?${this.#managerQuery}`,
       body: patch.map((operation) => ({ ...operation })),
       contentType: "application/json-patch+json",
     });
@@ -281,9 +289,9 @@ export class KubernetesCluster implements ClusterPort {
     return new Set(items.map((item) => textAt(item, "name") ?? ""));
   }
 
-  async #create(ref: ObjectRef, body: JsonObject, extraQuery: Query): Promise<JsonObject> {
+  async #create(ref: ObjectRef, body: JsonObject, extraQuery: string): Promise<JsonObject> {
     const path = resourcePath(await this.#kindOf(ref), { namespace: ref.id.namespace });
-    const query = this.#query({ fieldValidation: "Strict", ...extraQuery });
+    const query = `${this.#managerQuery}&${STRICT}${extraQuery}`;
     const response = await this.#write(ref, { method: "POST", path: `${path}?${query}`, body });
     return response.body;
   }
@@ -317,10 +325,6 @@ export class KubernetesCluster implements ClusterPort {
     this.#discovery.invalidate();
     this.#kindFacts.invalidate();
     for (const pool of this.#pools) pool.retryUnservedKinds();
-  }
-
-  #query(extraQuery: Query): string {
-    return new URLSearchParams({ fieldManager: this.#options.manager, ...extraQuery }).toString();
   }
 }
 

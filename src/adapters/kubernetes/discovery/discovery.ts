@@ -66,8 +66,9 @@ export class Discovery {
   async find(query: KindQuery): Promise<DiscoveredKind | undefined> {
     this.#cachedResult ??= this.#load();
     const discovered = await this.#cachedResult;
-    const isKnown = findInIndex(discovered.index, query) !== undefined;
-    if (isKnown || !this.#mayReload(query)) return findInIndexOrThrow(discovered, query);
+    const known = findInIndex(discovered.index, query);
+    if (known !== undefined) return known;
+    if (!this.#mayReload(query)) return findInIndexOrThrow(discovered, query);
     return findInIndexOrThrow(await this.#reloadOnce(), query);
   }
 

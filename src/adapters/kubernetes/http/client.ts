@@ -114,7 +114,8 @@ export class ApiClient {
     const throttledResponse = this.#throttledResponses.get(key);
     if (throttledResponse !== undefined) {
       return {
-        ...throttledResponse,
+        status: throttledResponse.status,
+        body: throttledResponse.body,
         retryAfterMs: Math.ceil(this.#throttledResponses.getRemainingTTL(key)),
       };
     }

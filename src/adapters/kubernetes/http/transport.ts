@@ -70,7 +70,8 @@ export class Transport {
       };
       const options = { connect, keepAliveTimeout: KEEP_ALIVE_MS };
       const proxy = { proxy: proxyUrl };
-      this.#requestPool = openPool(url, proxy, options);
+      // `send` has its own time limit, so undici needs no timers.
+      this.#requestPool = openPool(url, proxy, { ...options, headersTimeout: 0, bodyTimeout: 0 });
       this.#watchPool = openPool(url, proxy, options);
     } catch (error) {
       throw translateConnectionError(error, server) ?? error;
@@ -146,7 +147,7 @@ export class Transport {
         },
         onResponseEnd() {
           cleanUp();
-          resolve({ status, body: parseBody(Buffer.concat(chunks).toString()), retryAfterMs });
+          resolve(new UnparsedResponse(status, Buffer.concat(chunks).toString(), retryAfterMs));
         },
         onResponseError(_, error) {
           activeController = undefined;
@@ -200,8 +201,8 @@ export class Transport {
     await Promise.all([this.#requestPool.destroy(), this.#watchPool.destroy()]);
   }
 
-  #withOrigin(request: HttpRequest): HttpRequest & { readonly origin: string } {
-    return { ...request, origin: this.#origin, path: this.#basePath + request.path };
+  #withOrigin({ method, path, headers, body }: HttpRequest): Dispatcher.DispatchOptions {
+    return { origin: this.#origin, method, path: this.#basePath + path, headers, body };
   }
 }
 
@@ -217,6 +218,24 @@ async function* readChunks(body: AsyncIterable<unknown>, server: string): AsyncI
     }
   } catch (error) {
     throw translateConnectionError(error, server) ?? error;
+  }
+}
+
+/** A response whose body is parsed at its first use. That of most dry runs is never used. */
+class UnparsedResponse implements ApiResponse {
+  readonly status: number;
+  readonly retryAfterMs: number | undefined;
+  #body: string | JsonObject;
+
+  constructor(status: number, text: string, retryAfterMs: number | undefined) {
+    this.status = status;
+    this.retryAfterMs = retryAfterMs;
+    this.#body = text;
+  }
+
+  get body(): JsonObject {
+    if (typeof this.#body === "string") this.#body = parseBody(this.#body);
+    return this.#body;
   }
 }
 

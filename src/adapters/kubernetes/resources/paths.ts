@@ -9,16 +9,12 @@ export function resourcePath(
   location: { readonly namespace: string; readonly name?: string; readonly subresource?: string },
 ): string {
   const base = kind.group === "" ? "/api" : `/apis/${kind.group}`;
-  const parts = [
-    `${base}/${kind.version}`,
-    ...(kind.isNamespaced && location.namespace !== ""
-      ? ["namespaces", escapeSegment(location.namespace)]
-      : []),
-    kind.plural,
-    ...(location.name === undefined || location.name === "" ? [] : [escapeSegment(location.name)]),
-    ...(location.subresource === undefined ? [] : [location.subresource]),
-  ];
-  return parts.join("/");
+  const { namespace, name = "", subresource } = location;
+  let path = `${base}/${kind.version}`;
+  if (kind.isNamespaced && namespace !== "") path += `/namespaces/${escapeSegment(namespace)}`;
+  path += `/${kind.plural}`;
+  if (name !== "") path += `/${escapeSegment(name)}`;
+  return subresource === undefined ? path : `${path}/${subresource}`;
 }
 
 /**

@@ -49,13 +49,14 @@ function share(fresh: unknown, similar: unknown): unknown {
   if (keys.length === 0 && !Array.isArray(fresh)) return EMPTY;
   const other =
     isContainer(similar) && Array.isArray(similar) === Array.isArray(fresh) ? similar : undefined;
-  let isEqual = other !== undefined && Object.keys(other).length === keys.length;
+  let isEqual = other !== undefined;
   for (const key of keys) {
     const counterpart = other !== undefined && Object.hasOwn(other, key) ? other[key] : undefined;
-    fresh[key] = share(fresh[key], counterpart);
-    isEqual &&= fresh[key] === counterpart;
+    const member = share(fresh[key], counterpart);
+    fresh[key] = member;
+    isEqual &&= member === counterpart;
   }
-  return isEqual ? other : fresh;
+  return isEqual && Object.keys(other ?? {}).length === keys.length ? other : fresh;
 }
 
 function isContainer(value: unknown): value is Record<string, unknown> {

@@ -214,8 +214,14 @@ export async function dryRun(
   cluster: ClusterPort,
 ): Promise<DryRunResult> {
   try {
-    const { object } = await cluster.apply({ ref, body, isDryRun: true });
-    return { kind: "accepted", object };
+    const result = await cluster.apply({ ref, body, isDryRun: true });
+    return {
+      kind: "accepted",
+      // The adapter parses the response only if it is used.
+      get object() {
+        return result.object;
+      },
+    };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     const { code, message, retry } = error;
