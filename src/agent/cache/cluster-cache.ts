@@ -51,6 +51,7 @@ import { ReferencedObjects } from "./referenced-objects.ts";
 import { RelatedObjects } from "./related-objects.ts";
 import { ResponseCache } from "./response-cache.ts";
 import { haveSameIndex, indexRevision, type RevisionIndex } from "./revision-index.ts";
+import { RoutineUpdates } from "./routine-updates.ts";
 import { Watches } from "./watches.ts";
 
 /**
@@ -116,6 +117,7 @@ export class ClusterCache {
   readonly #digestKeys: DigestKeys;
   readonly #relatedObjects: RelatedObjects;
   readonly #ownedObjects: OwnedObjects;
+  readonly #routineUpdates: RoutineUpdates;
   readonly #catalogue: AssociationIndex;
   readonly #responses = new ResponseCache();
   readonly #pods = new PodIndex();
@@ -136,11 +138,13 @@ export class ClusterCache {
   #needsResync = true;
   #version = 0;
 
-  constructor(setup: StackSetup, state: StateStore, queue: WorkQueue) {
+  constructor(setup: StackSetup, state: StateStore, queue: WorkQueue, isInSync = () => false) {
     this.#setup = setup;
     this.#state = state;
     this.#queue = queue;
-    this.watches = new Watches(setup.ports, queue);
+    const [rollouts, memos] = [this.#rolloutStatuses, this.memos];
+    this.#routineUpdates = new RoutineUpdates(setup, { rollouts, memos, queue, isInSync });
+    this.watches = new Watches(setup.ports, queue, this.#routineUpdates);
     this.#agentWatches = new Watches({ ...setup.ports, cluster: setup.ports.agentCluster }, queue);
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches, setup.rules.autoscalers);
@@ -252,6 +256,7 @@ export class ClusterCache {
   }
 
   close(): void {
+    this.#routineUpdates.stop();
     this.#ownedObjects.close();
     this.watches.set([]);
     this.#agentWatches.set([]);
@@ -434,6 +439,7 @@ export class ClusterCache {
     const { writtenObjects } = this.#responses;
     const keySets: Iterable<ObjectKey>[] = [
       this.#dirtyKeys,
+      this.#routineUpdates.take(),
       writtenObjects.keys(),
       this.#deletedJobs.keys(),
       this.#references.expiringKeys,

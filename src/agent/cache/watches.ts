@@ -11,6 +11,7 @@ import type { StackPorts } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
+import type { RoutineUpdates } from "./routine-updates.ts";
 
 /** How long a pass waits for the initial list of a new watch before it treats the objects as unreadable. */
 const INITIAL_LIST_WAIT_MS = 20_000;
@@ -23,13 +24,19 @@ interface Ports extends Pick<StackPorts, "clock"> {
 export class Watches {
   readonly #ports: Ports;
   readonly #queue: Pick<WorkQueue, "add" | "requestPass">;
+  readonly #routineUpdates: Pick<RoutineUpdates, "defer"> | undefined;
   readonly #watches = new Map<string, ResourceWatch>();
   /** Keyed by `scopeKey`. */
   readonly #byScope = new Index<ResourceWatch>();
   readonly #listTrigger = new Trigger();
   #needsResync = false;
 
-  constructor(ports: Ports, queue: Pick<WorkQueue, "add" | "requestPass">) {
+  constructor(
+    ports: Ports,
+    queue: Pick<WorkQueue, "add" | "requestPass">,
+    routineUpdates?: Pick<RoutineUpdates, "defer">,
+  ) {
+    this.#routineUpdates = routineUpdates;
     this.#ports = ports;
     this.#queue = queue;
   }
@@ -89,11 +96,18 @@ export class Watches {
   }
 
   #onChange(selection: Selection, key: ObjectKey | undefined): void {
-    if (key !== undefined) return this.#queue.add(key);
+    if (key !== undefined) return this.#onObjectChange(selection, key);
     this.#listTrigger.fire();
     if (selection.name !== "") return this.#queue.add(keyOfNamedSelection(selection));
     this.#needsResync = true;
     this.#queue.requestPass();
+  }
+
+  #onObjectChange(selection: Selection, key: ObjectKey): void {
+    const object = this.stateOf(selection)?.objects.get(key);
+    if (object === undefined || this.#routineUpdates?.defer(key, object) !== true) {
+      this.#queue.add(key);
+    }
   }
 }
 

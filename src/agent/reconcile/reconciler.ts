@@ -125,7 +125,7 @@ export class Reconciler {
       readManifests: overrides.readManifests ?? readManifests,
       ...registry.linkOf(setup, this),
     });
-    this.cache = new ClusterCache(setup, this.state, queue);
+    this.cache = new ClusterCache(setup, this.state, queue, () => this.ownStatus.inSync);
     this.otherStacks = new OtherStacks(setup, registry, planReadOnly);
     const { cache, otherStacks, requests, source, state } = this;
     this.elector = new LeaderElector({

@@ -1,0 +1,90 @@
+import { expect, test } from "vitest";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
+import { resourceVersionOf } from "../../../../src/core/model/object/live-object.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const WEB = keyFrom("Deployment.apps/shop/web");
+const READY = {
+  observedGeneration: 1,
+  conditions: [
+    { type: "Progressing", status: "True", reason: "NewReplicaSetAvailable" },
+    { type: "Available", status: "True" },
+  ],
+};
+const MANIFEST = `apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 0
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec: { containers: [{ name: web, image: "web:1.0.0" }] }
+`;
+
+/** Runs a stack with one ready Deployment. */
+async function runReadyStack(otherFiles: Record<string, string> = {}) {
+  const fake = openFakeStack();
+  fake.source.commit({ "web.yaml": MANIFEST, ...otherFiles });
+  const running = runFakeStack(fake);
+  function live(): JsonObject {
+    return fake.cluster.objects.get(WEB) ?? {};
+  }
+  async function writeStatus(fields: JsonObject, object = live()): Promise<void> {
+    const resourceVersion = String(Number(resourceVersionOf(object)) + 1);
+    const metadata = { ...objectAt(object, "metadata"), resourceVersion };
+    fake.cluster.put({ ...object, metadata, status: { ...READY, ...fields } });
+    await fake.clock.advance(100);
+  }
+  await fake.clock.advance(10_000);
+  await writeStatus({});
+  await fake.clock.advance(10_000);
+  const passesBefore = running.passCount();
+  return { ...fake, running, live, writeStatus, passes: () => running.passCount() - passesBefore };
+}
+
+test("status updates that leave an object healthy share one later pass", async () => {
+  const { clock, live, passes, stack, writeStatus } = await runReadyStack();
+  for (let count = 1; count <= 10; count += 1) await writeStatus({ collisionCount: count });
+  expect(passes()).toBe(0);
+  await clock.advance(4_000);
+  expect(passes()).toBe(1);
+  expect(stack.cache.rollouts?.get(WEB)?.object).toEqual(live());
+});
+
+test("an earlier pass sees the updates that were waiting", async () => {
+  const { clock, live, passes, running, stack, writeStatus } = await runReadyStack();
+  await writeStatus({ collisionCount: 1 });
+  running.fireSchedule();
+  await clock.advance(100);
+  expect(stack.cache.rollouts?.get(WEB)?.object).toEqual(live());
+  const passCount = passes();
+  await clock.advance(10_000);
+  expect(passes()).toBe(passCount);
+});
+
+test("a status update that ends or restores health is reported at once", async () => {
+  const { stack, writeStatus } = await runReadyStack();
+  await writeStatus({ collisionCount: 1 });
+  await writeStatus({ replicas: 1 });
+  expect(stack.status.inSync).toBe(false);
+  await writeStatus({});
+  expect(stack.status.inSync).toBe(true);
+});
+
+test("an edit that comes with a status update is reverted at once", async () => {
+  const { live, writeStatus } = await runReadyStack();
+  const edited = editObject(live(), "kubectl-edit", { metadata: { labels: { added: "1" } } });
+  await writeStatus({ collisionCount: 1 }, edited);
+  expect(objectAt(live(), "metadata", "labels")).not.toHaveProperty("added");
+});
+
+test("a stack that is not in sync handles each status update at once", async () => {
+  const held = configMapText("held", "1", "{ lockstep.dev/after: ConfigMap/shop/missing@exists }");
+  const { live, stack, writeStatus } = await runReadyStack({ "held.yaml": held });
+  await writeStatus({ collisionCount: 1 });
+  expect(stack.cache.rollouts?.get(WEB)?.object).toEqual(live());
+});
