@@ -1,4 +1,4 @@
-import { createHash, createHmac, randomBytes, timingSafeEqual } from "node:crypto";
+import { createHmac, hash, randomBytes, timingSafeEqual } from "node:crypto";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/model/object/json.ts";
 import type { ContentKeys } from "../../core/rollout/restart/source-view.ts";
@@ -131,10 +131,10 @@ export const digests = {
 
 /** SHA-256 in lower-case hexadecimal. */
 export function sha256Hex(content: string | Uint8Array): string {
-  return createHash("sha256").update(content).digest("hex");
+  return hash("sha256", content, "hex");
 }
 
 /** SHA-256 of a text in base64url without padding. */
 export function sha256Base64Url(text: string): string {
-  return createHash("sha256").update(text).digest("base64url");
+  return hash("sha256", text, "base64url");
 }

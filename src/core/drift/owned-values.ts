@@ -15,38 +15,37 @@ import { resolvePath, valueIn } from "./ownership/fields/resolution.ts";
  *
  * For a container with owned children only its existence counts, so additions by others have no
  * effect. The order of list items counts.
+ *
+ * @returns A JSON list with one `[path, ...state]` row for each member of the set.
  */
 export function serializeOwnedValues(live: JsonObject, ownEntry: ManagerEntry): string {
-  return canonicalText(rowsOf(live, ownEntry.fields, ""));
+  const rows: string[] = [];
+  // `value` is the one at `prefix`, passed down so that it is resolved only once.
+  function addRows(value: Json | undefined, set: FieldSet, prefix: string): void {
+    for (const node of nodesInLiveOrder(value, set)) {
+      const path = prefix + formatPath([node.element]);
+      const childValue = value === undefined ? undefined : valueIn(value, [node.element]);
+      if (node.isMember) rows.push(`[${JSON.stringify(path)}${stateOf(childValue, node)}]`);
+      if (!isLeaf(node)) addRows(childValue, node.children, path);
+    }
+  }
+  addRows(live, ownEntry.fields, "");
+  return `[${rows.join(",")}]`;
 }
 
 /**
- * One `[path, ...state]` row for each member of the set.
- *
- * @param value The value at `prefix`, passed down so that it is resolved only once.
+ * What follows a path in its row: a leaf's value, a container's existence, or nothing if the path
+ * is missing.
  */
-function rowsOf(value: Json | undefined, set: FieldSet, prefix: string): readonly Json[] {
-  return nodesInLiveOrder(value, set).flatMap((node) => {
-    const path = prefix + formatPath([node.element]);
-    const childValue = value === undefined ? undefined : valueIn(value, [node.element]);
-    const childRows = rowsOf(childValue, node.children, path);
-    return node.isMember ? [[path, ...stateOf(childValue, node)], ...childRows] : childRows;
-  });
-}
-
-/**
- * What is recorded for one path: a leaf's value, a container's existence, or nothing if the path is
- * missing.
- */
-function stateOf(childValue: Json | undefined, node: FieldNode): readonly Json[] {
-  if (childValue === undefined) return [];
-  return isLeaf(node) ? ["value", childValue] : ["present"];
+function stateOf(childValue: Json | undefined, node: FieldNode): string {
+  if (childValue === undefined) return "";
+  return isLeaf(node) ? `,"value",${canonicalText(childValue)}` : `,"present"`;
 }
 
 /** Orders fields canonically, and list items as in the live list with missing items last. */
 function nodesInLiveOrder(value: Json | undefined, set: FieldSet): readonly FieldNode[] {
   const nodes = sortedNodes(set);
-  if (!isJsonList(value)) return nodes;
+  if (!isJsonList(value) || nodes.length < 2) return nodes;
   const positions = new Map(nodes.map((node) => [node, positionIn(value, node)]));
   return nodes.toSorted((a, b) => (positions.get(a) ?? 0) - (positions.get(b) ?? 0));
 }

@@ -23,6 +23,10 @@ export function isJsonList(value: unknown): value is readonly Json[] {
  * The value at `steps`, or `undefined` if a step is missing. Inherited properties count as missing.
  */
 export function valueAt(value: Json | undefined, ...steps: readonly Step[]): Json | undefined {
+  return follow(value, steps);
+}
+
+function follow(value: Json | undefined, steps: readonly Step[]): Json | undefined {
   let current: Json | undefined = value;
   for (let depth = 0; depth < steps.length; depth += 1) {
     current = childOf(current, steps[depth] ?? "");
@@ -35,18 +39,18 @@ export function objectAt(
   value: Json | undefined,
   ...steps: readonly Step[]
 ): JsonObject | undefined {
-  const found = valueAt(value, ...steps);
+  const found = follow(value, steps);
   return isJsonObject(found) ? found : undefined;
 }
 
 /** The list at `steps`, empty when there is none. */
 export function listAt(value: Json | undefined, ...steps: readonly Step[]): readonly Json[] {
-  const found = valueAt(value, ...steps);
+  const found = follow(value, steps);
   return isJsonList(found) ? found : [];
 }
 
 export function textAt(value: Json | undefined, ...steps: readonly Step[]): string | undefined {
-  const found = valueAt(value, ...steps);
+  const found = follow(value, steps);
   return typeof found === "string" ? found : undefined;
 }
 
@@ -56,7 +60,7 @@ export function textsAt(value: Json | undefined, ...steps: readonly Step[]): rea
 }
 
 export function numberAt(value: Json | undefined, ...steps: readonly Step[]): number | undefined {
-  const found = valueAt(value, ...steps);
+  const found = follow(value, steps);
   return typeof found === "number" ? found : undefined;
 }
 

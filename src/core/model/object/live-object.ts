@@ -1,31 +1,32 @@
-import { type JsonObject, numberAt, objectAt, textAt } from "./json.ts";
+import { isJsonObject, type Json, type JsonObject, numberAt, objectAt } from "./json.ts";
 import { groupOf, type ObjectId } from "./object-id.ts";
 
 /** The value of a label, or `undefined` if it is missing or not a string. */
 export function labelOf(body: JsonObject, key: string): string | undefined {
-  return textAt(body, "metadata", "labels", key);
+  return entryOf(metadataOf(body)["labels"], key);
 }
 
 export function annotationOf(body: JsonObject, key: string): string | undefined {
-  return textAt(body, "metadata", "annotations", key);
+  return entryOf(metadataOf(body)["annotations"], key);
 }
 
 /** The id of an object. The namespace is empty if the object has none. */
 export function idOf(body: JsonObject): ObjectId {
+  const { namespace, name } = metadataOf(body);
   return {
-    group: groupOf(textAt(body, "apiVersion") ?? ""),
-    kind: textAt(body, "kind") ?? "",
-    namespace: textAt(body, "metadata", "namespace") ?? "",
-    name: textAt(body, "metadata", "name") ?? "",
+    group: groupOf(asText(body["apiVersion"]) ?? ""),
+    kind: asText(body["kind"]) ?? "",
+    namespace: asText(namespace) ?? "",
+    name: asText(name) ?? "",
   };
 }
 
 export function uidOf(body: JsonObject): string {
-  return textAt(body, "metadata", "uid") ?? "";
+  return asText(metadataOf(body)["uid"]) ?? "";
 }
 
 export function resourceVersionOf(body: JsonObject): string {
-  return textAt(body, "metadata", "resourceVersion") ?? "";
+  return asText(metadataOf(body)["resourceVersion"]) ?? "";
 }
 
 export function generationOf(body: JsonObject): number | undefined {
@@ -34,14 +35,27 @@ export function generationOf(body: JsonObject): number | undefined {
 
 /** The creation timestamp. It is RFC 3339 in UTC, so the strings sort by time. */
 export function createdAt(body: JsonObject): string {
-  return textAt(body, "metadata", "creationTimestamp") ?? "";
+  return asText(metadataOf(body)["creationTimestamp"]) ?? "";
 }
 
 export function isTerminating(body: JsonObject): boolean {
-  return textAt(body, "metadata", "deletionTimestamp") !== undefined;
+  return asText(metadataOf(body)["deletionTimestamp"]) !== undefined;
 }
 
 /** The pod template of a workload, or `undefined` for a kind that has none. */
 export function podTemplateOf(body: JsonObject): JsonObject | undefined {
   return objectAt(body, "spec", "template");
+}
+
+/** Planning reads metadata hundreds of times for each object, so this avoids the slower `textAt`. */
+function metadataOf({ metadata }: JsonObject): JsonObject {
+  return isJsonObject(metadata) ? metadata : {};
+}
+
+function entryOf(map: Json | undefined, key: string): string | undefined {
+  return isJsonObject(map) ? asText(map[key]) : undefined;
+}
+
+function asText(value: Json | undefined): string | undefined {
+  return typeof value === "string" ? value : undefined;
 }

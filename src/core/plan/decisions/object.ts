@@ -180,7 +180,7 @@ function decideAttempt(attempt: WriteAttempt, context: PlanContext): Decision {
   const body = write.desired.expected;
   const gates = decideGates(item, context, { kind: write.kind, body, isRecreate });
   const areGatesOpen = isOpen(gates);
-  const preflight = decidePreflight({ ...attempt, areGatesOpen, isRecreatable }, context);
+  const preflight = decidePreflight({ areGatesOpen, isRecreatable, ...attempt }, context);
   if (preflight.kind === "needs-dry-run") requestQueries(context, preflight.queries);
   const error = errorOf(preflight);
   if (isRecreatable && error?.code === "immutable") {
@@ -252,7 +252,7 @@ function acceptWrite(
     // An error about the last applied state no longer matters once a change replaces it.
     error: write.kind === "change" ? undefined : checkResults.decision.error,
     hasQueries: checkResults.decision.hasQueries || queries.length > 0,
-    step: planStep(item, { ...write, drift, after: checkResults.gates.after }, context.snapshot),
+    step: planStep(item, { drift, after: checkResults.gates.after, ...write }, context.snapshot),
   };
 }
 

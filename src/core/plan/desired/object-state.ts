@@ -261,7 +261,7 @@ function buildDesiredObjects(
     warnings: sharedCrd === undefined ? warnings : [...warnings, ...sharedCrd.warnings],
     ownsUnmanagedPaths,
   };
-  if (applied?.kind !== "known") return { ...current, lastApplied: applied };
+  if (applied?.kind !== "known") return { lastApplied: applied, ...current };
   // Placeholders (empty values in Git) that a controller has filled stay unmanaged in the last
   // applied state. Otherwise a revert would blank them while Git's change is held.
   const filledPlaceholders = findFilledPlaceholders({ body: applied.manifest.body, live }, rules);
@@ -271,7 +271,6 @@ function buildDesiredObjects(
     { live, unmanaged: { ...unmanaged, paths: [...unmanaged.paths, ...filledPlaceholders] } },
   );
   return {
-    ...current,
     lastApplied: {
       kind: "known",
       desired: withSharedMark(
@@ -279,6 +278,7 @@ function buildDesiredObjects(
         isMarked,
       ),
     },
+    ...current,
   };
 }
 

@@ -41,7 +41,7 @@ function findAmbiguousKinds(stack: StackStatus): ReadonlySet<string> {
 function partsOf(id: string): ReturnType<typeof parseKind> & { readonly suffix: string } {
   const slash = id.indexOf("/");
   const key = slash < 0 ? id : id.slice(0, slash);
-  return { ...parseKind(key), suffix: id.slice(key.length) };
+  return { suffix: id.slice(key.length), ...parseKind(key) };
 }
 
 /**

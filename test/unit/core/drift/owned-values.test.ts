@@ -60,4 +60,19 @@ describe("serializeOwnedValues", () => {
   ])("with a difference in $what, the text stays the same: $isSame", ({ body, isSame }) => {
     expect(serializeOwned(body) === serializeOwned(base)).toBe(isSame);
   });
+
+  test("keeps the text from which stored receipts are derived", () => {
+    const body = { ...base, spec: { args: [{ b: 1, a: 2 }], items: [{ name: "y" }] } };
+    expect(serializeOwned(body)).toBe(
+      JSON.stringify([
+        ["/metadata/labels", "present"],
+        ["/metadata/labels/a", "value", "1"],
+        ["/spec/args", "value", [{ a: 2, b: 1 }]],
+        ["/spec/items/[name=y]", "present"],
+        ["/spec/items/[name=y]/name", "value", "y"],
+        ["/spec/items/[name=x]"],
+        ["/spec/items/[name=x]/name"],
+      ]),
+    );
+  });
 });

@@ -39,7 +39,9 @@ type Pair = Omit<Difference, "kind">;
 function diffAt(pair: Pair, shape: MergeShape | undefined): readonly Difference[] {
   const { before, after } = pair;
   if (isJsonEqual(before, after)) return [];
-  const wholeDifference: readonly Difference[] = [{ ...pair, kind: "value" }];
+  const wholeDifference: readonly Difference[] = [
+    { path: pair.path, kind: "value", before, after },
+  ];
   if (shape?.isAtomic === true) return wholeDifference;
   if (isJsonObject(before) && isJsonObject(after)) {
     const names = new Set([...Object.keys(before), ...Object.keys(after)]);
