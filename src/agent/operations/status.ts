@@ -1,8 +1,17 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
 import { leaseNameOf } from "../../core/config/children/lease-name.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import type { Observation } from "../../core/model/object/observation.ts";
 import { assessWatch } from "../../core/plan/inventory/agent-liveness.ts";
-import { leaseRef } from "../../core/plan/inventory/state-config-map.ts";
+import {
+  activeSuspension,
+  leaseRef,
+  readStoredState,
+} from "../../core/plan/inventory/state-config-map.ts";
+import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { withSuspension } from "../../core/report/status/suspension.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { inheritSuspension, withSuspension } from "../../core/report/status/suspension.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
@@ -19,4 +28,47 @@ export async function readStatusWithLiveness(stack: Reconciler): Promise<StackSt
   const { manager } = rules;
   const watch = assessWatch({ lease, parent: stateConfigMap, manager, nowMs: ports.clock.now() });
   return { ...withSuspension(status, stack.state.suspension), watch };
+}
+
+/** A child, and its state ConfigMap from a list. */
+interface ListedChild {
+  readonly config: StackConfig;
+  readonly live: JsonObject;
+}
+
+/**
+ * Like `readStatusWithLiveness` for the stacks below `top`, with one request for each Lease.
+ * @param children Each after its parent. `top` must have read its state.
+ */
+export async function readChildStatuses(
+  { setup, state }: Reconciler,
+  children: readonly ListedChild[],
+): Promise<readonly StackStatus[]> {
+  const { ports, rules, stateId } = setup;
+  const leases = new Map<string, Observation>();
+  const nowMs = ports.clock.now();
+  const own = activeSuspension(state.current?.content, nowMs);
+  const top = setup.config.name;
+  /** What the stacks below each one inherit. */
+  const inherited = new Map([
+    [top, own === undefined ? state.suspension : inheritSuspension(own, top)],
+  ]);
+  const statuses: StackStatus[] = [];
+  for (const { config, live } of children) {
+    const { name } = config;
+    const parent = config.parent?.name ?? "";
+    const leaseName = leaseNameOf(config);
+    const lease =
+      leases.get(leaseName) ??
+      (await ports.agentCluster.read(leaseRef({ ...stateId, name: leaseName })));
+    leases.set(leaseName, lease);
+    const content = readStoredState(live);
+    const suspension = activeSuspension(content, nowMs);
+    const above = inherited.get(parent);
+    inherited.set(name, above ?? (suspension && inheritSuspension(suspension, name)));
+    const status = readStatus(content.status) ?? { ...emptyStatus(name), parent };
+    const watch = assessWatch({ lease, parent: live, manager: rules.manager, nowMs });
+    statuses.push({ ...withSuspension(status, suspension ?? above), watch });
+  }
+  return statuses;
 }

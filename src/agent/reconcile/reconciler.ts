@@ -27,8 +27,8 @@ import { SourceTracker } from "../source/tracker.ts";
 import { StackDependencies } from "../stacks/dependencies.ts";
 import { OtherStacks } from "../stacks/other-stacks.ts";
 import { StackRegistry, type StackWaits } from "../stacks/registry.ts";
+import { FamilyStateStore } from "../state/family-store.ts";
 import { LeaderElector } from "../state/leader-elector.ts";
-import { StateStore } from "../state/store.ts";
 import { type PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import { Recorder } from "./recorder.ts";
 import { StatusTracker } from "./status-tracker.ts";
@@ -87,7 +87,7 @@ export class Reconciler {
   readonly watchdog: Watchdog;
   readonly requests: SlowRequests;
   readonly elector: LeaderElector;
-  readonly state: StateStore;
+  readonly state: FamilyStateStore;
   readonly source: SourceTracker;
   readonly cache: ClusterCache;
   readonly otherStacks: OtherStacks;
@@ -114,7 +114,7 @@ export class Reconciler {
     this.errors = new StackErrors(setup);
     this.watchdog = new Watchdog(setup.ports.clock);
     this.requests = new SlowRequests(setup, queue, this.watchdog);
-    this.state = new StateStore(setup, () => this.cache.relist());
+    this.state = new FamilyStateStore(setup, registry, () => this.cache.relist());
     this.source = new SourceTracker(setup, {
       requests: this.requests,
       state: this.state,

@@ -9,6 +9,7 @@ import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
+import { haveSameCommits } from "../../core/plan/stacks/stack-set.ts";
 import type {
   AdoptionDocument,
   StackAdoption,
@@ -17,6 +18,7 @@ import { describeAdoption } from "../../core/report/entries/adoption.ts";
 import { explainFailedRequests } from "../../core/report/messages/errors.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import type { CommandOf } from "../arguments/command.ts";
+import { topStacks, withoutQuietChildren } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { withAllStacks } from "../context/stacks.ts";
@@ -37,9 +39,13 @@ type AdoptCommand = CommandOf<"adopt">;
  */
 export async function adoptDrift(
   command: AdoptCommand,
-  loaded: LoadedConfig,
+  selection: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
+  // The working tree does not have the files of a child from another repository or ref.
+  const tops = topStacks(selection.stacks);
+  const inTree = selection.stacks.filter((each) => tops.some((top) => haveSameCommits(top, each)));
+  const loaded = { ...selection, stacks: inTree };
   const problems = findIdProblems(command.ids);
   if (problems.length > 0) return showValidationErrors(command, problems, context);
   const tree = await context.openWorkTree(loaded.stacks, command.folder);
@@ -57,7 +63,14 @@ export async function adoptDrift(
     folder: tree.value.folder,
     stacks,
   };
-  showDocument(command, document, context, renderAdoption);
+  const shown = withoutQuietChildren(
+    stacks,
+    loaded,
+    (each) => each.edited.length === 0 && exitCodeOf({ ...document, stacks: [each] }) === 0,
+  );
+  showDocument(command, document, context, (_, view) =>
+    renderAdoption({ ...document, stacks: shown }, view),
+  );
   return exitCodeOf(document);
 }
 

@@ -11,6 +11,7 @@ import type {
 import { isSetByAgent } from "../../core/report/documents/drift-entries.ts";
 import { valueText } from "../../core/report/messages/drift.ts";
 import type { CommandOf } from "../arguments/command.ts";
+import { topStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { withStacks } from "../context/stacks.ts";
@@ -40,7 +41,9 @@ export async function showBlame(
   if (id === undefined) return reject("invalid object ID", ID_FORMAT);
   const results = await withStacks(loaded, context, async ({ stack }) => blameObject(stack, id));
   const [result] = results.toSorted((a, b) => rankOf(a) - rankOf(b));
-  const expectedObject = `an object managed by ${loaded.stacks.map(({ name }) => name).join(", ")}`;
+  const expectedObject = `an object managed by ${topStacks(loaded.stacks)
+    .map(({ name }) => name)
+    .join(", ")}`;
   switch (result?.kind) {
     case "found":
       showDocument(command, result.blame, context, renderBlame);

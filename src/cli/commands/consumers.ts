@@ -6,12 +6,18 @@ import type {
   StackConsumers,
 } from "../../core/report/documents/consumers.ts";
 import type { CommandOf } from "../arguments/command.ts";
+import { findRejected, topStacks, withoutQuietChildren } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { parseSecretOrConfigMapId } from "../context/object-ids.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
-import { showApiError, showValidationErrors } from "../output/errors.ts";
+import {
+  renderApiError,
+  renderValidationErrors,
+  showApiError,
+  showValidationErrors,
+} from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
@@ -26,7 +32,12 @@ export async function showConsumers(
   if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);
   const id = parsed.value;
   const results = await withStacks(loaded, context, async ({ stack }) => findConsumers(stack, id));
-  const unknownResult = results.find((each) => each.kind === "unknown");
+  // A broken child does not hide the consumers in the others.
+  const tops = new Set(topStacks(loaded.stacks));
+  const [unknownResult] = loaded.stacks.flatMap((stack, index) => {
+    const result = results[index];
+    return result?.kind === "unknown" && tops.has(stack) ? [result] : [];
+  });
   if (unknownResult?.error !== undefined) {
     return showApiError(command, unknownResult.error, context);
   }
@@ -34,8 +45,16 @@ export async function showConsumers(
     return showValidationErrors(command, unknownResult.problems, context);
   }
   const stacks = results.flatMap((each) => (each.kind === "known" ? [each.consumers] : []));
-  showDocument(command, { stacks }, context, renderConsumers);
-  return EXIT_CODES.success;
+  const shown = withoutQuietChildren(stacks, loaded, ({ consumers }) => consumers.length === 0);
+  showDocument(command, { stacks }, context, (_, view) => renderConsumers({ stacks: shown }, view));
+  const failures = results.filter((each) => each.kind === "unknown");
+  const errors = failures.flatMap(({ error }) => error ?? []);
+  const problems = [...findRejected(loaded), ...failures.flatMap((each) => each.problems)];
+  const { stderr } = context;
+  for (const error of errors) stderr.write(renderApiError(error, stderr.palette));
+  if (problems.length > 0) stderr.write(renderValidationErrors(problems, stderr.palette));
+  if (errors.length > 0) return EXIT_CODES.requestFailed;
+  return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.success;
 }
 
 /**

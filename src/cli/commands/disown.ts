@@ -3,6 +3,7 @@ import { removeWaveOwners } from "../../agent/operations/wave-owners.ts";
 import type { DisownDocument, StackDisown } from "../../core/report/documents/disown-document.ts";
 import { WAVE_FINALIZER } from "../../core/rollout/restart/wave-owners.ts";
 import type { CommandOf } from "../arguments/command.ts";
+import { withoutQuietChildren } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { printContext } from "../context/kube-context.ts";
@@ -34,7 +35,8 @@ export async function runDisown(
     await requireStackInCluster(opened.map(({ stack }) => identityOfStack(stack.setup)));
     return Promise.all(opened.map(async ({ stack }) => removeWaveOwners(stack, id, { isDryRun })));
   });
-  showDocument(command, { stacks }, context, renderDisown);
+  const shown = withoutQuietChildren(stacks, loaded, ({ disowned }) => disowned.length === 0);
+  showDocument(command, { stacks }, context, (_, view) => renderDisown({ stacks: shown }, view));
   return EXIT_CODES.success;
 }
 

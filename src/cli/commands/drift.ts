@@ -8,6 +8,7 @@ import type {
 import { isTipRejected } from "../../core/report/documents/status-predicates.ts";
 import { explainFailedRequests } from "../../core/report/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
+import { withoutQuietChildren } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { withStacks } from "../context/stacks.ts";
@@ -26,7 +27,19 @@ export async function showDrift(
   context: CommandContext,
 ): Promise<number> {
   const stacks = await withStacks(loaded, context, async ({ stack }) => findDifferences(stack));
-  showDocument(command, { stacks }, context, renderDifferences);
+  const shown = withoutQuietChildren(
+    stacks,
+    loaded,
+    (each) => each.differences.length + (each.unapplied ?? 0) === 0 && exitCodeOf([each]) === 0,
+  );
+  const hiddenCount = stacks.length - shown.length;
+  const note = hiddenCount === 0 ? "" : `no drift in ${countText(hiddenCount, "child stack")}\n`;
+  showDocument(
+    command,
+    { stacks },
+    context,
+    (_, view) => renderDifferences({ stacks: shown }, view) + note,
+  );
   return exitCodeOf(stacks);
 }
 

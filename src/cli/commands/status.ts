@@ -1,8 +1,10 @@
-import { readStatusWithLiveness } from "../../agent/operations/status.ts";
+import { readChildStatuses, readStatusWithLiveness } from "../../agent/operations/status.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { isRemoteUrl } from "../../core/config/git/address.ts";
+import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { CommandOptions } from "../arguments/command.ts";
+import { topStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { withStacks } from "../context/stacks.ts";
@@ -26,11 +28,16 @@ export async function showStatus(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  const stacks = await withStacks(
-    loaded,
-    context,
-    async ({ stack }) => (await readStatusWithLiveness(stack)) ?? statusBeforeFirstSync(stack),
-  );
+  const tops = { ...loaded, stacks: topStacks(loaded.stacks) };
+  const families = await withStacks(tops, context, async ({ stack }) => {
+    const status = (await readStatusWithLiveness(stack)) ?? (await statusBeforeFirstSync(stack));
+    const children = loaded.stacks.flatMap((config) => {
+      const live = loaded.childStates?.get(config.name)?.live;
+      return live !== undefined && descendsFrom(config, status.name) ? [{ config, live }] : [];
+    });
+    return [status, ...(await readChildStatuses(stack, children))];
+  });
+  const stacks = families.flat();
   showDocument(command, { stacks }, context, renderClusterStatus);
   return chooseExitCode({ stacks });
 }

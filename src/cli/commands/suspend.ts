@@ -28,6 +28,8 @@ export async function suspendStacks(
   await withStacks({ ...loaded, stacks: topStacks(loaded.stacks) }, context, async ({ stack }) => {
     await requireStackInCluster([identityOfStack(stack.setup)]);
     await suspendStack(stack, suspension);
+    const remaining = suspension === undefined ? stack.state.suspension : undefined;
+    if (remaining !== undefined) context.log.warn(`it stays suspended: ${remaining.reason}`);
   });
   context.stdout(renderSuspension({ stack: command.stack ?? "", suspension }, command.output));
   return EXIT_CODES.success;

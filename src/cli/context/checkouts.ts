@@ -143,6 +143,7 @@ function optionsOf(
     children: stack.children,
     allow: stack.allow,
     isChartOnly: stack.parent?.isChartOnly,
+    isRemoved: stack.parent?.isRemoved,
     now: context.now,
     path: stack.source.path,
     conventions: stack.source.conventions,

@@ -59,7 +59,9 @@ export function withoutUnchangedChildren(stacks: readonly StackStatus[]): readon
     ({ parent = "", inSync, objects, orphans, lints }) =>
       !parents.has(parent) ||
       !inSync ||
-      orphans.length + lints.length > 0 ||
+      orphans.length > 0 ||
+      // With derived roles, every child has a note about permissions.
+      lints.some(({ where }) => where !== "permissions") ||
       objects.some((each) => verbOf(each) !== undefined),
   );
 }

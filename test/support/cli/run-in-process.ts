@@ -2,16 +2,21 @@ import { createSystemClock } from "../../../src/adapters/clock/system-clock.ts";
 import { readConfigFile } from "../../../src/adapters/files/config-file.ts";
 import { openFolder } from "../../../src/adapters/files/folder-source.ts";
 import { resolveSourceOptions } from "../../../src/adapters/git/source.ts";
+import { SourcePool } from "../../../src/adapters/git/source-pool.ts";
 import { createLog } from "../../../src/adapters/log/log.ts";
 import { openRenderers } from "../../../src/adapters/render/renderers.ts";
 import { parseArguments } from "../../../src/cli/arguments/parser.ts";
 import type { CommandContext } from "../../../src/cli/context/command-context.ts";
 import { readEnvironment } from "../../../src/cli/context/environment.ts";
+import { openPinned } from "../../../src/cli/context/stacks.ts";
 import { runCommand } from "../../../src/cli/dispatch.ts";
 import { renderValidationErrors } from "../../../src/cli/output/errors.ts";
 import { EXIT_CODES } from "../../../src/cli/output/exit-code.ts";
 import { PLAIN } from "../../../src/cli/terminal/palette.ts";
 import type { LockstepResult } from "./run-lockstep.ts";
+
+/** Called with a stack's name before its repository is opened. */
+type SourceHook = (stack: string) => void;
 
 /**
  * Runs a command that needs only local files, without the cost of starting a process. It changes
@@ -19,7 +24,7 @@ import type { LockstepResult } from "./run-lockstep.ts";
  */
 export async function runInProcess(
   args: readonly string[],
-  { folder }: { readonly folder: string },
+  { folder, onOpenSource }: { readonly folder: string; readonly onOpenSource?: SourceHook },
 ): Promise<LockstepResult> {
   const parsed = parseArguments(args, "0.0.0");
   if (!parsed.ok) {
@@ -31,7 +36,7 @@ export async function runInProcess(
   const previousFolder = process.cwd();
   process.chdir(folder);
   try {
-    const code = await runCommand(parsed.value, createContext(folder, output));
+    const code = await runCommand(parsed.value, createContext(folder, output, onOpenSource));
     return { code, ...output };
   } finally {
     process.chdir(previousFolder);
@@ -41,12 +46,19 @@ export async function runInProcess(
 function createContext(
   configFolder: string,
   output: { stdout: string; stderr: string },
+  onOpenSource: SourceHook | undefined,
 ): CommandContext {
   function write(text: string): void {
     output.stderr += text;
   }
   const base = { ...readEnvironment({}), token: undefined, clock: createSystemClock() };
+  const sources = new SourcePool();
   const context: Partial<CommandContext> = {
+    openSource(config, stack, preview = {}) {
+      onOpenSource?.(stack.name);
+      const options = resolveSourceOptions({ config, stack, configFolder }, base);
+      return openPinned(stack, preview, (own) => sources.openPreviewed(stack.source, options, own));
+    },
     readConfig: readConfigFile,
     openFolder,
     openRenderers: (config, stack) =>

@@ -5,6 +5,7 @@ import {
   type ReleaseResult,
   releaseStack,
 } from "../../../agent/operations/release/stack.ts";
+import { groupLeaseNamesOf } from "../../../core/config/children/lease-name.ts";
 import { countText } from "../../../core/model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type {
@@ -43,7 +44,11 @@ export async function releaseObjects(
     await printContext(loaded.config, context);
     const targetResult = await findReleaseTarget(command.target, { loaded, opened, context });
     if (!targetResult.ok) return showValidationErrors(command, targetResult.problems, context);
-    const { objects, mayHaveMoreMembers } = await release(targetResult.value, command, context);
+    const { objects, mayHaveMoreMembers } = await releaseWithChildren(
+      targetResult.value,
+      command,
+      context,
+    );
     const stack = targetResult.value.kind === "nothing" ? "" : targetResult.value.stack.name;
     const document = { stack, dryRun: command.isDryRun, objects };
     showDocument(command, document, context, (_, { palette }) => renderRelease(document, palette));
@@ -54,6 +59,29 @@ export async function releaseObjects(
   } finally {
     await opened.stack.close();
   }
+}
+
+/** Releases a parent last. If a child fails, the parent keeps its state, so that a retry finds the rest. */
+async function releaseWithChildren(
+  target: ReleaseTarget,
+  command: ReleaseCommand,
+  context: CommandContext,
+): Promise<ReleaseResult> {
+  if (target.kind !== "stack" || target.children.length === 0) {
+    return release(target, command, context);
+  }
+  const objects: ReleasedObject[] = [];
+  for (const stack of [...target.children, target.stack]) {
+    const result = await release({ ...target, stack }, command, context);
+    objects.push(...result.objects);
+    const hasFailed = result.objects.some(({ outcome }) => outcome === "refused");
+    if (hasFailed) return { ...result, objects };
+  }
+  const { name, ports } = target.stack;
+  for (const each of command.isDryRun ? [] : groupLeaseNamesOf(name)) {
+    await ports.lease.remove(each);
+  }
+  return { objects, mayHaveMoreMembers: false };
 }
 
 async function release(

@@ -34,13 +34,20 @@ import { invalid } from "../../arguments/problems.ts";
 import { checkOutAll, modeInStack } from "../../context/checkouts.ts";
 import type { CommandContext, OpenedStack } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
+import { findStacksBelow, findStillManaged } from "./children.ts";
 
 /**
  * A target that has passed the checks for a release. `revision` is the commit that it was checked
  * against. The kind `nothing` is an object that is absent, unmanaged or unreadable.
  */
 export type ReleaseTarget =
-  | { readonly kind: "stack"; readonly stack: StackToRelease; readonly revision: undefined }
+  | {
+      readonly kind: "stack";
+      readonly stack: StackToRelease;
+      /** The stacks below it, each before its parent. */
+      readonly children: readonly StackToRelease[];
+      readonly revision: undefined;
+    }
   | {
       readonly kind: "object";
       readonly stack: StackToRelease;
@@ -95,18 +102,19 @@ const STACK_NAME = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/;
 
 async function findStack(name: string, lookup: LookupContext): Promise<Parsed<ReleaseTarget>> {
   const config = lookup.loaded.config.stacks.find((each) => each.name === name);
-  if (config !== undefined && config.mode !== "off") {
-    const what = `the stack ${name} is still configured with mode ${config.mode}, so the agent would manage it again`;
-    const expected =
-      "the stack to have mode: off, or to be removed from the configuration; neither deletes anything";
-    return invalid(`stacks: ${name}`, what, expected);
-  }
+  const refusal = config && findStillManaged(config);
+  if (refusal !== undefined) return refusal;
   if (config !== undefined) await requireStackInCluster([identityOf(name, lookup)]);
   const stack = stackToRelease(name, lookup);
   const names = lookup.loaded.config.stacks.map((each) => each.name);
   const unknownStackError =
     config === undefined ? await findUnknownStackError(stack, names) : undefined;
-  return unknownStackError ?? { ok: true, value: { kind: "stack", stack, revision: undefined } };
+  if (unknownStackError !== undefined) return unknownStackError;
+  const children = (await findStacksBelow(stack, lookup.loaded, lookup.context)).map((each) => ({
+    ...stackToRelease(each.name, lookup),
+    ...each,
+  }));
+  return { ok: true, value: { kind: "stack", stack, children, revision: undefined } };
 }
 
 /**
@@ -205,7 +213,7 @@ async function resolveAbsentObject(
   const { config } = lookup.loaded;
   const absentOutcome = { outcome: "gone", message: "not found in the cluster" } as const;
   const value = { kind: "nothing", id: objectKey(id), ...absentOutcome } as const;
-  const checkoutResult = await checkOutAll(config.stacks, config, lookup.context);
+  const checkoutResult = await checkOutAll(config.stacks, config, lookup.context, lookup.loaded);
   const knownIds: ObjectId[] = [];
   for (const [index, each] of checkoutResult.entries()) {
     const stack = config.stacks[index];
@@ -295,7 +303,7 @@ async function checkAgainstGit(
   config: StackConfig,
   { loaded, context }: LookupContext,
 ): Promise<Parsed<ReleaseTarget>> {
-  const [checkoutResult] = await checkOutAll([config], loaded.config, context);
+  const [checkoutResult] = await checkOutAll([config], loaded.config, context, loaded);
   if (checkoutResult?.ok !== true) return { ok: false, problems: checkoutResult?.problems ?? [] };
   const { manifests, revision } = checkoutResult.value.desired;
   const { id } = target.ref;

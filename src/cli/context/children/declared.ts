@@ -1,7 +1,8 @@
 import { discoverChildren } from "../../../agent/children/discovery.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
-import type { StackTree } from "../../../core/config/children/tree.ts";
+import type { ChildConfig } from "../../../core/config/children/inheritance.ts";
+import { asRemoved, declaresChildren, type StackTree } from "../../../core/config/children/tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
@@ -78,4 +79,48 @@ export async function findDeclared(
     }
   }
   return { tree, previews, failures, close };
+}
+
+/**
+ * Adds the children that have state, but no declaration. They are removed if all declarations of
+ * their parent could be read, and otherwise invalid: their state lacks the settings for rendering.
+ * @param recorded Each after its parent.
+ */
+export function withUndeclared(
+  declared: DeclaredStacks,
+  recorded: readonly ChildConfig[],
+): Pick<DeclaredStacks, "previews"> & { readonly stacks: readonly StackConfig[] } {
+  const { tree } = declared;
+  const previews = new Map(declared.previews);
+  const removed = new Set<string>();
+  const undeclared = recorded.map((stack): StackConfig => {
+    const { name, parent } = stack;
+    const declaredParent = tree.byName.get(parent.name);
+    const isRemoved =
+      declaredParent === undefined
+        ? removed.has(parent.name)
+        : (tree.children.get(parent.name)?.isComplete ?? hasNoChildren(declaredParent));
+    if (isRemoved || parent.sharesCommit) previews.set(name, previews.get(parent.name) ?? {});
+    if (isRemoved) {
+      removed.add(name);
+      return asRemoved(stack);
+    }
+    const problem = {
+      where: parent.file,
+      what: `the declaration of stack ${name} cannot be read`,
+      expected: `a valid commit of its parent, stack ${parent.name}`,
+    };
+    return {
+      ...stack,
+      parent: { ...parent, invalid: { problems: [problem], hasLastGood: false } },
+    };
+  });
+  return { stacks: [...tree.stacks, ...undeclared], previews };
+}
+
+/** Whether a child is validly declared without children. */
+function hasNoChildren(stack: StackConfig): boolean {
+  return (
+    stack.parent !== undefined && stack.parent.invalid === undefined && !declaresChildren(stack)
+  );
 }

@@ -1,4 +1,5 @@
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import type { ChildConfig } from "../../../core/config/children/inheritance.ts";
 import { configureRecorded } from "../../../core/config/children/tree.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
@@ -39,15 +40,18 @@ export function findRecorded(
   known: readonly StackConfig[],
   states: ReadonlyMap<string, ChildState>,
   agentNamespace: string,
-): readonly StackConfig[] {
+): readonly ChildConfig[] {
   const names = new Set(known.map(({ name }) => name));
   const unknownStates = [...states.values()].filter(({ name }) => !names.has(name));
   const byParent = groupBy(unknownStates, ({ parent }) => parent);
   const stacks = [...known];
+  const found: ChildConfig[] = [];
   for (const parent of stacks) {
     for (const state of byParent.get(parent.name) ?? []) {
-      stacks.push(configureRecorded(state, parent, agentNamespace));
+      const child = configureRecorded(state, parent, agentNamespace);
+      stacks.push(child);
+      found.push(child);
     }
   }
-  return stacks.slice(known.length);
+  return found;
 }

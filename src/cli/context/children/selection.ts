@@ -7,7 +7,7 @@ import { showValidationErrors } from "../../output/errors.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type LoadedConfig, loadConfig, selectStacks } from "../config.ts";
 import { previewOfOtherStack } from "../stacks.ts";
-import { type DeclaredStacks, findDeclared, type GitSearch } from "./declared.ts";
+import { type DeclaredStacks, findDeclared, type GitSearch, withUndeclared } from "./declared.ts";
 import { findRecorded, listChildStates } from "./recorded.ts";
 
 /** Where a command looks for child stacks. */
@@ -57,7 +57,10 @@ export async function withSelection(
     try {
       const known = declared?.tree.stacks ?? config.stacks;
       const recorded = findRecorded(known, childStates ?? new Map(), config.agent.namespace);
-      const all = [...known, ...(declared ? explainUndeclared(recorded) : recorded)];
+      const { stacks: all, previews } =
+        declared === undefined
+          ? { stacks: [...known, ...recorded], previews: undefined }
+          : withUndeclared(declared, recorded);
       const selected = selectAmong(all, options, declared?.failures);
       if (!selected.ok) return showValidationErrors(options, selected.problems, context);
       const roots = new Set(selected.value.map(rootNameOf));
@@ -72,31 +75,13 @@ export async function withSelection(
         stacks: selected.value,
         children: declared?.tree.children,
         childStates,
-        preview: { ...preview, byStack: declared?.previews },
+        preview: { ...preview, byStack: previews },
       });
     } finally {
       await declared?.close();
     }
   }
   return run(named.length > 0 ? named : config.stacks);
-}
-
-/**
- * Marks the children that have state, but whose declaration cannot be read. Their state lacks the
- * settings for rendering, so they must not be compared with Git.
- */
-function explainUndeclared(recorded: readonly StackConfig[]): readonly StackConfig[] {
-  return recorded.map((stack) => {
-    const { name, parent } = stack;
-    if (parent === undefined) return stack;
-    const problem = {
-      where: parent.file,
-      what: `the declaration of stack ${name} cannot be read`,
-      expected: `a valid commit of its parent, stack ${parent.name}`,
-    };
-    const invalid = { problems: [problem], hasLastGood: false };
-    return { ...stack, parent: { ...parent, invalid } };
-  });
 }
 
 function previewFor(
@@ -139,4 +124,14 @@ export function findRejected({ stacks, children }: LoadedConfig): readonly Probl
 export function topStacks(stacks: readonly StackConfig[]): readonly StackConfig[] {
   const names = new Set(stacks.map(({ name }) => name));
   return stacks.filter(({ parent }) => parent === undefined || !names.has(parent.name));
+}
+
+/** Leaves out the results that say nothing, unless the user named their stack. A parent may have thousands. */
+export function withoutQuietChildren<Result extends { readonly name: string }>(
+  results: readonly Result[],
+  { stacks }: LoadedConfig,
+  isQuiet: (result: Result) => boolean,
+): readonly Result[] {
+  const tops = new Set(topStacks(stacks).map(({ name }) => name));
+  return results.filter((each) => tops.has(each.name) || !isQuiet(each));
 }

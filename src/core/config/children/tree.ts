@@ -170,7 +170,7 @@ function withParentage(child: ChildConfig, changes: Partial<Parentage>): ChildCo
  * A removed child is at its parent's commit, which removed it. Its own source and its stored inputs
  * only serve to read the commits that its objects were applied at.
  */
-function asRemoved(child: ChildConfig): ChildConfig {
+export function asRemoved(child: ChildConfig): ChildConfig {
   const { chart: _, ...helm } = child.helm;
   return withParentage(
     { ...child, helm, substitute: undefined },

@@ -8,3 +8,12 @@ export function withSuspension(
   const { suspended: _, ...otherFields } = status;
   return suspended === undefined ? otherFields : { ...otherFields, suspended };
 }
+
+/** An ancestor's suspension, as the stacks below it report it. */
+export function inheritSuspension(
+  suspension: SuspensionStatus,
+  ancestor: string,
+): SuspensionStatus {
+  const detail = suspension.reason === "" ? "" : ` (${suspension.reason})`;
+  return { ...suspension, reason: `stack ${ancestor} above it is suspended${detail}` };
+}

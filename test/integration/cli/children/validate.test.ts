@@ -1,3 +1,4 @@
+import { writeFileSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
@@ -44,6 +45,21 @@ test("each broken declaration is reported with its place, and hides no other chi
   expect(stderr).toMatch(/team\/taken.yaml:1.*the name prod is used/);
   expect(stderr).toContain("apps/web/settings.yaml:");
   expect(await run("validate checkout --stack shop")).toMatchObject({ code: 0 });
+});
+
+test("children and grandchildren stay at their parent's commit while the branch moves", async () => {
+  const { commit, firstCommit, folder, repository } = await openFamilyWorkspace();
+  const branch = join(repository, "refs/heads/main");
+  const later = await commit({ "values/db/settings.yaml": settings("2") });
+  await writeFile(branch, firstCommit);
+  const { stdout } = await runInProcess(["graph", "-o", "json"], {
+    folder,
+    onOpenSource: (stack) => {
+      if (stack !== "prod") writeFileSync(branch, later);
+    },
+  });
+  const { stacks }: { stacks: { revision: string }[] } = JSON.parse(stdout);
+  expect(stacks.map(({ revision }) => revision)).toEqual(Array(5).fill(firstCommit));
 });
 
 test("an unknown name suggests a child", async () => {

@@ -1,0 +1,102 @@
+import { declaresChildren } from "../../core/config/children/tree.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import {
+  activeSuspension,
+  readStoredState,
+  type StateConfigMap,
+  type StoredState,
+  type Suspension,
+  stateConfigMapId,
+} from "../../core/plan/inventory/state-config-map.ts";
+import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
+import { inheritSuspension } from "../../core/report/status/suspension.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
+import { readStateObject, StateStore } from "./store.ts";
+
+/** How long the state of an ancestor that does not run in this process is reused. */
+const REUSE_MS = 2_000;
+
+interface RunningStacks {
+  get(
+    name: string,
+  ): { readonly state: object; readonly queue: Pick<WorkQueue, "requestPass"> } | undefined;
+}
+
+/**
+ * A stack's state, in which the suspension of an ancestor counts as its own. Nothing is copied to a
+ * child's ConfigMap, so it also holds for children that are added later, and on every replica.
+ */
+export class FamilyStateStore extends StateStore {
+  readonly #setup: StackSetup;
+  readonly #running: RunningStacks;
+  /** The content as last seen. It outlasts an invalidation, so that the children always have one. */
+  #lastSeen: StoredState | undefined;
+  readonly #ancestors = new Map<string, { readonly content: StoredState; readonly atMs: number }>();
+
+  constructor(setup: StackSetup, running: RunningStacks, onVanished: () => void) {
+    super(setup, onVanished);
+    this.#setup = setup;
+    this.#running = running;
+  }
+
+  override get suspension(): Suspension | undefined {
+    const own = super.suspension;
+    if (own !== undefined) return own;
+    const { config, ports } = this.#setup;
+    for (const name of config.parent?.lineage ?? []) {
+      const suspension = activeSuspension(this.#contentOf(name), ports.clock.now());
+      if (suspension !== undefined) return inheritSuspension(suspension, name);
+    }
+    return undefined;
+  }
+
+  override get allowsWrites(): boolean {
+    const lineage = this.#setup.config.parent?.lineage ?? [];
+    return super.allowsWrites && lineage.every((name) => this.#contentOf(name) !== undefined);
+  }
+
+  override async read(): Promise<StateConfigMap> {
+    for (const name of this.#setup.config.parent?.lineage ?? []) await this.#readAncestor(name);
+    const state = await super.read();
+    this.#notice(state.content);
+    return state;
+  }
+
+  override onWatchUpdate(live: JsonObject): void {
+    super.onWatchUpdate(live);
+    if (this.current !== undefined) this.#notice(this.current.content);
+  }
+
+  /** Requeues the stacks below this one if its suspension has changed. */
+  #notice(content: StoredState): void {
+    const { config, stacks } = this.#setup;
+    const previous = this.#lastSeen;
+    this.#lastSeen = content;
+    if (previous === content || !declaresChildren(config)) return;
+    const [before, now] = [previous, content].map((each) => JSON.stringify(each?.suspension));
+    if (previous !== undefined && before === now) return;
+    for (const each of stacks.current.all) {
+      if (descendsFrom(each, config.name)) this.#running.get(each.name)?.queue.requestPass();
+    }
+  }
+
+  #contentOf(ancestor: string): StoredState | undefined {
+    return this.#watchedContentOf(ancestor) ?? this.#ancestors.get(ancestor)?.content;
+  }
+
+  #watchedContentOf(ancestor: string): StoredState | undefined {
+    const state = this.#running.get(ancestor)?.state;
+    return state instanceof FamilyStateStore ? state.#lastSeen : undefined;
+  }
+
+  async #readAncestor(name: string): Promise<void> {
+    const { agentNamespace, ports } = this.#setup;
+    // An older copy must not count while the ancestor restarts.
+    if (this.#watchedContentOf(name) !== undefined) return void this.#ancestors.delete(name);
+    const atMs = ports.clock.now();
+    if (atMs - (this.#ancestors.get(name)?.atMs ?? -Infinity) < REUSE_MS) return;
+    const live = await readStateObject(ports.agentCluster, stateConfigMapId(name, agentNamespace));
+    this.#ancestors.set(name, { content: readStoredState(live ?? {}), atMs });
+  }
+}

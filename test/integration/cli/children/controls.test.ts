@@ -1,0 +1,39 @@
+import { expect, test } from "vitest";
+import { openFamilyWorkspace, settings } from "../../../support/cli/children-workspace.ts";
+
+test("a parent's suspension holds a child that is synced alone, and its release covers the children", async () => {
+  const { commit, configure, run, runJson } = await openFamilyWorkspace();
+  expect(await run("sync --one-pass")).toMatchObject({ stdout: expect.stringContaining("web: ") });
+  expect(await run("suspend prod --reason freeze")).toMatchObject({ code: 0 });
+  await commit({ "apps/web/settings.yaml": settings("2") });
+  const suspended = { reason: "stack prod above it is suspended (freeze)" };
+  expect(await runJson("sync web")).toMatchObject({ code: 1, stacks: { web: { suspended } } });
+  expect(await runJson("status team")).toMatchObject({ stacks: { db: { suspended } } });
+
+  expect(await run("release web")).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("apps/web: stack prod still declares the child web"),
+  });
+  await configure({ mode: "off" });
+  expect(await run("release prod")).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/released ConfigMap\/shop\/settings/),
+  });
+  expect(await runJson("status")).toMatchObject({ names: ["prod"] });
+}, 60_000);
+
+test("plan shows a removed child, and sync removes it once the prune is confirmed", async () => {
+  const { commit, run, runJson } = await openFamilyWorkspace({
+    prune: { limit: { objects: 0, percent: 0 } },
+  });
+  await run("sync");
+  const tip = await commit({ "apps/shop/settings.yaml": null });
+  const { stacks } = await runJson("plan");
+  expect(stacks["shop"]?.orphans.map(({ id }) => id)).toContain("ConfigMap/shop/settings");
+  expect(await run("sync --timeout 20s")).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining("--confirm-prune"),
+  });
+  expect(await run(`sync --confirm-prune ${tip} --timeout 20s`)).toMatchObject({ code: 0 });
+  expect(await runJson("status")).toMatchObject({ code: 0, names: ["db", "prod", "team", "web"] });
+}, 60_000);

@@ -1,0 +1,81 @@
+import { expect, test } from "vitest";
+import { suspendStack } from "../../../../src/agent/operations/controls.ts";
+import { ConfiguredStacks } from "../../../../src/agent/runtime/configured-stacks.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const FILES = {
+  "apps/a/a.yaml": configMapText("a", "1"),
+  "clusters/prod/team.yaml": stackDocument("team", {
+    source: { path: "team" },
+    children: { from: ["lockstep"] },
+  }),
+  "team/db.yaml": stackDocument("db", { source: { path: "db" } }),
+  "db/db.yaml": configMapText("db", "1"),
+};
+
+const CHANGES = {
+  "apps/a/a.yaml": configMapText("a", "2"),
+  "apps/new/new.yaml": configMapText("new", "2"),
+  "db/db.yaml": configMapText("db", "2"),
+};
+
+async function runFamily() {
+  const agent = await runParent(FILES);
+  return {
+    ...agent,
+    values: () =>
+      ["a/a", "new/new", "shop/db"].map((id) =>
+        textAt(agent.cluster.objects.get(keyFrom(`ConfigMap/${id}`)), "data", "x"),
+      ),
+    /** Writes the state from another process, as the command does. */
+    suspend: async (name: string, suspension?: { reason: string; until: string }) => {
+      const config = agent.configOf(name);
+      if (config === undefined) throw new Error(`no stack ${name}`);
+      const stacks = new ConfiguredStacks([config]);
+      const { stack } = openFakeStack({
+        reuseFrom: { ...openFakeStack(), cluster: agent.cluster, clock: agent.clock },
+        managed: { config, stacks, sourceOf: () => agent.repository("prod") },
+      });
+      await suspendStack(stack, suspension);
+      await agent.clock.advance(1_000);
+    },
+  };
+}
+
+const FREEZE = { reason: "freeze", until: "" };
+
+test("a suspended parent stops all stacks below it, also new ones, until it is resumed", async () => {
+  const agent = await runFamily();
+  await agent.suspend("prod", FREEZE);
+  expect(agent.statusOf("db")?.suspended?.reason).toBe("stack prod above it is suspended (freeze)");
+  await agent.push(CHANGES);
+  expect(agent.values()).toEqual(["1", undefined, "1"]);
+  expect(agent.statusOf("new")).toMatchObject({ inSync: false, suspended: { until: "" } });
+
+  await agent.suspend("prod");
+  await agent.clock.advance(10_000);
+  expect(agent.values()).toEqual(["2", "2", "2"]);
+  expect(agent.statusOf("db")?.suspended).toBeUndefined();
+});
+
+test("a child is suspended alone, and stays so when its parent is resumed", async () => {
+  const agent = await runFamily();
+  await agent.suspend("team", FREEZE);
+  await agent.suspend("prod", FREEZE);
+  await agent.suspend("prod");
+  await agent.push(CHANGES);
+  expect(agent.values()).toEqual(["2", "2", "1"]);
+});
+
+test("the children go on when the parent's suspension ends by itself", async () => {
+  const agent = await runFamily();
+  const until = new Date(agent.clock.now() + 30_000).toISOString();
+  await agent.suspend("prod", { reason: "", until });
+  await agent.push(CHANGES);
+  expect(agent.values()).toEqual(["1", undefined, "1"]);
+  await agent.clock.advance(30_000);
+  expect(agent.values()).toEqual(["2", "2", "2"]);
+});
