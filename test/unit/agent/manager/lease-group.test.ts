@@ -97,7 +97,7 @@ test("a configured stack that becomes a child waits while another replica holds 
     spec: { holderIdentity: "other", leaseDurationSeconds: 3_600, renewTime },
   });
   agent.repository("prod").commit({ "apps/app-0/a.yaml": configMapText("a", "2") });
-  agent.declare({ prod: { children: { folders: ["apps/*"] } } });
+  agent.declare({ prod: { children: { folders: ["apps/*"], allow: { stacks: ["app-0"] } } } });
   await agent.clock.advance(60_000);
   expect(agent.events).toContain("release lockstep-app-0");
   expect(agent.cluster.writes().filter((line) => line.includes("app-0"))).toEqual([]);
