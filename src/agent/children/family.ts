@@ -5,6 +5,7 @@ import type { Declarations } from "../../core/config/children/declarations.ts";
 import { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import { receiverOf } from "../../core/plan/policy/keep.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Relative } from "./relative.ts";
 
@@ -175,9 +176,10 @@ export class Family {
     if (step.changes?.touches(active.footprint ?? ["."]) !== false) return true;
     // A confirmation names the parent's tip.
     const { orphans, inSync } = child.status;
-    if (orphans.some(({ action }) => action !== "keep") || (step.hasTrailer && !inSync)) {
+    if (orphans.some((each) => each.action !== "keep" || receiverOf(each) !== undefined)) {
       return true;
     }
+    if (step.hasTrailer && !inSync) return true;
     if ((children?.folders.length ?? 0) > 0) return true;
     const family = this.#parts.familyOf(name);
     if (family === undefined) return false;

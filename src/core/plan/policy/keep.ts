@@ -11,6 +11,13 @@ import { explainSkip } from "../../report/messages/outcomes.ts";
 import { findSkip } from "../model/skip.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 
+const MOVING = "it is moving to stack ";
+
+/** The stack that a kept orphan is moving to. It is pruned after all if that stack drops it first. */
+export function receiverOf({ reason }: { readonly reason: string }): string | undefined {
+  return reason.startsWith(MOVING) ? reason.slice(MOVING.length) : undefined;
+}
+
 /** Why an orphan is kept instead of pruned; `undefined` if it may be pruned. */
 export function findKeepReason(
   object: JsonObject,
@@ -21,7 +28,7 @@ export function findKeepReason(
     return "Git marks it with argocd.argoproj.io/hook: Skip";
   }
   const otherStack = otherStacks.all().find(({ keys }) => keys?.has(objectKey(id)) === true);
-  if (otherStack !== undefined) return `it is moving to stack ${otherStack.name}`;
+  if (otherStack !== undefined) return MOVING + otherStack.name;
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
   const protection = findPruneBan(object);

@@ -9,10 +9,11 @@ import {
 } from "../../model/object/object-id.ts";
 import type { Plan } from "../../plan/model/plan.ts";
 import { belongsToStack, findLive, keysOf, type Snapshot } from "../../plan/model/snapshot.ts";
+import { receiverOf } from "../../plan/policy/keep.ts";
 import { findOwner } from "../../plan/policy/owner.ts";
 
 /**
- * The other stacks that this one waits for, because they use one of its orphans or their objects
+ * The other stacks that this one waits for, because they use or receive one of its orphans or their objects
  * block one of its writes.
  */
 export function findAwaitedStacks(plan: Plan, snapshot: Snapshot): ReadonlySet<string> {
@@ -27,7 +28,7 @@ export function findAwaitedStacks(plan: Plan, snapshot: Snapshot): ReadonlySet<s
     }),
   );
   return new Set([
-    ...plan.orphans.flatMap((orphan) => orphan.blockingStacks),
+    ...plan.orphans.flatMap((orphan) => receiverOf(orphan) ?? orphan.blockingStacks),
     ...blockingStacks.map(({ name }) => name),
   ]);
 }

@@ -207,3 +207,20 @@ test("a broken configured stack holds every prune, and says why", async () => {
     "it may be moving to stack infra, whose newest commit is invalid",
   );
 });
+
+test.each(["infra", "a"])(
+  "stack %s prunes an object that its receiver drops before it takes it",
+  async (from) => {
+    const path = `${FOLDERS[from]}/moved.yaml`;
+    const agent = await run({ [path]: MOVED });
+    const db = {
+      ...DB,
+      ...declare("db", { mode: "observe" }),
+      "db/db.yaml": configMapText("db", "1"),
+    };
+    await agent.push({ [path]: null, ...db });
+    expect(ownerOf(agent)).toBe(from);
+    await agent.push({ "db/moved.yaml": null });
+    expect(ownerOf(agent)).toBeUndefined();
+  },
+);

@@ -107,6 +107,7 @@ test.each(SEEDS)("random commits, restarts and failovers lose nothing: seed %i",
   let git: Git = {
     layout: 0,
     objects: new Map([
+      ["prod-first", { stack: "prod", value: "0" }],
       ["a-first", { stack: "a", value: "0" }],
       ["db-first", { stack: "db", value: "0" }],
       ["one", { stack: "db", value: "0" }],
