@@ -53,7 +53,7 @@ function filesOf(git: Git): Record<string, string> {
 
 function change(git: Git, random: Random, step: number): Git {
   const objects = new Map(git.objects);
-  // Each child keeps its first object, so that none is removed.
+  // Each child keeps its first object, so that it is removed as a whole or not at all.
   const names = [...objects.keys()].filter((each) => !each.endsWith("-first"));
   const name = names[random.int(names.length)] ?? `new-${step}`;
   const stack = random.pick(STACKS);
@@ -67,10 +67,15 @@ function change(git: Git, random: Random, step: number): Git {
     () => ({ ...git, objects: objects.set(name, { value, ...objects.get(name), stack }) }),
     () => ({ ...git, objects: objects.set(name, { stack, ...objects.get(name), value }) }),
     () => ({ ...git, objects: new Map([...objects].filter(([each]) => each !== name)) }),
+    () => ({ ...git, objects: withoutChild(git.objects, random.pick(["a", "b", "db", "web"])) }),
     () => ({ ...git, layout: step }),
     () => ({ ...git, broken: { stack, part: random.pick(["file", "declaration"]) } }),
     () => ({ ...git, broken: undefined }),
   ])();
+}
+
+function withoutChild(objects: Git["objects"], child: Name): Git["objects"] {
+  return new Map([...objects].filter(([, { stack }]) => stack !== child));
 }
 
 function liveValues({ cluster }: Agent): Record<string, string | undefined> {
