@@ -60,9 +60,7 @@ function findUnreadParts(
   if (!isParent && stack.parent === undefined) return undefined;
   const children = isParent ? reader.childrenOf(stack) : { stacks: [], rejected: [] };
   if (children === undefined) return { reason: UNKNOWN_CHILDREN };
-  const unparsed = (checkout?.skippedInputs ?? []).flatMap(({ where, fault }) =>
-    fault === null ? [] : [where.replace(/(?::\d+)+$/, "")],
-  );
+  const unparsed = unparsedFilesOf(checkout);
   if (unparsed.length + children.rejected.length === 0) return undefined;
   const names = new Set(children.stacks.map(({ name }) => name));
   const { paths, declarations } = cluesOf(
@@ -80,6 +78,13 @@ function findUnreadParts(
       ? "which has a file that does not parse"
       : "which declares a child that is rejected";
   return { reason, search: { clues, origin: stack } };
+}
+
+function unparsedFilesOf(checkout: StackReading["checkout"]): readonly string[] {
+  const skipped = checkout?.skippedInputs.filter(({ fault }) => fault !== null) ?? [];
+  return [...skipped, ...(checkout?.declarations?.problems ?? [])].map(({ where }) =>
+    where.replace(/(?::\d+)+$/, ""),
+  );
 }
 
 /** A file may declare many stacks, so it is searched only if the declaration has no usable `spec`. */

@@ -91,6 +91,15 @@ const BROKEN: readonly (readonly [string, Files, string])[] = [
     "prod, which declares a child that is rejected",
   ],
   [
+    "a declaration that does not parse",
+    {
+      ...DB,
+      "clusters/prod/db.yaml":
+        "apiVersion: lockstep.dev/v1\nkind: Stack\nspec: {source: {path: db}",
+    },
+    "prod, which has a file that does not parse",
+  ],
+  [
     "a file that does not parse",
     { ...DB, "db/db.yaml": configMapText("db", "1"), "db/moved.yaml": "name: [moved" },
     "db, which has a file that does not parse",
