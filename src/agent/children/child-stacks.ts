@@ -6,6 +6,7 @@ import {
   type StackTree,
 } from "../../core/config/children/tree.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
 import { Slots } from "../../core/model/base/slots.ts";
 import type { ChildrenStatus } from "../../core/report/documents/children-status.ts";
 import {
@@ -21,7 +22,7 @@ import { Family } from "./family.ts";
 import { FamilyMember } from "./family-member.ts";
 import { PruneTotals } from "./prune-totals.ts";
 import type { Relative } from "./relative.ts";
-import { findRemovalHold, indexTree, type Kin } from "./removal-holds.ts";
+import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
 import { StateWatch } from "./state-watch.ts";
 
 /**
@@ -41,7 +42,7 @@ export class ChildStacks {
   /** Each child's state when its parent was last requeued for it. */
   readonly #reportedStates = new Map<string, string>();
   #slots: Slots | undefined;
-  readonly #kin: Kin;
+  readonly #lookup: StackLookup;
   readonly #totals: PruneTotals;
   /** Open while a parent runs. */
   #states: StateWatch | undefined;
@@ -51,7 +52,7 @@ export class ChildStacks {
     isInTransition: (name: string) => boolean,
   ) {
     this.#running = running;
-    this.#kin = {
+    this.#lookup = {
       running,
       isInTransition,
       tree: () => this.#tree,
@@ -59,7 +60,7 @@ export class ChildStacks {
       familyOf: (name) => this.#families.get(name),
       stateOf: (name) => this.#states?.stateOf(name),
     };
-    this.#totals = new PruneTotals(this.#kin);
+    this.#totals = new PruneTotals(this.#lookup);
   }
 
   /** The result of the last `expand`. */
@@ -119,7 +120,7 @@ export class ChildStacks {
   }
 
   memberOf(setup: StackSetup, stack: Relative): FamilyMember {
-    return new FamilyMember({ setup, stack, kin: this.#kin, totals: this.#totals });
+    return new FamilyMember({ setup, stack, lookup: this.#lookup, totals: this.#totals });
   }
 
   familyOf(parent: string): Family {
@@ -178,13 +179,25 @@ export class ChildStacks {
     const { stacks = [], rejected = [] } = this.#tree.children.get(parent.name) ?? {};
     return summarizeChildren(
       stacks.map((each) => this.#stateOf(each)),
-      [...rejected, ...[this.#states?.problem].filter((each) => each !== undefined)],
+      [
+        ...rejected,
+        ...this.#explainUnremoved(parent, stacks),
+        ...[this.#states?.problem].filter((each) => each !== undefined),
+      ],
     );
+  }
+
+  /** The parent's unreadable inputs, if they keep a child that has no declaration from being removed. */
+  #explainUnremoved({ name }: StackConfig, children: readonly StackConfig[]): readonly Problem[] {
+    const declarations = this.#running(name)?.source.active?.declarations;
+    if (declarations?.isComplete !== false) return [];
+    const declared = new Set(declarations.children.map((each) => each.name));
+    return children.every((each) => declared.has(each.name)) ? [] : (declarations.unreadable ?? []);
   }
 
   /** For a removed child, why its removal does not go on; `undefined` if it does. */
   findRemovalHold(child: StackConfig): string | undefined {
-    return findRemovalHold(child, this.#kin);
+    return findRemovalHold(child, this.#lookup);
   }
 
   /**
@@ -223,7 +236,7 @@ export class ChildStacks {
     const { parent } = this.#tree.byName.get(name) ?? {};
     const owner = this.#states?.owners.get(name) ?? "foreign";
     if (owner === "foreign" || owner.parent !== parent?.name) return false;
-    return parent.isRemoved !== true && !this.#kin.index().hasFormerParents;
+    return parent.isRemoved !== true && !this.#lookup.index().hasFormerParents;
   }
 
   #stateOf({ name }: StackConfig): ChildState {

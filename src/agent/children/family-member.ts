@@ -10,12 +10,12 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { PruneTotals } from "./prune-totals.ts";
 import type { Relative } from "./relative.ts";
 import { continueRemoval } from "./removal.ts";
-import type { Kin } from "./removal-holds.ts";
+import type { StackLookup } from "./removal-holds.ts";
 
 interface Parts {
   readonly setup: StackSetup;
   readonly stack: Relative;
-  readonly kin: Kin;
+  readonly lookup: StackLookup;
   readonly totals: PruneTotals;
 }
 
@@ -27,11 +27,15 @@ export class FamilyMember {
     this.#parts = parts;
   }
 
+  /** `undefined` unless the stack is a parent or a child, and may prune. */
   describe(hasOrphans: boolean): FamilyPrunes | undefined {
     const { config, previewedPrunes } = this.#parts.setup;
     if (previewedPrunes !== undefined) return previewedPrunes;
     const mayPrune = hasOrphans || config.parent?.isRemoved === true;
-    return mayPrune && this.#hasFamily ? this.#parts.totals.describe(config) : undefined;
+    if (!mayPrune || !this.#hasFamily) return undefined;
+    const prunes = this.#parts.totals.describe(config);
+    const leavesData = this.#parts.stack.state.current?.content.leavesData === true;
+    return { ...prunes, removal: prunes.removal && { ...prunes.removal, leavesData } };
   }
 
   isConfirmed(revision: string): boolean {
@@ -49,12 +53,12 @@ export class FamilyMember {
    * does not run them again. Empty if there is none.
    */
   findEarlierHooks({ graph, manifests }: DesiredState): string {
-    const { kin, setup } = this.#parts;
+    const { lookup, setup } = this.#parts;
     if (setup.config.parent === undefined || graph.hooks === undefined) return "";
     const keys = manifests.flatMap(({ id, hook }) => (hook === undefined ? [] : objectKey(id)));
-    const texts = (kin.index().byRoot.get(rootNameOf(setup.config)) ?? [])
+    const texts = (lookup.index().byRoot.get(rootNameOf(setup.config)) ?? [])
       .filter(({ parent }) => (parent?.isRemoved ?? parent?.invalid) !== undefined)
-      .map(({ name }) => readStoredState(kin.stateOf(name) ?? {}).hooks);
+      .map(({ name }) => readStoredState(lookup.stateOf(name) ?? {}).hooks);
     return texts.find((text) => keys.some((key) => parseHookState(text)?.runs.has(key))) ?? "";
   }
 
@@ -79,6 +83,6 @@ export class FamilyMember {
   get #hasFamily(): boolean {
     const { config } = this.#parts.setup;
     const isRelated = config.parent !== undefined || declaresChildren(config);
-    return isRelated && this.#parts.kin.tree().byName.has(config.name);
+    return isRelated && this.#parts.lookup.tree().byName.has(config.name);
   }
 }

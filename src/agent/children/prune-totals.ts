@@ -7,7 +7,7 @@ import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { countPlannedPrunes, exceedsLimit } from "../../core/plan/prune/limit.ts";
 import { findMoves } from "../../core/plan/prune/removal.ts";
 import type { Relative } from "./relative.ts";
-import { ancestorsOf, findRemovalHold, type Kin } from "./removal-holds.ts";
+import { ancestorsOf, findRemovalHold, type StackLookup } from "./removal-holds.ts";
 
 /** What a stack's last complete plan adds to the prune limit of its root. */
 interface Tally {
@@ -27,7 +27,7 @@ interface Waiter {
   readonly tally: Tally;
   /** The stacks that its orphans are moving to. */
   readonly successors: readonly string[];
-  /** What its plan was based on. It is requeued when this changes. */
+  /** The facts about other stacks that its plan depends on, as JSON. It is requeued when they change. */
   basis: string;
 }
 
@@ -36,12 +36,12 @@ const BRIEF_ERRORS: ReadonlySet<string> = new Set(["throttled", "conflict"]);
 
 /** Adds up the prunes of each root's stacks, and requeues the stacks that wait for the result. */
 export class PruneTotals {
-  readonly #kin: Kin;
+  readonly #lookup: StackLookup;
   readonly #tallies = new WeakMap<Relative, Tally>();
   readonly #waiters = new Map<string, Waiter>();
 
-  constructor(kin: Kin) {
-    this.#kin = kin;
+  constructor(lookup: StackLookup) {
+    this.#lookup = lookup;
   }
 
   /** It takes time in proportion to the root's stacks, so call it only for a stack that may prune. */
@@ -53,7 +53,7 @@ export class PruneTotals {
   isConfirmed(config: StackConfig, revision: string): boolean {
     const names = [...(config.parent?.lineage ?? []), config.name];
     return names.some((name) => {
-      const stack = this.#kin.running(name);
+      const stack = this.#lookup.running(name);
       const active = stack?.source.active;
       if (active?.desired.revision !== revision) return false;
       return (
@@ -85,7 +85,7 @@ export class PruneTotals {
     for (const [name, waiter] of this.#waiters) {
       const { config, stack, tally } = waiter;
       const waiterRoot = rootNameOf(config);
-      if (this.#kin.running(name) !== stack) this.#waiters.delete(name);
+      if (this.#lookup.running(name) !== stack) this.#waiters.delete(name);
       else if (waiterRoot === (root ?? waiterRoot)) {
         const totals = totalsByRoot.get(waiterRoot) ?? this.#sum(waiterRoot);
         totalsByRoot.set(waiterRoot, totals);
@@ -107,26 +107,26 @@ export class PruneTotals {
     return JSON.stringify([
       unplanned === undefined ? limit : "unplanned",
       isConfirmed,
-      removal,
-      successors.map((name) => this.#kin.running(name)?.ownStatus.inSync),
+      removal?.hold,
+      successors.map((name) => this.#lookup.running(name)?.ownStatus.inSync),
     ]);
   }
 
   #describe(config: StackConfig, totals: Totals): FamilyPrunes {
     const own = this.#countOf(config);
-    const sharers = [config, ...ancestorsOf(config, this.#kin.tree())];
+    const lineage = [config, ...ancestorsOf(config, this.#lookup.tree())];
     return {
-      confirmer: (sharers.find(({ parent }) => parent?.sharesCommit !== true) ?? config).name,
+      confirmer: (lineage.find(({ parent }) => parent?.sharesCommit !== true) ?? config).name,
       otherOrphans: totals.orphans - (own?.orphans ?? 0),
       otherMembers: totals.members - (own?.members ?? 0),
       unplanned: totals.unplanned.find((name) => name !== config.name),
-      removal: config.parent?.isRemoved && { hold: findRemovalHold(config, this.#kin) },
+      removal: config.parent?.isRemoved && { hold: findRemovalHold(config, this.#lookup) },
     };
   }
 
   #sum(root: string): Totals {
     const totals = { orphans: 0, members: 0, unplanned: new Array<string>() };
-    for (const config of this.#kin.index().byRoot.get(root) ?? []) {
+    for (const config of this.#lookup.index().byRoot.get(root) ?? []) {
       const count = this.#countOf(config);
       if (count === undefined) totals.unplanned.push(config.name);
       totals.orphans += count?.orphans ?? 0;
@@ -135,17 +135,20 @@ export class PruneTotals {
     return totals;
   }
 
-  /** `undefined` while the stack is about to plan. A broken stack holds no other, so it has no orphans. */
+  /**
+   * `undefined` while the stack is about to plan. A broken stack counts as having no orphans, so that
+   * the others need not wait for it.
+   */
   #countOf({ name, parent }: StackConfig): Omit<Tally, "revision"> | undefined {
-    const stack = this.#kin.running(name);
+    const stack = this.#lookup.running(name);
     if (stack === undefined) {
-      return this.#kin.isInTransition(name) ? undefined : { orphans: 0, members: 0 };
+      return this.#lookup.isInTransition(name) ? undefined : { orphans: 0, members: 0 };
     }
     const { errors, source } = stack;
     const tally = this.#tallies.get(stack);
     const isAboutToFollow =
       errors.get("source")?.code === "held-by-parent" &&
-      this.#kin.familyOf(parent?.name ?? "")?.isAtTip === true;
+      this.#lookup.familyOf(parent?.name ?? "")?.isAtTip === true;
     if (isAboutToFollow) return undefined;
     if (isBroken(stack)) return { orphans: 0, members: tally?.members ?? 0 };
     return tally?.revision === source.tip ? tally : undefined;

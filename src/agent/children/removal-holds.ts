@@ -7,8 +7,8 @@ import { StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { Family } from "./family.ts";
 import type { Relative } from "./relative.ts";
 
-/** The stacks of this process, as a prune or a removal sees them. */
-export interface Kin {
+/** Read access to the stacks of this process, for the decisions that depend on several. */
+export interface StackLookup {
   readonly tree: () => StackTree;
   readonly index: () => TreeIndex;
   readonly running: (name: string) => Relative | undefined;
@@ -24,7 +24,7 @@ interface TreeIndex {
   readonly parents: readonly StackConfig[];
   /** Whether a stack waits for the states of its former children to go. */
   readonly hasFormerParents: boolean;
-  /** For each stack, one that must go before it. */
+  /** For each stack, a child or a dependent, which must be removed before it. */
   readonly dependents: ReadonlyMap<string, string>;
 }
 
@@ -51,53 +51,63 @@ export function ancestorsOf({ parent }: StackConfig, tree: StackTree): readonly 
 }
 
 /** Why nothing of a removed child may be deleted yet; `undefined` if its removal may go on. */
-export function findRemovalHold(child: StackConfig, kin: Kin): string | undefined {
-  const ancestors = ancestorsOf(child, kin.tree());
-  const dependent = kin.index().dependents.get(child.name);
+export function findRemovalHold(child: StackConfig, lookup: StackLookup): string | undefined {
+  const ancestors = ancestorsOf(child, lookup.tree());
+  const dependent = lookup.index().dependents.get(child.name);
   return (
-    findDoubt(child, ancestors, kin) ??
-    (isAtTip(kin.running(child.name)) ? undefined : "waits for its parent's newest commit") ??
-    ancestors.map((each) => explainReadOnly(each, child, kin)).find((each) => each !== undefined) ??
+    explainPossibleDeclaration(child, ancestors, lookup) ??
+    (isAtTip(lookup.running(child.name)) ? undefined : "waits for its parent's newest commit") ??
+    ancestors
+      .map((each) => explainReadOnly(each, child, lookup))
+      .find((each) => each !== undefined) ??
     (dependent && `waits for stack ${dependent}, which still depends on it`)
   );
 }
 
-/** Until a new leader has fetched, it is at the recorded revision, which an old confirmation may name. */
+/**
+ * Whether the stack has activated its newest commit. Until then, a new leader falls back to the recorded
+ * revision, and an old confirmation of that revision must not count.
+ */
 function isAtTip(stack: Relative | undefined): boolean {
   if (stack === undefined || stack.errors.has("source")) return false;
   return stack.source.active?.desired.revision === stack.source.tip;
 }
 
 /** Why the child may still be declared: by its parent, or by one that it may be moving to. */
-function findDoubt(
+function explainPossibleDeclaration(
   { name }: StackConfig,
   ancestors: readonly StackConfig[],
-  kin: Kin,
+  lookup: StackLookup,
 ): string | undefined {
   const [parent] = ancestors;
   if (parent === undefined) return "its parent is unknown";
+  // The removal was decided by the nearest ancestor that is still declared.
   const unread = ancestors
     .slice(0, ancestors.findIndex((each) => each.parent?.isRemoved !== true) + 1)
-    .find((each) => kin.familyOf(each.name)?.isAtTip !== true);
-  const rival = kin.index().parents.find((each) => {
-    const family = kin.familyOf(each.name);
+    .find((each) => lookup.familyOf(each.name)?.isAtTip !== true);
+  const otherParent = lookup.index().parents.find((each) => {
+    const family = lookup.familyOf(each.name);
     const isUndeclared =
       family?.isAtTip === true &&
       family.declarations?.isComplete === true &&
       !family.declarations.children.some((declared) => declared.name === name);
     return !isUndeclared && mayExchangeChildren(each, parent);
   });
-  const doubtful = unread ?? rival;
+  const doubtful = unread ?? otherParent;
   return doubtful && `waits for stack ${doubtful.name}, whose newest commit may declare it`;
 }
 
-function explainReadOnly(ancestor: StackConfig, child: StackConfig, kin: Kin): string | undefined {
+function explainReadOnly(
+  ancestor: StackConfig,
+  child: StackConfig,
+  lookup: StackLookup,
+): string | undefined {
   const { name, mode, parent } = ancestor;
-  const state = kin.running(name)?.state;
+  const state = lookup.running(name)?.state;
   if (state?.current === undefined) return `waits for stack ${name} to start`;
   if (!state.allowsWrites) return `stack ${name} is suspended`;
   // A child that was only ever observed leaves nothing but its state, which may go.
-  const hasMembers = (kin.running(child.name)?.cache.orphans.size ?? 1) > 0;
+  const hasMembers = (lookup.running(child.name)?.cache.orphans.size ?? 1) > 0;
   const isObserving = parent?.isRemoved !== true && (mode === "observe" || mode === "off");
   return isObserving && hasMembers ? `stack ${name} has mode ${mode}` : undefined;
 }

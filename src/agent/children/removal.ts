@@ -1,16 +1,17 @@
+import { isDenial } from "../../core/model/base/denial.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
-import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
+import type { ObjectRef } from "../../core/model/object/object-id.ts";
 import { inputsSecretId, isInputsSecret } from "../../core/plan/inventory/inputs-secret.ts";
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import { findDataHolder, findMoves } from "../../core/plan/prune/removal.ts";
+import { findMoves, planLeavesData } from "../../core/plan/prune/removal.ts";
 import { releaseObject } from "../apply/release.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Relative } from "./relative.ts";
-import type { Kin } from "./removal-holds.ts";
+import type { StackLookup } from "./removal-holds.ts";
 
 export interface RemovalPass {
   readonly plan: Plan;
@@ -20,9 +21,9 @@ export interface RemovalPass {
 }
 
 /**
- * The steps of a removed child that follow its prunes: it releases the objects that are kept, and
- * once its inventory is empty, deletes its inputs and its state. Each pass takes the step that is
- * due, so another process can go on at any point.
+ * Takes the next step of a child's removal. Before the prunes, it records whether data stays. After
+ * them, it releases the kept objects, and then deletes the inputs Secret and the state. Each step
+ * follows from what is in the cluster, so another replica can take over at any point.
  *
  * @throws {ClusterError}
  */
@@ -30,8 +31,8 @@ export async function continueRemoval(
   {
     setup,
     stack,
-    kin,
-  }: { readonly setup: StackSetup; readonly stack: Relative; readonly kin: Kin },
+    lookup,
+  }: { readonly setup: StackSetup; readonly stack: Relative; readonly lookup: StackLookup },
   { plan, snapshot, ...pass }: RemovalPass,
 ): Promise<void> {
   const { family } = snapshot;
@@ -42,19 +43,17 @@ export async function continueRemoval(
   function mayWrite(): boolean {
     return pass.mayWrite() && state.allowsWrites && source.isCurrent(plan.revision);
   }
-  const orphans = plan.orphans.map(({ ref, action }) => ({
-    key: objectKey(ref.id),
-    isKept: action === "keep",
-  }));
-  if (findDataHolder(orphans, snapshot) !== undefined) {
-    await state.write(() => (mayWrite() ? { keepsInputs: true } : {}));
+  if (family.removal.leavesData === false && planLeavesData(plan, snapshot)) {
+    const isWritten = await state.write(() => (mayWrite() ? { leavesData: true } : {}));
+    if (isWritten) stack.queue.requestPass();
+    return;
   }
-  if (!stack.ownStatus.inSync || !isFinal(plan, snapshot, kin)) return;
+  if (!stack.ownStatus.inSync || !mayRelease(plan, snapshot, lookup)) return;
   await setup.stacks.refresh();
   for (const { ref } of plan.orphans) if (mayWrite()) await release(ref, setup);
   // A kind leaves the inventory only after a fresh list has shown that it has no member.
   const isEmpty = plan.orphans.length === 0 && state.current?.content.scope.kinds.length === 0;
-  // The state of a child that moved to another parent may still name this one.
+  // A child that has moved away is found through this stack until its state names the new parent.
   if (isEmpty && setup.config.parent?.hasFormerChildren !== true) {
     await deleteState(setup, stack, mayWrite);
   }
@@ -73,15 +72,18 @@ async function release(ref: ObjectRef, { config, ports, rules }: StackSetup): Pr
   ports.log.info(`${id} stays in the cluster, and is no longer managed`, { stack: config.name });
 }
 
-/** Whether each kept orphan stays for good. @throws {ClusterError} if Git must be read again to tell. */
-function isFinal(plan: Plan, snapshot: Snapshot, kin: Kin): boolean {
+/**
+ * Whether the kept orphans may be released: none is about to move or to be pruned after all.
+ * @throws {ClusterError} if Git must be read again to tell.
+ */
+function mayRelease(plan: Plan, snapshot: Snapshot, lookup: StackLookup): boolean {
   const { earlierManifests } = snapshot;
   if ([...earlierManifests.keys()].some((key) => earlierManifests.get(key) === "unreachable")) {
     throw new ClusterError("unreachable", "the modes of its objects cannot be read from Git");
   }
-  // A stack that is in sync without taking an object never will, as with a hook that has run.
+  // A successor that is in sync has taken all that it will. It leaves a hook that has already run.
   const isMoving = [...findMoves(plan, snapshot).values()].some((name) => {
-    const { ownStatus, source } = kin.running(name) ?? {};
+    const { ownStatus, source } = lookup.running(name) ?? {};
     return ownStatus?.inSync !== true || ownStatus.revision !== source?.tip;
   });
   return !isMoving && plan.orphans.every(({ requeueAtMs }) => requeueAtMs === undefined);
@@ -98,12 +100,14 @@ async function deleteState(
     const ref = { id: idOf(live), apiVersion: "v1" };
     await ports.agentCluster.delete({ ref, ...preconditions, mayWrite });
   }
-  const { live, content } = await state.read();
+  const { live } = await state.read();
   if (live === undefined) return;
-  if (content.keepsInputs !== true) {
-    const inputs = await ports.agentCluster.read({ id: inputsSecretId(stateId), apiVersion: "v1" });
-    if (inputs.kind === "present" && isInputsSecret(inputs.object)) await remove(inputs.object);
+  // The inputs go first, so that none are left for another stack that later gets this name.
+  const inputs = await ports.agentCluster.read({ id: inputsSecretId(stateId), apiVersion: "v1" });
+  if (inputs.kind === "unreadable" && !isDenial(inputs)) {
+    throw new ClusterError("unreachable", `cannot read the inputs Secret: ${inputs.reason}`);
   }
+  if (inputs.kind === "present" && isInputsSecret(inputs.object)) await remove(inputs.object);
   await remove(live);
   if (mayWrite()) ports.log.info("the child stack is removed", { stack: config.name });
 }

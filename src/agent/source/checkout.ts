@@ -22,6 +22,7 @@ import { compileTemplates } from "../../core/rollout/restart/rules.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { type Content, type ContentOptions, NO_CONTENT, readContent } from "./render/content.ts";
+import { findUnreadable } from "./render/declarations.ts";
 import type { BuildOptions } from "./render/desired-state.ts";
 
 /** The maximum number of validation errors reported for one revision. */
@@ -118,10 +119,12 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   ]);
   const unknownKinds = kindsOf(samples).filter((kind) => scopeOf(kind) === undefined);
   const desired = { revision: commit, manifests, graph: maskGraph(graph, secretValues), skipped };
+  const unknownObjects = samples.filter(({ id }) => scopeOf(id) === undefined);
+  const unreadable = findUnreadable(skippedInputs, unknownObjects);
   const declarations = {
     children: options.cache.declarations.read(content.children, options, secretValues),
-    // A declaration with a misspelled group is an object of an unknown kind.
-    isComplete: unknownKinds.length === 0 && skippedInputs.every(({ fault }) => fault === null),
+    isComplete: unreadable.length === 0,
+    unreadable: secretValues.maskMessages(unreadable),
     problems: secretValues.maskMessages(content.children.problems),
   };
   const messages = secretValues.maskMessages({ warnings, skippedInputs });

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { SourcePool } from "../../../src/adapters/git/source-pool.ts";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
@@ -79,6 +80,26 @@ test("a stack whose credentials change leaves its clone to the stacks that still
   const changed = fixture.openSource(url, { ...shared, token: "wrong" });
   await expect(changed.readTree(commit)).rejects.toMatchObject({ code: "unauthorized" });
   expect(await second.readTree(commit)).toMatchObject([{ path: "a/x" }]);
+});
+
+test.each([
+  ["deletes its work folder", false],
+  ["leaves a clone that another stack uses", true],
+])("closing the source of a removed child %s", async (_, isShared) => {
+  const { folder, url } = await fixture.makeRepository();
+  const commit = await commitFiles(folder, { files: { "a/x": "1" } });
+  const [pool, workDir] = [new SourcePool(), `${folder}-work`];
+  const removed = fixture.openSource(url, { pool, token, workDir, isRemoved: true });
+  const other = fixture.openSource(url, {
+    token,
+    workDir: `${workDir}-2`,
+    ...(isShared && { pool }),
+  });
+  await Promise.all([removed.findTip(), other.findTip()]);
+  expect(existsSync(workDir)).toBe(true);
+  await removed.close();
+  expect(existsSync(workDir)).toBe(isShared);
+  expect(await other.readTree(commit)).toMatchObject([{ path: "a/x" }]);
 });
 
 test("a local commit reaches the stacks that still watch", async () => {

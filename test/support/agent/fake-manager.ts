@@ -8,6 +8,7 @@ import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { PromotionPort } from "../../../src/ports/promotion-port.ts";
+import type { Renderer } from "../../../src/ports/renderer.ts";
 import { digest } from "../plan/snapshot-builder.ts";
 import { FakeSource } from "./fake-source.ts";
 import { openFakeStack } from "./fake-stack.ts";
@@ -55,6 +56,7 @@ export function runFakeManager(
     onOpen?: (name: string) => void | Promise<void>;
     onRefresh?: () => void;
     promotion?: PromotionPort;
+    renderers?: readonly Renderer[];
     portsOf?: (config: StackConfig) => Partial<StackPorts>;
   } = {};
 
@@ -109,6 +111,7 @@ export function runFakeManager(
         reuseFrom: ports,
         registry,
         ...(hooks.promotion && { promotion: hooks.promotion }),
+        ...(hooks.renderers && { renderers: hooks.renderers }),
         ports: hooks.portsOf?.(config) ?? {},
         managed: {
           config,

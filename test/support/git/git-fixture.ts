@@ -19,6 +19,8 @@ import { type GitServer, startGitServer } from "./git-server.ts";
 interface OpenOptions {
   readonly config?: Partial<SourceConfig>;
   readonly pool?: SourcePool;
+  /** With `pool`: opens the source as that of a removed child. */
+  readonly isRemoved?: boolean;
   readonly workDir?: string;
   readonly token?: string;
   readonly httpsProxy?: string;
@@ -123,7 +125,8 @@ export function makeFixture(hosting: {
       return { folder: await makeRepository(join(root, repository)), url: urlOf(repository) };
     },
     openSource(url, options = {}) {
-      const open = options.pool?.open.bind(options.pool) ?? openSource;
+      const method = options.isRemoved === true ? "openForRemoval" : "open";
+      const open = options.pool?.[method].bind(options.pool) ?? openSource;
       const source = open(config(url, options), connectionOptions(options));
       openedAdapters.push(source);
       return source;

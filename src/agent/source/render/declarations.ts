@@ -5,11 +5,16 @@ import {
   declaredPathOf,
   isDeclaration,
   readDeclaration,
+  resemblesDeclaration,
 } from "../../../core/config/children/declarations.ts";
 import { declareFolder, matchFolders } from "../../../core/config/children/folders.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import type { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
-import { formatLocation, type ParsedManifest } from "../../../core/manifests/manifest.ts";
+import {
+  formatLocation,
+  type ParsedManifest,
+  type SkippedInput,
+} from "../../../core/manifests/manifest.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { objectAt } from "../../../core/model/object/json.ts";
@@ -67,6 +72,31 @@ export function holdsOnlyDeclarations(text: string, { children, path }: ChildOpt
     const header = (each.match(/^(?:apiVersion|kind):.*$/gm) ?? []).toSorted().join("\n");
     return /^apiVersion: +["']?lockstep\.dev\/v1\b.*\nkind: +["']?Stack\b.*$/.test(header);
   });
+}
+
+/**
+ * The inputs in which a declaration may be hidden. While there is one, no child counts as removed.
+ * @param unknownObjects An object of each kind that the cluster does not serve.
+ */
+export function findUnreadable(
+  skippedInputs: readonly SkippedInput[],
+  unknownObjects: readonly ParsedManifest[],
+): readonly Problem[] {
+  const consequence = "no child is removed, because this may declare it";
+  return [
+    ...skippedInputs.flatMap(({ where, fault }) =>
+      fault === null
+        ? []
+        : { where, what: `${consequence}: ${fault}`, expected: "a valid or ignored file" },
+    ),
+    ...unknownObjects
+      .filter((each) => resemblesDeclaration(each))
+      .map(({ apiVersion, id, location }) => ({
+        where: formatLocation(location),
+        what: `${consequence}: ${apiVersion} has no kind ${id.kind}`,
+        expected: "apiVersion: lockstep.dev/v1 and kind: Stack",
+      })),
+  ];
 }
 
 /** Whether a text has the folder's name as a word. */

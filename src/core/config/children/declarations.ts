@@ -24,6 +24,8 @@ export interface Declarations {
   readonly isComplete: boolean;
   /** The errors in files of declarations that cannot be parsed. */
   readonly problems?: readonly Problem[];
+  /** The files and objects that make the declarations incomplete. */
+  readonly unreadable?: readonly Problem[];
 }
 
 /**
@@ -32,6 +34,11 @@ export interface Declarations {
  */
 export function isDeclaration({ id }: ParsedManifest): boolean {
   return id.group === GROUP;
+}
+
+/** Whether an object of a kind that the cluster does not serve may be a declaration with a typo. */
+export function resemblesDeclaration({ id }: ParsedManifest): boolean {
+  return id.kind.toLowerCase() === "stack" || id.group.includes("lockstep");
 }
 
 /** @param hasSecret Whether a value contains a decrypted value, or a variable from a Secret. */

@@ -119,14 +119,30 @@ export class StackNames {
 
   /** Whether the name's previous or recorded parent is another stack, which may still declare it. */
   #isKeptByOther(name: string, parent: StackConfig): boolean {
-    const { declarationsOf, states } = this.#input;
-    const owner = states?.get(name);
+    const owner = this.#input.states?.get(name);
     const recordedName = owner === "foreign" ? undefined : owner?.parent;
     const holderName = this.#findPrevious(name)?.parent?.name ?? recordedName ?? parent.name;
     const holder = isNamed(parent, holderName) ? undefined : this.#findPrevious(holderName);
     if (holder === undefined || holder.parent?.isRemoved === true) return false;
-    if (!declaresChildren(holder)) return false;
-    const declarations = declarationsOf(holder);
+    return (
+      declaresChildren(holder) &&
+      !this.#isBeingRemoved(holder, parent) &&
+      this.#mayDeclare(holder, name)
+    );
+  }
+
+  /**
+   * Whether `ancestor` no longer declares the child that `stack` is, or is below. That child counts as
+   * removed only once no declaration is rejected, so its outdated declarations must not reject one.
+   */
+  #isBeingRemoved(stack: StackConfig, ancestor: StackConfig): boolean {
+    const path = [...(stack.parent?.lineage ?? []), stack.name];
+    const child = path.find((_, index) => path[index - 1] === ancestor.name);
+    return child !== undefined && !this.#mayDeclare(ancestor, child);
+  }
+
+  #mayDeclare(parent: StackConfig, name: string): boolean {
+    const declarations = this.#input.declarationsOf(parent);
     return (
       declarations?.isComplete !== true || declarations.children.some((each) => each.name === name)
     );

@@ -46,8 +46,8 @@ export interface StoredState {
   readonly receipts: string;
   /** Set for a child stack. */
   readonly child?: ChildRecord | undefined;
-  /** Set once a removed child is seen to hold data, whose passwords its inputs Secret may have. */
-  readonly keepsInputs?: true | undefined;
+  /** Set before a removed child is pruned, if data of it stays in the cluster. Its passwords then stay too. */
+  readonly leavesData?: true | undefined;
 }
 
 /** The state ConfigMap as read from the server, with its parsed content. */
@@ -130,7 +130,7 @@ export function renderStateConfigMap(
       ...(state.queue === "" ? {} : { queue: state.queue }),
       ...(state.restarts === "" ? {} : { restarts: state.restarts }),
       ...(state.child && { [CHILD_SETTINGS_KEY]: state.child.settings }),
-      ...(state.keepsInputs && { keepsInputs: "true" }),
+      ...(state.leavesData && { leavesData: "true" }),
     }),
   };
 }
@@ -156,7 +156,7 @@ export function readStoredState(live: JsonObject): StoredState {
   const child = readRecordedChild(live);
   return {
     ...(child && { child: { parent: child.parent, root: child.root, settings: child.settings } }),
-    ...(text("keepsInputs") === "true" && { keepsInputs: true }),
+    ...(text("leavesData") === "true" && { leavesData: true }),
     scope: {
       kinds: splitList(annotationOf(live, APPLY_SET_KEYS.kinds)),
       namespaces: splitList(annotationOf(live, APPLY_SET_KEYS.namespaces)),
@@ -329,7 +329,7 @@ export function isSameStoredState(a: StoredState, b: StoredState): boolean {
     a.revision === b.revision &&
     a.confirmedPrune === b.confirmedPrune &&
     isSameSuspension(a.suspension, b.suspension) &&
-    a.keepsInputs === b.keepsInputs &&
+    a.leavesData === b.leavesData &&
     dequal(a.child, b.child) &&
     dequal(a.endedJobs, b.endedJobs) &&
     TEXT_FIELDS.every((text) => a[text] === b[text]) &&

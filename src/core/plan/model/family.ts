@@ -7,6 +7,13 @@ export interface FamilyPrunes {
   readonly otherMembers: number;
   /** A stack that has not planned its commit, so that the counts may be too low. */
   readonly unplanned: string | undefined;
-  /** Set for a child that its parent no longer declares. `hold` is why nothing is deleted yet. */
-  readonly removal: { readonly hold: string | undefined } | undefined;
+  /** Set for a child that its parent no longer declares. */
+  readonly removal: ChildRemoval | undefined;
+}
+
+interface ChildRemoval {
+  /** Why nothing is deleted yet. */
+  readonly hold: string | undefined;
+  /** Whether its state records that data stays in the cluster. Absent in a preview, which records nothing. */
+  readonly leavesData?: boolean;
 }

@@ -15,6 +15,15 @@ const DATA_LOSS_BY_KIND: ReadonlyMap<string, string> = new Map([
   ["PersistentVolumeClaim", "its volume would be deleted too, unless the reclaim policy is Retain"],
 ]);
 
+/** Whether the object's kind stores data, even if that would outlive the object. */
+export function holdsData(live: JsonObject, { neverRecreate = [] }: StackRules): boolean {
+  const key = kindKey(idOf(live));
+  return (
+    DATA_LOSS_BY_KIND.has(key) ||
+    [...neverRecreate, ...NEVER_RECREATED].some(({ kind }) => kind === key)
+  );
+}
+
 /**
  * Which data is deleted with a live object; `undefined` if none is known to be. A configured entry of `neverRecreate` replaces the
  * catalogue's. An exception whose result is unknown does not apply.

@@ -10,13 +10,13 @@ import type { Plan } from "../model/plan.ts";
 import { findLive, type Snapshot, type StackRules } from "../model/snapshot.ts";
 import { findMissingConfirmation } from "../policy/confirmation.ts";
 import type { Orphan } from "./dependents.ts";
-import { findDataHolder } from "./removal.ts";
+import { findDataHolders } from "./removal.ts";
 
 type Counted = Pick<Orphan, "ref" | "object">;
 
 /**
- * Why the prune needs confirmation: Git has no objects, a removed child holds data, or the prune
- * limit is exceeded. A wrong path, a renamed folder or truncated generator output looks just like an
+ * Why the prune needs confirmation: Git has no objects, a child with data is removed or replaced, or the
+ * prune limit is exceeded. A wrong path, a renamed folder or truncated generator output looks just like an
  * intended removal. The limit counts a configured stack together with all stacks below it.
  */
 export function explainPruneLimit(
@@ -33,13 +33,8 @@ export function explainPruneLimit(
 function findCause(orphans: readonly Orphan[], snapshot: Snapshot): string | undefined {
   const { desired, family, members, rules } = snapshot;
   const isRemoved = family?.removal !== undefined;
-  const holder = isRemoved
-    ? findDataHolder(
-        orphans.map(({ key, keepReason }) => ({ key, isKept: keepReason !== undefined })),
-        snapshot,
-      )
-    : undefined;
-  if (holder !== undefined) return `stack ${rules.name} was removed, and ${holder} holds data`;
+  const dataCause = explainDataHolder(orphans, snapshot);
+  if (dataCause !== undefined) return dataCause;
   const ownCount = countPrunes(
     orphans.filter(({ keepReason }) => keepReason === undefined),
     snapshot,
@@ -51,6 +46,33 @@ function findCause(orphans: readonly Orphan[], snapshot: Snapshot): string | und
   return exceedsLimit(count, total, rules.prune)
     ? `prune limit exceeded (${countText(count, "object")} of ${total})`
     : undefined;
+}
+
+/**
+ * A child whose namespace or path changes loses its objects just as a removed one does. That shows
+ * as a namespace in which everything that Git has is newer than the orphans.
+ */
+function explainDataHolder(orphans: readonly Orphan[], snapshot: Snapshot): string | undefined {
+  const { desired, family, rules } = snapshot;
+  if (family === undefined) return undefined;
+  const holders = findDataHolders(orphans, snapshot);
+  if (family.removal !== undefined) {
+    return holders[0] && `stack ${rules.name} was removed, and ${holders[0].key} holds data`;
+  }
+  for (const [namespace, [holder]] of groupBy(holders, ({ ref }) => ref.id.namespace)) {
+    const dropped = orphans.filter(({ ref }) => ref.id.namespace === namespace);
+    const isReplaced =
+      dropped.some(({ keepReason }) => keepReason === undefined) &&
+      desired.manifests.every(
+        (each) =>
+          each.id.namespace !== namespace ||
+          dropped.every(({ object }) => isNewer(each, object, snapshot)),
+      );
+    if (holder !== undefined && isReplaced) {
+      return `${holder.key} holds data, and Git has none of the objects that were applied with it`;
+    }
+  }
+  return undefined;
 }
 
 export function exceedsLimit(

@@ -13,6 +13,7 @@ import {
 import { type ChosenMode, chooseMode, modeInManifest, originText } from "../model/mode.ts";
 import { findKeepReason } from "../policy/keep.ts";
 import type { Orphan } from "./dependents.ts";
+import { keepPasswords } from "./removal.ts";
 
 /** The members of the stack that Git no longer has, each with the reason to keep it, if there is one. */
 export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
@@ -32,7 +33,8 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
       reason === undefined ? explainKeptByMode(orphan, context) : withoutQueries(reason);
     return [{ value: [{ ...orphan, keepReason }], queries }];
   });
-  return joinQueried(found);
+  const { value: orphans, queries } = joinQueried(found);
+  return { value: keepPasswords(orphans, context.snapshot), queries };
 }
 
 function selectUidInGit(key: ObjectKey, { states }: PlanContext): string | undefined {

@@ -2,29 +2,18 @@ import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import {
+  CLAIM,
+  CONFIRMATION,
+  child,
+  live,
+  PARENT,
+  WITHOUT_DB,
+} from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
-import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
-type Agent = Awaited<ReturnType<typeof runParent>>;
-
-function live({ cluster }: Agent, id: string): JsonObject {
-  return cluster.objects.get(keyFrom(id)) ?? {};
-}
-
-/** A child that is declared in a folder, with one ConfigMap of its name. */
-function child(name: string, spec: JsonObject = {}, folder = "clusters/prod") {
-  return {
-    [`${folder}/${name}.yaml`]: stackDocument(name, { source: { path: name }, ...spec }),
-    [`${name}/a.yaml`]: configMapText(name, "1"),
-  };
-}
-
-const PARENT = { children: { from: ["lockstep"] } };
 const APP = { "apps/a/a.yaml": configMapText("a", "1") };
-const WITHOUT_DB = { "clusters/prod/db.yaml": null };
-const CLAIM = "{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data } }";
-const CONFIRMATION = "Remove it\n\nLockstep-Confirm-Prune: prod";
 
 describe("a child that is no longer declared", () => {
   test("loses its objects, then its state, but not its namespace", async () => {

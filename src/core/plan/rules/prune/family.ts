@@ -21,6 +21,10 @@ export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject
 }
 
 /** Holds the prunes of a removed child until it is certainly removed, and nothing depends on it. */
-export function checkRemoval({ context }: PruneSubject): PruneCheck {
-  return holdFor(context.snapshot.family?.removal?.hold, "event");
+export function checkRemoval({ context, inputs }: PruneSubject): PruneCheck {
+  const { removal } = context.snapshot.family ?? {};
+  // Once a StatefulSet is deleted, only the state shows that its claims still need their passwords.
+  const mustRecord = inputs.leavesData && removal?.leavesData === false;
+  const recordHold = mustRecord ? "recording that its data stays in the cluster" : undefined;
+  return holdFor(removal?.hold ?? recordHold, "event");
 }

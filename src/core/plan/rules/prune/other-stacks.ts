@@ -1,8 +1,6 @@
 import type { JsonObject } from "../../../model/object/json.ts";
-import { idOf } from "../../../model/object/live-object.ts";
-import { kindKey } from "../../../model/object/object-id.ts";
 import type { StackRules } from "../../model/snapshot.ts";
-import { findDataLoss } from "../../policy/data-loss.ts";
+import { holdsData } from "../../policy/data-loss.ts";
 import { type DoubtedStack, isWithinReach } from "../../stacks/reach.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
@@ -37,10 +35,11 @@ function findHold(
   otherStacks: readonly DoubtedStack[],
   rules: StackRules,
 ): PruneHold | undefined {
+  // A stack's reach is a guess, which is not good enough for an object that holds data.
   const doubtful = otherStacks.find(
     ({ doubt }) =>
       doubt !== undefined &&
-      (doubt.reach === undefined || isWithinReach(object, doubt.reach) || hasData(object, rules)),
+      (doubt.reach === undefined || isWithinReach(object, doubt.reach) || holdsData(object, rules)),
   );
   const other =
     doubtful ??
@@ -54,9 +53,4 @@ function findHold(
       ? `it may be used by stack ${name}, which has not read the cluster yet`
       : `it may be moving to stack ${name}, ${other.doubt?.reason ?? "whose manifests are not loaded yet"}`;
   return { reason, blockingStacks: [name] };
-}
-
-/** A stack's reach is a guess, which is not good enough for these. */
-function hasData(object: JsonObject, rules: StackRules): boolean {
-  return kindKey(idOf(object)) === "StatefulSet.apps" || findDataLoss(object, rules) !== undefined;
 }

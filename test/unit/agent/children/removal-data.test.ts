@@ -1,0 +1,214 @@
+import { randomUUID } from "node:crypto";
+import { describe, expect, test } from "vitest";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
+import { labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import type { Renderer } from "../../../../src/ports/renderer.ts";
+import {
+  CLAIM,
+  CONFIRMATION,
+  child,
+  live,
+  PARENT,
+  WITHOUT_DB,
+} from "../../../support/agent/child-removal.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+
+/** Renders each file as a chart's template, with a new password in place of `RANDOM`. */
+const CHART_RENDERER: Renderer = {
+  markers: [],
+  prepare: async ({ path, entry }, { source }) => ({
+    key: randomUUID(),
+    async run() {
+      const template = Buffer.from(await source.readBytes(entry.oid)).toString();
+      const [text = "", secondText = ""] = [1, 2].map(() =>
+        template.replace("RANDOM", btoa(randomUUID())),
+      );
+      return [{ path, text, hasExternalInputs: true, ...(text !== secondText && { secondText }) }];
+    },
+  }),
+};
+
+const PASSWORD =
+  "{ apiVersion: v1, kind: Secret, metadata: { name: db }, data: { password: RANDOM } }";
+const SECRET = "Secret/shop/db";
+const STATE = ["ConfigMap/agents/lockstep-db", "Secret/agents/lockstep-db-inputs"];
+
+function manifest(apiVersion: string, kind: string, spec: JsonObject): string {
+  return JSON.stringify({ apiVersion, kind, metadata: { name: "db" }, spec });
+}
+
+function statefulSet(whenDeleted: "Retain" | "Delete"): string {
+  return manifest("apps/v1", "StatefulSet", {
+    volumeClaimTemplates: [{ metadata: { name: "data" } }],
+    persistentVolumeClaimRetentionPolicy: { whenDeleted },
+  });
+}
+
+/** Runs the child `db`, whose chart has a generated password and the given manifest. */
+async function runChart(data: string, files: Readonly<Record<string, string>> = child("db")) {
+  const manager = runFakeManager();
+  manager.hooks.renderers = [CHART_RENDERER];
+  return runParent({ ...files, "db/secret.yaml": PASSWORD, "db/data.yaml": data }, {}, manager);
+}
+
+describe("removing a child", () => {
+  test.each([
+    ["a StatefulSet", manifest("apps/v1", "StatefulSet", {})],
+    ["an operator's database", manifest("postgresql.cnpg.io/v1", "Cluster", {})],
+    ["a database whose operator keeps the claims", manifest("k8s.mariadb.com/v1", "MariaDB", {})],
+  ])("whose chart renders %s needs a confirmation", async (_, data) => {
+    const agent = await runChart(data);
+    await agent.push(WITHOUT_DB);
+    expect(agent.deletes()).toEqual([]);
+    expect(agent.statusOf("db")?.orphans[0]?.reason).toContain("/shop/db holds data");
+    await agent.push({}, CONFIRMATION);
+    expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 0 } });
+  });
+
+  test("is not confirmed by an earlier commit", async () => {
+    const agent = await runChart(CLAIM);
+    const earlier = await agent.push({ "db/a.yaml": configMapText("db", "2") }, CONFIRMATION);
+    await agent.editState("db", { confirmedPrune: earlier });
+    await agent.editState("prod", { confirmedPrune: earlier });
+    await agent.push(WITHOUT_DB);
+    await agent.restart();
+    expect(agent.deletes()).toEqual([]);
+    expect(agent.has("ConfigMap/shop/db")).toBe(true);
+  });
+
+  test("is not confirmed for a child of a parent that it does not name", async () => {
+    const agent = await runChart(CLAIM, { ...child("db"), ...child("team", PARENT) });
+    await agent.push(WITHOUT_DB, "Remove it\n\nLockstep-Confirm-Prune: team");
+    expect(agent.deletes()).toEqual([]);
+  });
+});
+
+describe("the generated password of a removed child", () => {
+  test.each([
+    ["a protected claim", CLAIM],
+    ["the claims of a StatefulSet", statefulSet("Retain")],
+  ])("stays with %s, and is used when the child is declared again", async (_, data) => {
+    const agent = await runChart(data);
+    const password = live(agent, SECRET)["data"];
+    expect(STATE.filter(agent.has)).toEqual(STATE);
+    await agent.push(WITHOUT_DB, CONFIRMATION);
+    expect([...STATE, "ConfigMap/shop/db"].filter(agent.has)).toEqual([]);
+    await agent.restart(child("db"));
+    expect(live(agent, SECRET)["data"]).toEqual(password);
+    expect(labelOf(live(agent, SECRET), "lockstep.dev/stack")).toBe("db");
+  });
+
+  test("stays if the agent stops right after it has deleted the StatefulSet", async () => {
+    const agent = await runChart(statefulSet("Retain"));
+    agent.cluster.onRequest = (line) => {
+      const isWrite = /^(?:apply|delete|patch) /.test(line);
+      if (isWrite && !agent.has("StatefulSet.apps/shop/db"))
+        throw new ClusterError("unreachable", "down");
+      if (line === `delete ${SECRET}`) throw new ClusterError("unreachable", "down");
+    };
+    await agent.push(WITHOUT_DB, CONFIRMATION);
+    expect(agent.has("StatefulSet.apps/shop/db")).toBe(false);
+    await agent.uninstall();
+    agent.cluster.onRequest = () => undefined;
+    await agent.install({ prod: agent.prod });
+    expect([SECRET, ...STATE].filter(agent.has)).toEqual([SECRET]);
+  });
+
+  test.each([
+    ["it has no data", configMapText("b", "1")],
+    ["its StatefulSet has no claims", manifest("apps/v1", "StatefulSet", {})],
+    ["its data is deleted too", statefulSet("Delete")],
+  ])("is deleted if %s", async (_, data) => {
+    const agent = await runChart(data);
+    await agent.push(WITHOUT_DB, CONFIRMATION);
+    expect([SECRET, ...STATE].filter(agent.has)).toEqual([]);
+  });
+
+  test("is not left in the inputs Secret, where a later parent of the same name could read it", async () => {
+    const agent = await runChart(CLAIM, { ...child("team", PARENT), ...child("db", {}, "team") });
+    await agent.push({ "clusters/prod/team.yaml": null }, CONFIRMATION);
+    const left = [...agent.cluster.objects.keys()].filter((key) => key.includes("/agents/"));
+    expect(left.filter((key) => !key.includes("lockstep-prod"))).toEqual([]);
+  });
+});
+
+describe("a child that stays declared", () => {
+  const FILES = { ...child("db"), "db/data.yaml": statefulSet("Delete") };
+  const STATEFUL_SET = "StatefulSet.apps/shop/db";
+
+  /** Runs `FILES` on a cluster that sets creation times, and lets them age. */
+  async function runDatabase(files: Readonly<Record<string, string>> = FILES) {
+    const manager = runFakeManager();
+    const { clock, cluster } = manager;
+    const put = cluster.put.bind(cluster);
+    const createdAt = new Map<string, string>();
+    cluster.put = (object) => {
+      const creationTimestamp = createdAt.get(uidOf(object)) ?? new Date(clock.now()).toISOString();
+      createdAt.set(uidOf(object), creationTimestamp);
+      return put({ ...object, metadata: { ...objectAt(object, "metadata"), creationTimestamp } });
+    };
+    return runParent(files, {}, manager);
+  }
+
+  test.each([
+    ["namespace", child("db", { namespace: "other", createNamespace: true })],
+    ["path", { ...child("db", { source: { path: "x" } }), "x/x.yaml": configMapText("x", "1") }],
+  ])("needs a confirmation to prune its data after a change of its %s", async (_, changes) => {
+    const agent = await runDatabase();
+    await agent.push(changes);
+    await agent.restart();
+    expect([STATEFUL_SET, "ConfigMap/shop/db"].every(agent.has)).toBe(true);
+    expect(agent.statusOf("db")?.orphans[0]?.reason).toMatch(/holds data.*Prune: prod"/);
+    await agent.push({}, CONFIRMATION);
+    expect(agent.has("ConfigMap/shop/db")).toBe(false);
+  });
+
+  test("needs one when its folder loses the document that set its namespace", async () => {
+    const agent = await runDatabase({
+      "clusters/prod/db.yaml": stackDocument("db", {
+        namespace: "shop",
+        source: { path: "apps/db" },
+      }),
+      "apps/db/claim.yaml": CLAIM,
+      "apps/db/secret.yaml": PASSWORD.replace("RANDOM", btoa("x")),
+    });
+    await agent.push(WITHOUT_DB);
+    expect(agent.has("Secret/db/db")).toBe(true);
+    expect(agent.deletes()).toEqual([]);
+  });
+
+  test("is not confirmed by its parent's commit if it reads another repository", async () => {
+    const children = {
+      from: ["lockstep"],
+      allow: { repositories: ["https://git.example/team/*"] },
+    };
+    const agent = await runParent({}, { children });
+    agent.repository("other").commit({ "a.yaml": configMapText("db", "1") });
+    await agent.push(
+      child("db", { source: { url: "https://git.example/team/other" } }),
+      CONFIRMATION,
+    );
+    agent.repository("other").commit({ "README.md": "" });
+    await agent.clock.advance(10_000);
+    expect(agent.deletes()).toEqual([]);
+    expect(agent.statusOf("db")?.orphans[0]?.reason).toContain('Prune: db"');
+  });
+
+  test("prunes a single StatefulSet as any stack does", async () => {
+    const agent = await runDatabase();
+    await agent.push({ "db/data.yaml": null });
+    expect(agent.deletes()).toEqual([STATEFUL_SET]);
+  });
+
+  test("prunes as usual while a claim that it left behind is kept", async () => {
+    const agent = await runDatabase({ ...child("db"), "db/claim.yaml": CLAIM });
+    const files = { "x/x.yaml": configMapText("x", "1"), "x/z.yaml": configMapText("z", "1") };
+    await agent.push({ ...child("db", { source: { path: "x" } }), ...files }, CONFIRMATION);
+    await agent.push({ "x/z.yaml": null });
+    expect(agent.statusOf("db")?.orphans).toMatchObject([{ action: "keep" }]);
+    expect(agent.deletes()).toEqual(["ConfigMap/shop/db", "ConfigMap/shop/z"]);
+  });
+});

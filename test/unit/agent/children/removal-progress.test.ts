@@ -1,0 +1,258 @@
+import { describe, expect, test } from "vitest";
+import { leaseNameOf } from "../../../../src/core/config/children/lease-name.ts";
+import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
+import { labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import {
+  CLAIM,
+  CONFIRMATION,
+  child,
+  live,
+  PARENT,
+  WITHOUT_DB,
+} from "../../../support/agent/child-removal.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+
+const DB = ["ConfigMap/shop/db", "ConfigMap/agents/lockstep-db"];
+const CLAIM_ID = "PersistentVolumeClaim/shop/data";
+const MONITOR =
+  "{ apiVersion: monitoring.coreos.com/v1, kind: ServiceMonitor, metadata: { name: m } }";
+
+/** Runs a leader with the child `db`, and a standby. */
+async function runReplicas(files: Readonly<Record<string, string>> = {}) {
+  const leader = await runParent({ ...child("db"), ...files });
+  const standby = runFakeManager(leader.world);
+  const leases = new Set([
+    ...leader.heldLeases,
+    leaseNameOf(leader.configOf("db") ?? { name: "db" }),
+  ]);
+  for (const name of leases) standby.foreignLeases.add(name);
+  await standby.install({ prod: leader.prod });
+  async function failOver(): Promise<void> {
+    await leader.stop();
+    leader.cluster.onRequest = () => undefined;
+    standby.foreignLeases.clear();
+    await standby.clock.advance(30_000);
+  }
+  return { leader, standby, failOver };
+}
+
+describe("after a failover", () => {
+  test.each([
+    "delete ConfigMap/shop/db",
+    `patch ${CLAIM_ID}`,
+    "delete ConfigMap/agents/lockstep-db",
+  ])("the new leader finishes a removal that stopped at: %s", async (request) => {
+    const { leader, standby, failOver } = await runReplicas({ "db/claim.yaml": CLAIM });
+    leader.cluster.onRequest = (line) => {
+      if (line === request) throw new ClusterError("unreachable", "down");
+    };
+    await leader.push(WITHOUT_DB, CONFIRMATION);
+    expect(leader.cluster.requests).toContain(request);
+    expect([leader, standby].map((each) => each.statusOf("prod")?.inSync)).toEqual([false, false]);
+    await failOver();
+    expect([...DB, CLAIM_ID].filter(leader.has)).toEqual([CLAIM_ID]);
+    expect(labelOf(live(leader, CLAIM_ID), "lockstep.dev/stack")).toBeUndefined();
+    expect(standby.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 0 } });
+  });
+
+  test("a replica that has missed a revert deletes nothing", async () => {
+    const { leader, standby, failOver } = await runReplicas();
+    leader.cluster.onRequest = (line) => {
+      if (line.startsWith("delete ")) throw new ClusterError("unreachable", "down");
+    };
+    await leader.push(WITHOUT_DB);
+    const source = leader.repository("prod");
+    source.error = new SourceError("unreachable", "down");
+    leader.commit(child("db"), "Revert");
+    await failOver();
+    expect(DB.filter(leader.has)).toEqual(DB);
+    const uid = uidOf(live(leader, "ConfigMap/shop/db"));
+    source.error = undefined;
+    for (const poll of standby.schedules) poll();
+    await standby.clock.advance(70_000);
+    expect(uidOf(live(leader, "ConfigMap/shop/db"))).toBe(uid);
+    expect(standby.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 1 } });
+  });
+});
+
+describe("a removal", () => {
+  test.each([
+    ["has an invalid declaration", child("db", { sorce: {} })],
+    ["is only observed", child("db", { mode: "observe" })],
+    ["is switched off", child("db", { mode: "off" })],
+    ["depends on a stack that does not exist", child("db", { dependsOn: ["nothing"] })],
+    [
+      "has an invalid file",
+      { ...child("db"), "db/x.yaml": "apiVersion: v1\nkind: Secret\ndata: [" },
+    ],
+    ["has an object of an unknown kind", { ...child("db"), "db/x.yaml": MONITOR }],
+  ])("ends for a child that %s", async (_, files) => {
+    for (const start of [child("db"), {}]) {
+      const manager = runFakeManager();
+      manager.cluster.unservedKinds.add("ServiceMonitor.monitoring.coreos.com");
+      const agent = await runParent(start, {}, manager);
+      await agent.push(files);
+      await agent.push(WITHOUT_DB);
+      await agent.clock.advance(40_000);
+      expect(agent.configOf("db") && agent.statusOf("db")).toBeUndefined();
+      expect(agent.has("ConfigMap/agents/lockstep-db")).toBe(false);
+    }
+  });
+
+  test.each([
+    ["a sibling that is switched off", child("x", { mode: "off" })],
+    ["a sibling that waits for a missing stack", child("x", { dependsOn: ["nothing"] })],
+    ["an unknown kind in the parent", { "clusters/prod/m.yaml": MONITOR }],
+    ["an unknown kind in another parent", { ...child("team", PARENT), "team/m.yaml": MONITOR }],
+  ])("is not held by %s", async (_, files) => {
+    const manager = runFakeManager();
+    manager.cluster.unservedKinds.add("ServiceMonitor.monitoring.coreos.com");
+    const agent = await runParent({ ...child("db"), ...files }, {}, manager);
+    await agent.push(WITHOUT_DB);
+    expect(DB.filter(agent.has)).toEqual([]);
+  });
+
+  test.each([
+    ["an unreadable file", "{{ template"],
+    ["a misspelled group", stackDocument("x", {}).replace("lockstep.dev", "lockstep.dv")],
+    ["a rejected declaration", stackDocument("X", {})],
+  ])("waits for %s in the parent, and names it", async (_, text) => {
+    const agent = await runParent(child("db"));
+    agent.cluster.unservedKinds.add("Stack.lockstep.dv");
+    await agent.push({ ...WITHOUT_DB, "clusters/prod/other.yaml": text });
+    expect(agent.deletes()).toEqual([]);
+    expect(agent.statusOf("prod")?.children?.rejected[0]?.where).toContain(
+      "clusters/prod/other.yaml",
+    );
+    await agent.push({ "clusters/prod/other.yaml": null });
+    expect(DB.filter(agent.has)).toEqual([]);
+  });
+
+  test("waits for another parent that may declare the child", async () => {
+    const agent = await runParent({
+      ...child("team", PARENT),
+      ...child("db"),
+      "db/a.yaml": configMapText("db", "1", "{ lockstep.dev/prune: disabled }"),
+    });
+    await agent.push({ ...WITHOUT_DB, "team/db.yaml": "{{ template" });
+    expect(labelOf(live(agent, "ConfigMap/shop/db"), "lockstep.dev/stack")).toBe("db");
+    expect(JSON.stringify(agent.statusOf("db")?.lints)).toContain("waits for stack team");
+  });
+
+  test.each(["push", "restart"] as const)(
+    "of a parent ends when its child moves up, after a %s",
+    async (step) => {
+      const agent = await runParent({ ...child("team", PARENT), ...child("db", {}, "team") });
+      const uid = uidOf(live(agent, "ConfigMap/shop/db"));
+      await agent[step]({ "clusters/prod/team.yaml": null, "team/db.yaml": null, ...child("db") });
+      expect(uidOf(live(agent, "ConfigMap/shop/db"))).toBe(uid);
+      expect(agent.statusOf("db")).toMatchObject({ parent: "prod", inSync: true });
+      expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 1 } });
+    },
+  );
+
+  test("of a parent with fewer rights deletes nothing of a child that moves up", async () => {
+    const team = child("team", { ...PARENT, allow: { namespaces: ["shop"] } });
+    const agent = await runParent({ ...team, ...child("db", {}, "team") });
+    await agent.push({ "clusters/prod/team.yaml": null, "team/db.yaml": null, ...child("db") });
+    expect(agent.deletes()).toEqual([]);
+    expect(agent.statusOf("prod")?.children?.rejected[0]?.what).toContain("the name db is");
+  });
+
+  test("is undone by a revert, which takes back the released objects", async () => {
+    const agent = await runParent({ ...child("db"), "db/claim.yaml": CLAIM });
+    const uid = uidOf(live(agent, CLAIM_ID));
+    await agent.push(WITHOUT_DB, CONFIRMATION);
+    await agent.push(child("db"), "Revert");
+    const claim = live(agent, CLAIM_ID);
+    expect([uidOf(claim), labelOf(claim, "lockstep.dev/stack")]).toEqual([uid, "db"]);
+    expect(DB.filter(agent.has)).toEqual(DB);
+    await agent.push(WITHOUT_DB, "Remove it again");
+    expect(DB.filter(agent.has)).toEqual(DB);
+  });
+
+  test("keeps the state while the inputs Secret cannot be read", async () => {
+    const agent = await runParent(child("db"));
+    const read = agent.cluster.read.bind(agent.cluster);
+    agent.cluster.read = async (ref) =>
+      ref.id.name === "lockstep-db-inputs" ? { kind: "unreadable", reason: "timeout" } : read(ref);
+    await agent.push(WITHOUT_DB);
+    expect(DB.filter(agent.has)).toEqual(["ConfigMap/agents/lockstep-db"]);
+    agent.cluster.read = read;
+    await agent.clock.advance(60_000);
+    expect(DB.filter(agent.has)).toEqual([]);
+  });
+});
+
+describe("a removed child keeps its objects and its state", () => {
+  const KEPT = { "db/a.yaml": configMapText("db", "1", "{ lockstep.dev/prune: disabled }") };
+
+  function ownerOf(agent: Parameters<typeof live>[0]): string | undefined {
+    return labelOf(live(agent, "ConfigMap/shop/db"), "lockstep.dev/stack");
+  }
+
+  test("while it is suspended", async () => {
+    const agent = await runParent({ ...child("db"), ...KEPT });
+    await agent.editState("db", { suspendedSince: "2026-01-01T00:00:00Z" });
+    await agent.push(WITHOUT_DB);
+    expect(ownerOf(agent)).toBe("db");
+    await agent.editState("db", { suspendedSince: "" });
+    expect(ownerOf(agent)).toBeUndefined();
+  });
+
+  test("while the newest commit, which may declare it, is invalid", async () => {
+    const team = child("team", { ...PARENT, allow: { namespaces: ["shop"] } });
+    const agent = await runParent({ ...team, ...child("db", {}, "team"), ...KEPT });
+    await agent.editState("prod", { suspendedSince: "2026-01-01T00:00:00Z" });
+    await agent.push({ "clusters/prod/team.yaml": null });
+    await agent.push({ ...team, "clusters/prod/x.yaml": "apiVersion: v1\nkind: Secret\ndata: [" });
+    await agent.editState("prod", { suspendedSince: "" });
+    expect(ownerOf(agent)).toBe("db");
+  });
+
+  test("until its successor has taken them", async () => {
+    const agent = await runParent(child("db"));
+    agent.cluster.onRequest = (line) => {
+      if (line === "apply ConfigMap/shop/db") throw new ClusterError("forbidden", "no");
+    };
+    await agent.push({ "clusters/prod/db.yaml": stackDocument("pg", { source: { path: "db" } }) });
+    expect([ownerOf(agent), agent.has("ConfigMap/agents/lockstep-db")]).toEqual(["db", true]);
+  });
+
+  test("until a child that has moved away has recorded its new parent", async () => {
+    const agent = await runParent({ ...child("team", PARENT), ...child("db", {}, "team") });
+    agent.foreignLeases.add(leaseNameOf(agent.configOf("db") ?? { name: "db" }));
+    await agent.clock.advance(20_000);
+    await agent.push({ "clusters/prod/team.yaml": null, "team/db.yaml": null, ...child("db") });
+    expect(agent.deletes()).toEqual(["ConfigMap/shop/team"]);
+  });
+
+  test("until a fresh list shows that it has no other object", async () => {
+    const agent = await runParent(child("db"));
+    agent.cluster.onRequest = (line) => {
+      if (line === "list ConfigMap" && !agent.has("ConfigMap/shop/db"))
+        throw new ClusterError("unreachable", "down");
+    };
+    await agent.push(WITHOUT_DB);
+    expect(DB.filter(agent.has)).toEqual(["ConfigMap/agents/lockstep-db"]);
+  });
+
+  test("while Git cannot tell whether they may be pruned", async () => {
+    const agent = await runParent(child("db"));
+    const source = agent.repository("prod");
+    source.onRequest = (line) => {
+      if (line === `tree ${agent.firstCommit.slice(0, 7)}`)
+        throw new SourceError("unreachable", "down");
+    };
+    await agent.uninstall();
+    // Without its stored status, only Git has the modes of its objects.
+    await agent.editState("db", { "status.json": "" });
+    await agent.restart(WITHOUT_DB);
+    expect([agent.has("ConfigMap/shop/db"), ownerOf(agent)]).toEqual([true, "db"]);
+    source.onRequest = () => undefined;
+    await agent.clock.advance(70_000);
+    expect(DB.filter(agent.has)).toEqual([]);
+  });
+});
