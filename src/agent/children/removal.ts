@@ -51,12 +51,16 @@ export async function continueRemoval(
   if (!stack.ownStatus.inSync || !mayRelease(plan, snapshot, lookup)) return;
   await setup.stacks.refresh();
   for (const { ref } of plan.orphans) if (mayWrite()) await release(ref, setup);
-  // A kind leaves the inventory only after a fresh list has shown that it has no member.
-  const isEmpty = plan.orphans.length === 0 && state.current?.content.scope.kinds.length === 0;
-  // A child that has moved away is found through this stack until its state names the new parent.
-  if (isEmpty && setup.config.parent?.hasFormerChildren !== true) {
+  if (plan.orphans.length === 0 && mayDeleteState(setup, stack)) {
     await deleteState(setup, stack, mayWrite);
   }
+}
+
+function mayDeleteState({ config }: StackSetup, { state }: Relative): boolean {
+  // A kind leaves the inventory only after a fresh list has shown that it has no member.
+  const isEmpty = state.current?.content.scope.kinds.length === 0;
+  // A child that has moved away is found through this stack until its state names the new parent.
+  return isEmpty && config.parent?.hasFormerChildren !== true;
 }
 
 /** @throws {ClusterError} */

@@ -79,8 +79,6 @@ interface NormalisedStackKeys {
   readonly reports: ReportsConfig;
 }
 
-export type ChildrenConfig = NonNullable<StackConfig["children"]>;
-
 /** Where a child stack comes from. It names no commit, so that a commit does not restart the child. */
 export interface Parentage {
   /** The parent's name. */

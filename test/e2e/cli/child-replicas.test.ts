@@ -21,6 +21,15 @@ const LONG_WAIT = { timeoutMs: 150_000 };
 /** Each commit declares the next four of these, in a ring, so a name that went comes back later. */
 const NAMES = Array.from({ length: 10 }, (_, index) => `child${index}`);
 
+async function until(what: string, read: () => Promise<unknown>, expected: unknown) {
+  async function check(): Promise<boolean> {
+    await delay(200);
+    expect(await read()).toEqual(expected);
+    return true;
+  }
+  await eventually(what, check, LONG_WAIT);
+}
+
 function declaredAt(step: number): readonly string[] {
   return NAMES.filter((_, index) => (index + 8 * step) % NAMES.length < 4);
 }
@@ -81,14 +90,6 @@ test("two replicas under kills, while children come and go, have one writer each
     return (await auditSince(mark, { isWrite: true }))
       .filter(({ user, code }) => users.has(user) && code < 300)
       .toSorted((a, b) => a.at.localeCompare(b.at));
-  }
-  async function until(what: string, read: () => Promise<unknown>, expected: unknown) {
-    async function check(): Promise<boolean> {
-      await delay(200);
-      expect(await read()).toEqual(expected);
-      return true;
-    }
-    await eventually(what, check, LONG_WAIT);
   }
   async function untilClusterIsAt(step: number): Promise<void> {
     const names = declaredAt(step);

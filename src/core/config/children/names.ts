@@ -25,7 +25,7 @@ export function rootNameOf({ name, parent }: Pick<StackConfig, "name" | "parent"
 }
 
 /** Whether the stack has this name, or had it before it was renamed. */
-export function isNamed(stack: StackConfig, name: string): boolean {
+function isNamed(stack: StackConfig, name: string): boolean {
   return stack.name === name || stack.renamedFrom.includes(name);
 }
 

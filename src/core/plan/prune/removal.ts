@@ -26,8 +26,9 @@ export function findDataHolders(orphans: readonly Orphan[], snapshot: Snapshot):
 export function leavesData(orphans: readonly Orphan[], snapshot: Snapshot): boolean {
   if (snapshot.family?.removal === undefined) return false;
   return findDataHolders(orphans, snapshot).some(({ ref, object, keepReason }) => {
-    if (kindKey(ref.id) === "StatefulSet.apps" && claimTemplatesOf(object).length === 0)
+    if (kindKey(ref.id) === "StatefulSet.apps" && claimTemplatesOf(object).length === 0) {
       return false;
+    }
     return keepReason !== undefined || findDataLoss(object, snapshot.rules) === undefined;
   });
 }
@@ -47,8 +48,9 @@ export function planLeavesData(plan: Plan, snapshot: Snapshot): boolean {
  * only in its Secret, and a chart that is installed again would generate one that does not open the data.
  */
 export function keepPasswords(orphans: readonly Orphan[], snapshot: Snapshot): readonly Orphan[] {
-  if (snapshot.family?.removal?.leavesData !== true && !leavesData(orphans, snapshot))
+  if (snapshot.family?.removal?.leavesData !== true && !leavesData(orphans, snapshot)) {
     return orphans;
+  }
   return orphans.map((each) => {
     const isRendered =
       kindKey(each.ref.id) === "Secret" && appliedDigestOf(each.object) !== undefined;

@@ -105,8 +105,9 @@ describe("the generated password of a removed child", () => {
     const agent = await runChart(statefulSet("Retain"));
     agent.cluster.onRequest = (line) => {
       const isWrite = /^(?:apply|delete|patch) /.test(line);
-      if (isWrite && !agent.has("StatefulSet.apps/shop/db"))
+      if (isWrite && !agent.has("StatefulSet.apps/shop/db")) {
         throw new ClusterError("unreachable", "down");
+      }
       if (line === `delete ${SECRET}`) throw new ClusterError("unreachable", "down");
     };
     await agent.push(WITHOUT_DB, CONFIRMATION);

@@ -19,6 +19,10 @@ const CLAIM_ID = "PersistentVolumeClaim/shop/data";
 const MONITOR =
   "{ apiVersion: monitoring.coreos.com/v1, kind: ServiceMonitor, metadata: { name: m } }";
 
+function ownerOf(agent: Parameters<typeof live>[0]): string | undefined {
+  return labelOf(live(agent, "ConfigMap/shop/db"), "lockstep.dev/stack");
+}
+
 /** Runs a leader with the child `db`, and a standby. */
 async function runReplicas(files: Readonly<Record<string, string>> = {}) {
   const leader = await runParent({ ...child("db"), ...files });
@@ -189,10 +193,6 @@ describe("a removal", () => {
 describe("a removed child keeps its objects and its state", () => {
   const KEPT = { "db/a.yaml": configMapText("db", "1", "{ lockstep.dev/prune: disabled }") };
 
-  function ownerOf(agent: Parameters<typeof live>[0]): string | undefined {
-    return labelOf(live(agent, "ConfigMap/shop/db"), "lockstep.dev/stack");
-  }
-
   test("while it is suspended", async () => {
     const agent = await runParent({ ...child("db"), ...KEPT });
     await agent.editState("db", { suspendedSince: "2026-01-01T00:00:00Z" });
@@ -232,8 +232,9 @@ describe("a removed child keeps its objects and its state", () => {
   test("until a fresh list shows that it has no other object", async () => {
     const agent = await runParent(child("db"));
     agent.cluster.onRequest = (line) => {
-      if (line === "list ConfigMap" && !agent.has("ConfigMap/shop/db"))
+      if (line === "list ConfigMap" && !agent.has("ConfigMap/shop/db")) {
         throw new ClusterError("unreachable", "down");
+      }
     };
     await agent.push(WITHOUT_DB);
     expect(DB.filter(agent.has)).toEqual(["ConfigMap/agents/lockstep-db"]);
@@ -243,8 +244,9 @@ describe("a removed child keeps its objects and its state", () => {
     const agent = await runParent(child("db"));
     const source = agent.repository("prod");
     source.onRequest = (line) => {
-      if (line === `tree ${agent.firstCommit.slice(0, 7)}`)
+      if (line === `tree ${agent.firstCommit.slice(0, 7)}`) {
         throw new SourceError("unreachable", "down");
+      }
     };
     await agent.uninstall();
     // Without its stored status, only Git has the modes of its objects.
