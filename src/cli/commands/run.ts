@@ -88,7 +88,7 @@ async function openManager(
 ): Promise<StackManager> {
   const initial = watcher.current;
   const { config } = initial;
-  const embedded = await startEmbedded(config, context);
+  const embedded = await startEmbedded(initial, context);
   const failedStacks = new Set<string>();
   const lastStatuses = new WeakMap<Reconciler, StackStatus>();
   /** `undefined` until a stack uses the example, and empty once it has been printed. */
@@ -143,10 +143,12 @@ async function openManager(
 }
 
 async function startEmbedded(
-  config: AgentConfig,
+  { config, stacks }: LoadedConfig,
   context: CommandContext,
 ): Promise<RunningEmbedded | undefined> {
   if (config.cluster.connect !== "embedded") return undefined;
+  // This comes first, so that an unusable work folder is reported as `no-work-folder`.
+  for (const stack of stacks) await context.seedExample(config, stack);
   const embedded = await context.openEmbedded(config);
   const { isStartedHere, kubeconfig } = embedded;
   const where = isStartedHere ? "runs in this process" : "is already running in another process";

@@ -123,9 +123,11 @@ describe.each(["prod", "infra", "a"])("an object that leaves stack %s", (from) =
   test.each(BROKEN)("waits for a new child with %s", async (_, files, reason) => {
     const agent = await run({ [path]: MOVED });
     await agent.push({ [path]: null, ...files });
-    expect(agent.statusOf(from)?.orphans).toMatchObject([
-      { action: "hold", reason: `it may be moving to stack ${reason}` },
-    ]);
+    // A stack's own unparsed file holds its prunes before any other stack is checked.
+    const expected = reason.startsWith(`${from}, which has a file`)
+      ? expect.stringContaining("db.yaml was not read")
+      : `it may be moving to stack ${reason}`;
+    expect(agent.statusOf(from)?.orphans).toMatchObject([{ action: "hold", reason: expected }]);
     await agent.push({ ...DB, "db/x.yaml": null });
     expect(deletesOf(agent)).toEqual([]);
     expect(ownerOf(agent)).toBe("db");

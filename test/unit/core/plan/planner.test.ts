@@ -134,9 +134,9 @@ function editedObject(): JsonObject {
   return editObject(live, "kubectl-edit", yaml("data: {x: '9'}"));
 }
 
-/** A deep copy with empty memos. The digest function cannot be cloned, so it is shared. */
-function cloneSnapshot({ digest, ...snapshot }: Snapshot): Snapshot {
-  return { ...structuredClone(snapshot), digest, memos: new Memos() };
+/** A deep copy with empty memos. Functions cannot be cloned, so it is shared. */
+function cloneSnapshot({ digest, otherStacks, ...snapshot }: Snapshot): Snapshot {
+  return { ...structuredClone(snapshot), digest, otherStacks, memos: new Memos() };
 }
 
 /** A map that records which keys are looked up. */
