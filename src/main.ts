@@ -362,7 +362,7 @@ function openPreviewPorts(
   const section = stack.reports.pullRequest === undefined ? "previews" : "reports.pullRequest";
   return {
     repositories: previewRepositories,
-    relatives: registry,
+    localStacks: registry,
     key: previewSharingKey(stack.source, forge),
     openForge: () =>
       openForge(forge, { ...environment, configFolder, section, token: tokenOf(forge) }),

@@ -18,11 +18,11 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { Family } from "./family.ts";
+import { CommitRelay } from "./commit-relay.ts";
 import { FamilyMember } from "./family-member.ts";
 import { PruneTotals } from "./prune-totals.ts";
-import type { Relative } from "./relative.ts";
 import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
+import type { RunningStack } from "./running-stack.ts";
 import { StateWatch } from "./state-watch.ts";
 
 /**
@@ -35,8 +35,8 @@ const PASS_LIMITS = { count: 8, slowMs: 5_000, slowMax: 2_000 };
 export class ChildStacks {
   /** Called when the declarations have changed. It must call `expand` before it returns. */
   onChange: (() => void) | undefined;
-  readonly #running: (name: string) => Relative | undefined;
-  readonly #families = new Map<string, Family>();
+  readonly #running: (name: string) => RunningStack | undefined;
+  readonly #relays = new Map<string, CommitRelay>();
   readonly #memos = new Memos();
   #tree: StackTree = { stacks: [], children: new Map(), byName: new Map(), lastGood: new Map() };
   /** Each child's state when its parent was last requeued for it. */
@@ -48,7 +48,7 @@ export class ChildStacks {
   #states: StateWatch | undefined;
 
   constructor(
-    running: (name: string) => Relative | undefined,
+    running: (name: string) => RunningStack | undefined,
     isInTransition: (name: string) => boolean,
   ) {
     this.#running = running;
@@ -57,7 +57,7 @@ export class ChildStacks {
       isInTransition,
       tree: () => this.#tree,
       index: () => this.#memos.call(indexTree, this.#tree),
-      familyOf: (name) => this.#families.get(name),
+      relayOf: (name) => this.#relays.get(name),
       stateOf: (name) => this.#states?.stateOf(name),
     };
     this.#totals = new PruneTotals(this.#lookup);
@@ -76,7 +76,7 @@ export class ChildStacks {
         configured,
         agentNamespace,
         memos: this.#memos,
-        declarationsOf: ({ name }) => this.#families.get(name)?.declarations,
+        declarationsOf: ({ name }) => this.#relays.get(name)?.declarations,
         states: this.#states?.owners,
         previous,
       });
@@ -85,7 +85,7 @@ export class ChildStacks {
     const hasRejected = [...tree.children.values()].some(({ rejected }) => rejected.length > 0);
     this.#tree = hasRejected ? build(tree) : tree;
     this.#totals.requeueWaiters(undefined);
-    for (const map of [this.#families, this.#reportedStates]) {
+    for (const map of [this.#relays, this.#reportedStates]) {
       for (const name of map.keys()) if (!this.#tree.byName.has(name)) map.delete(name);
     }
     return this.#tree.stacks;
@@ -119,33 +119,33 @@ export class ChildStacks {
     this.#states = undefined;
   }
 
-  memberOf(setup: StackSetup, stack: Relative): FamilyMember {
+  memberOf(setup: StackSetup, stack: RunningStack): FamilyMember {
     return new FamilyMember({ setup, stack, lookup: this.#lookup, totals: this.#totals });
   }
 
-  familyOf(parent: string): Family {
-    const family =
-      this.#families.get(parent) ??
-      new Family(parent, {
+  relayOf(parent: string): CommitRelay {
+    const relay =
+      this.#relays.get(parent) ??
+      new CommitRelay(parent, {
         running: this.#running,
-        followers: () =>
+        sameCommitChildren: () =>
           this.#tree.children.get(parent)?.stacks.filter((each) => each.parent.sharesCommit) ?? [],
-        familyOf: (name) => this.#families.get(name),
+        relayOf: (name) => this.#relays.get(name),
         onDeclarationsChanged: () => this.onChange?.(),
       });
-    this.#families.set(parent, family);
-    return family;
+    this.#relays.set(parent, relay);
+    return relay;
   }
 
   /** Whether the stack gets its commits from a parent in this process, and not from Git. */
-  isFollower({ parent }: StackConfig): boolean {
-    return parent?.sharesCommit === true && this.#families.has(parent.name);
+  followsParent({ parent }: StackConfig): boolean {
+    return parent?.sharesCommit === true && this.#relays.has(parent.name);
   }
 
   /** Connects a stack's source to its parent's, and to those of its children. */
   linkOf(
     { agentNamespace, config, ports }: Pick<StackSetup, "agentNamespace" | "config" | "ports">,
-    stack: Relative,
+    stack: RunningStack,
   ): { readonly findTip: () => Promise<string>; readonly onActivated: () => Promise<void> } {
     return {
       findTip: async () => {
@@ -162,15 +162,15 @@ export class ChildStacks {
           );
           await this.#states.listed;
         }
-        await this.familyOf(config.name).follow(stack, ports.source);
+        await this.relayOf(config.name).follow(stack, ports.source);
       },
     };
   }
 
   /** @throws {SourceError} */
   async findTip(stack: StackConfig, source: SourcePort): Promise<string> {
-    if (stack.parent === undefined || !this.isFollower(stack)) return source.findTip();
-    return this.familyOf(stack.parent.name).findTip(stack.name);
+    if (stack.parent === undefined || !this.followsParent(stack)) return source.findTip();
+    return this.relayOf(stack.parent.name).findTip(stack.name);
   }
 
   /** `undefined` for a stack without children, and in a process that does not run them. */
@@ -204,8 +204,8 @@ export class ChildStacks {
    * An idle child neither fetches nor runs a pass, because its parent does both for it. It reports
    * its parent's times, so that it does not look stuck.
    */
-  healthOf(config: StackConfig, { health, isIdle }: Relative): StackHealth {
-    if (!this.isFollower(config) || !isIdle || health.passEndedAtMs === undefined) return health;
+  healthOf(config: StackConfig, { health, isIdle }: RunningStack): StackHealth {
+    if (!this.followsParent(config) || !isIdle || health.passEndedAtMs === undefined) return health;
     const name = config.parent?.name ?? "";
     const [parent, parentConfig] = [this.#running(name), this.#tree.byName.get(name)];
     if (parent === undefined || parentConfig === undefined) return health;
@@ -228,7 +228,7 @@ export class ChildStacks {
     if (name !== undefined && this.#isRecordedAsDeclared(name)) return;
     this.onChange?.();
     if (name !== undefined) return;
-    for (const each of this.#families.keys()) this.#running(each)?.queue.requestPass();
+    for (const each of this.#relays.keys()) this.#running(each)?.queue.requestPass();
   }
 
   /** Each child writes its state when it starts, which changes nothing unless it has left a parent. */

@@ -8,18 +8,18 @@ import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { PruneTotals } from "./prune-totals.ts";
-import type { Relative } from "./relative.ts";
 import { continueRemoval } from "./removal.ts";
 import type { StackLookup } from "./removal-holds.ts";
+import type { RunningStack } from "./running-stack.ts";
 
 interface Parts {
   readonly setup: StackSetup;
-  readonly stack: Relative;
+  readonly stack: RunningStack;
   readonly lookup: StackLookup;
   readonly totals: PruneTotals;
 }
 
-/** What a stack's pass asks of the other stacks of its root. For a stack on its own, it does nothing. */
+/** What a stack's pass needs to know about its family: the configured stack at its top, and all stacks below that. */
 export class FamilyMember {
   readonly #parts: Parts;
 

@@ -6,29 +6,29 @@ import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { countPlannedPrunes, exceedsLimit } from "../../core/plan/prune/limit.ts";
 import { findMoves } from "../../core/plan/prune/removal.ts";
-import type { Relative } from "./relative.ts";
 import { ancestorsOf, findRemovalHold, type StackLookup } from "./removal-holds.ts";
+import type { RunningStack } from "./running-stack.ts";
 
 /** What a stack's last complete plan adds to the prune limit of its root. */
-interface Tally {
+interface PruneCount {
   readonly revision: string;
   readonly orphans: number;
   readonly members: number;
 }
 
-interface Totals extends Omit<Tally, "revision"> {
+interface Totals extends Omit<PruneCount, "revision"> {
   readonly unplanned: readonly string[];
 }
 
 /** A stack whose prunes or removal depend on the other stacks. */
 interface Waiter {
   readonly config: StackConfig;
-  readonly stack: Relative;
-  readonly tally: Tally;
+  readonly stack: RunningStack;
+  readonly planned: PruneCount;
   /** The stacks that its orphans are moving to. */
   readonly successors: readonly string[];
   /** The facts about other stacks that its plan depends on, as JSON. It is requeued when they change. */
-  basis: string;
+  fingerprint: string;
 }
 
 /** API errors after which the stack soon plans again. */
@@ -37,7 +37,7 @@ const BRIEF_ERRORS: ReadonlySet<string> = new Set(["throttled", "conflict"]);
 /** Adds up the prunes of each root's stacks, and requeues the stacks that wait for the result. */
 export class PruneTotals {
   readonly #lookup: StackLookup;
-  readonly #tallies = new WeakMap<Relative, Tally>();
+  readonly #counts = new WeakMap<RunningStack, PruneCount>();
   readonly #waiters = new Map<string, Waiter>();
 
   constructor(lookup: StackLookup) {
@@ -64,45 +64,53 @@ export class PruneTotals {
   }
 
   /** Call it with each complete plan, before that is executed. */
-  onPlanned(config: StackConfig, stack: Relative, plan: Plan, snapshot: Snapshot): void {
+  onPlanned(config: StackConfig, stack: RunningStack, plan: Plan, snapshot: Snapshot): void {
     const { family, confirmedPrune, members } = snapshot;
     const { revision } = plan;
-    const tally = { revision, orphans: countPlannedPrunes(plan, snapshot), members: members.size };
-    this.#tallies.set(stack, tally);
+    const planned = {
+      revision,
+      orphans: countPlannedPrunes(plan, snapshot),
+      members: members.size,
+    };
+    this.#counts.set(stack, planned);
     const isWaiting =
       family?.removal !== undefined || plan.orphans.some(({ action }) => action === "hold");
     this.#waiters.delete(config.name);
     if (family === undefined || !isWaiting) return;
     const successors = family.removal ? [...new Set(findMoves(plan, snapshot).values())] : [];
-    const waiter = { config, stack, tally, successors };
-    const basis = this.#basisOf(waiter, family, confirmedPrune === revision);
-    this.#waiters.set(config.name, { ...waiter, basis });
+    const waiter = { config, stack, planned, successors };
+    const fingerprint = this.#fingerprintOf(waiter, family, confirmedPrune === revision);
+    this.#waiters.set(config.name, { ...waiter, fingerprint });
   }
 
   /** Call it when a stack of the root has ended a pass, or the tree has changed. */
   requeueWaiters(root: string | undefined): void {
     const totalsByRoot = new Map<string, Totals>();
     for (const [name, waiter] of this.#waiters) {
-      const { config, stack, tally } = waiter;
+      const { config, stack, planned } = waiter;
       const waiterRoot = rootNameOf(config);
       if (this.#lookup.running(name) !== stack) this.#waiters.delete(name);
       else if (waiterRoot === (root ?? waiterRoot)) {
         const totals = totalsByRoot.get(waiterRoot) ?? this.#sum(waiterRoot);
         totalsByRoot.set(waiterRoot, totals);
-        const isConfirmed = this.isConfirmed(config, tally.revision);
-        const basis = this.#basisOf(waiter, this.#describe(config, totals), isConfirmed);
-        if (basis !== waiter.basis) stack.queue.requestPass();
-        waiter.basis = basis;
+        const isConfirmed = this.isConfirmed(config, planned.revision);
+        const fingerprint = this.#fingerprintOf(
+          waiter,
+          this.#describe(config, totals),
+          isConfirmed,
+        );
+        if (fingerprint !== waiter.fingerprint) stack.queue.requestPass();
+        waiter.fingerprint = fingerprint;
       }
     }
   }
 
-  #basisOf(
-    { config, tally, successors }: Omit<Waiter, "basis">,
+  #fingerprintOf(
+    { config, planned, successors }: Omit<Waiter, "fingerprint">,
     { otherOrphans, otherMembers, unplanned, removal }: FamilyPrunes,
     isConfirmed: boolean,
   ): string {
-    const [orphans, members] = [tally.orphans + otherOrphans, tally.members + otherMembers];
+    const [orphans, members] = [planned.orphans + otherOrphans, planned.members + otherMembers];
     const limit = exceedsLimit(orphans, members, config.prune) ? orphans : 0;
     return JSON.stringify([
       unplanned === undefined ? limit : "unplanned",
@@ -139,23 +147,23 @@ export class PruneTotals {
    * `undefined` while the stack is about to plan. A broken stack counts as having no orphans, so that
    * the others need not wait for it.
    */
-  #countOf({ name, parent }: StackConfig): Omit<Tally, "revision"> | undefined {
+  #countOf({ name, parent }: StackConfig): Omit<PruneCount, "revision"> | undefined {
     const stack = this.#lookup.running(name);
     if (stack === undefined) {
       return this.#lookup.isInTransition(name) ? undefined : { orphans: 0, members: 0 };
     }
     const { errors, source } = stack;
-    const tally = this.#tallies.get(stack);
+    const planned = this.#counts.get(stack);
     const isAboutToFollow =
       errors.get("source")?.code === "held-by-parent" &&
-      this.#lookup.familyOf(parent?.name ?? "")?.isAtTip === true;
+      this.#lookup.relayOf(parent?.name ?? "")?.isAtTip === true;
     if (isAboutToFollow) return undefined;
-    if (isBroken(stack)) return { orphans: 0, members: tally?.members ?? 0 };
-    return tally?.revision === source.tip ? tally : undefined;
+    if (isBroken(stack)) return { orphans: 0, members: planned?.members ?? 0 };
+    return planned?.revision === source.tip ? planned : undefined;
   }
 }
 
-function isBroken({ errors, source }: Relative): boolean {
+function isBroken({ errors, source }: RunningStack): boolean {
   const clusterError = errors.get("cluster");
   return (
     errors.has("source") ||

@@ -4,16 +4,16 @@ import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { StackSet } from "../../core/plan/stacks/stack-set.ts";
-import type { Family } from "./family.ts";
-import type { Relative } from "./relative.ts";
+import type { CommitRelay } from "./commit-relay.ts";
+import type { RunningStack } from "./running-stack.ts";
 
 /** Read access to the stacks of this process, for the decisions that depend on several. */
 export interface StackLookup {
   readonly tree: () => StackTree;
   readonly index: () => TreeIndex;
-  readonly running: (name: string) => Relative | undefined;
+  readonly running: (name: string) => RunningStack | undefined;
   readonly isInTransition: (name: string) => boolean;
-  readonly familyOf: (name: string) => Family | undefined;
+  readonly relayOf: (name: string) => CommitRelay | undefined;
   /** A stack's state ConfigMap, as last watched. */
   readonly stateOf: (name: string) => JsonObject | undefined;
 }
@@ -68,7 +68,7 @@ export function findRemovalHold(child: StackConfig, lookup: StackLookup): string
  * Whether the stack has activated its newest commit. Until then, a new leader falls back to the recorded
  * revision, and an old confirmation of that revision must not count.
  */
-function isAtTip(stack: Relative | undefined): boolean {
+function isAtTip(stack: RunningStack | undefined): boolean {
   if (stack === undefined || stack.errors.has("source")) return false;
   return stack.source.active?.desired.revision === stack.source.tip;
 }
@@ -84,13 +84,13 @@ function explainPossibleDeclaration(
   // The removal was decided by the nearest ancestor that is still declared.
   const unread = ancestors
     .slice(0, ancestors.findIndex((each) => each.parent?.isRemoved !== true) + 1)
-    .find((each) => lookup.familyOf(each.name)?.isAtTip !== true);
+    .find((each) => lookup.relayOf(each.name)?.isAtTip !== true);
   const otherParent = lookup.index().parents.find((each) => {
-    const family = lookup.familyOf(each.name);
+    const relay = lookup.relayOf(each.name);
     const isUndeclared =
-      family?.isAtTip === true &&
-      family.declarations?.isComplete === true &&
-      !family.declarations.children.some((declared) => declared.name === name);
+      relay?.isAtTip === true &&
+      relay.declarations?.isComplete === true &&
+      !relay.declarations.children.some((declared) => declared.name === name);
     return !isUndeclared && mayExchangeChildren(each, parent);
   });
   const doubtful = unread ?? otherParent;

@@ -10,8 +10,8 @@ import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { findMoves, planLeavesData } from "../../core/plan/prune/removal.ts";
 import { releaseObject } from "../apply/release.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { Relative } from "./relative.ts";
 import type { StackLookup } from "./removal-holds.ts";
+import type { RunningStack } from "./running-stack.ts";
 
 export interface RemovalPass {
   readonly plan: Plan;
@@ -32,7 +32,7 @@ export async function continueRemoval(
     setup,
     stack,
     lookup,
-  }: { readonly setup: StackSetup; readonly stack: Relative; readonly lookup: StackLookup },
+  }: { readonly setup: StackSetup; readonly stack: RunningStack; readonly lookup: StackLookup },
   { plan, snapshot, ...pass }: RemovalPass,
 ): Promise<void> {
   const { family } = snapshot;
@@ -56,7 +56,7 @@ export async function continueRemoval(
   }
 }
 
-function mayDeleteState({ config }: StackSetup, { state }: Relative): boolean {
+function mayDeleteState({ config }: StackSetup, { state }: RunningStack): boolean {
   // A kind leaves the inventory only after a fresh list has shown that it has no member.
   const isEmpty = state.current?.content.scope.kinds.length === 0;
   // A child that has moved away is found through this stack until its state names the new parent.
@@ -95,7 +95,7 @@ function mayRelease(plan: Plan, snapshot: Snapshot, lookup: StackLookup): boolea
 
 async function deleteState(
   { config, ports, stateId }: StackSetup,
-  { state }: Relative,
+  { state }: RunningStack,
   mayWrite: () => boolean,
 ): Promise<void> {
   async function remove(live: JsonObject): Promise<void> {

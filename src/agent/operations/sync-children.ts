@@ -118,7 +118,7 @@ export class ManagedSync {
     if (!stack.isIdle) return false;
     // A parent that has reached its tip is about to wake the child.
     const isHeld = errors.get("source")?.code === "held-by-parent";
-    if (isHeld && registry.children.familyOf(config.parent?.name ?? "").isAtTip) return false;
+    if (isHeld && registry.children.relayOf(config.parent?.name ?? "").isAtTip) return false;
     if (isOnePass) {
       const hasWorked = status.reconciling !== true && status.tip === stack.source.tip;
       return hasWorked && (elector.otherHolder === undefined || stack.hasFinished);

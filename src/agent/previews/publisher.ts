@@ -197,7 +197,7 @@ export class PreviewPublisher {
   }
 
   get #isCatchingUp(): boolean {
-    return isCatchingUp(this.#stack.setup.config, this.#ports.relatives);
+    return isCatchingUp(this.#stack.setup.config, this.#ports.localStacks);
   }
 
   /** Whether the stack has planned its tip, or rejected it. */

@@ -198,7 +198,7 @@ export class Reconciler {
 
   /** Whether the stack gets its commits from its parent, and so does not poll Git. */
   get followsParent(): boolean {
-    return this.#registry.children.isFollower(this.setup.config);
+    return this.#registry.children.followsParent(this.setup.config);
   }
 
   /**

@@ -1,24 +1,24 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { type Declaration, declaredPathOf } from "../../core/config/children/declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
-import type { Clues } from "./reach-reader.ts";
+import type { SearchInput } from "./reach-reader.ts";
 import type { StackReader, StackReading } from "./stack-reader.ts";
 
 export const UNKNOWN_CHILDREN = "whose children are not known yet";
 
 /** Why a stack may have manifests that are not known, and how to find out which. */
-export interface Suspicion {
+export interface LoadFailure {
   /** Continues "stack db, ". It quotes nothing, because other tenants see it. */
   readonly reason: string;
   /** Absent if it may concern any object. `origin` is the stack whose repository has the files. */
-  readonly search?: { readonly clues: Clues; readonly origin: StackConfig } | undefined;
+  readonly search?: { readonly input: SearchInput; readonly origin: StackConfig } | undefined;
 }
 
 /**
  * `undefined` for a stack that is sound, or only loading. A broken child holds what it could
  * plausibly receive. A broken parent or configured stack holds everything.
  */
-export function findSuspicion(stack: StackConfig, reader: StackReader): Suspicion | undefined {
+export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFailure | undefined {
   const reading = reader.read(stack);
   const reason =
     stack.parent?.invalid === undefined ? reading.fault : "whose declaration is invalid";
@@ -29,25 +29,25 @@ export function findSuspicion(stack: StackConfig, reader: StackReader): Suspicio
 }
 
 /** `undefined` for a configured stack. */
-function planSearch(stack: StackConfig, reader: StackReader): Suspicion["search"] {
+function planSearch(stack: StackConfig, reader: StackReader): LoadFailure["search"] {
   const parent = reader.parentOf(stack);
   if (stack.parent === undefined || parent === undefined) return undefined;
   const { invalid, isChartOnly, sharesCommit } = stack.parent;
   const [reading, parentReading] = [reader.read(stack), reader.read(parent)];
-  const declared = cluesOf(
+  const declared = searchInputOf(
     parentReading.checkout?.declarations?.children.filter(({ name }) => name === stack.name) ?? [],
   );
   const hasPath = isChartOnly !== true && invalid?.hasLastGood !== false;
   const isInParent = sharesCommit || invalid !== undefined;
   const namespaces = reading.checkout?.desired.manifests.map(({ id }) => id.namespace) ?? [];
-  const clues = {
+  const input = {
     commit: (isInParent ? parentReading : reading).tip,
     paths: [...declared.paths, ...(hasPath ? [stack.source.path] : [])],
     declarations: declared.declarations,
     namespaces: [...new Set([stack.namespace, ...namespaces])],
     isOtherRepository: !isInParent,
   };
-  return { clues, origin: isInParent ? parent : stack };
+  return { input, origin: isInParent ? parent : stack };
 }
 
 /** What a valid commit leaves out: rejected declarations, and files that do not parse. */
@@ -55,7 +55,7 @@ function findUnreadParts(
   stack: StackConfig,
   { checkout, tip }: StackReading,
   reader: StackReader,
-): Suspicion | undefined {
+): LoadFailure | undefined {
   const isParent = declaresChildren(stack);
   if (!isParent && stack.parent === undefined) return undefined;
   const children = isParent ? reader.childrenOf(stack) : { stacks: [], rejected: [] };
@@ -63,10 +63,10 @@ function findUnreadParts(
   const unparsed = unparsedFilesOf(checkout);
   if (unparsed.length + children.rejected.length === 0) return undefined;
   const names = new Set(children.stacks.map(({ name }) => name));
-  const { paths, declarations } = cluesOf(
+  const { paths, declarations } = searchInputOf(
     checkout?.declarations?.children.filter(({ name }) => !names.has(name)) ?? [],
   );
-  const clues = {
+  const input = {
     commit: tip,
     paths: [...paths, ...unparsed],
     declarations,
@@ -77,7 +77,7 @@ function findUnreadParts(
     unparsed.length > 0
       ? "which has a file that does not parse"
       : "which declares a child that is rejected";
-  return { reason, search: { clues, origin: stack } };
+  return { reason, search: { input, origin: stack } };
 }
 
 function unparsedFilesOf(checkout: StackReading["checkout"]): readonly string[] {
@@ -88,7 +88,9 @@ function unparsedFilesOf(checkout: StackReading["checkout"]): readonly string[] 
 }
 
 /** A file may declare many stacks, so it is searched only if the declaration has no usable `spec`. */
-function cluesOf(declarations: readonly Declaration[]): Pick<Clues, "declarations" | "paths"> {
+function searchInputOf(
+  declarations: readonly Declaration[],
+): Pick<SearchInput, "declarations" | "paths"> {
   return {
     paths: declarations.flatMap((each) =>
       each.problems.length > 0 ? [each.file] : (declaredPathOf(each) ?? []),

@@ -14,7 +14,7 @@ import { scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
-import { findSuspicion, UNKNOWN_CHILDREN } from "./doubts.ts";
+import { findLoadFailure, UNKNOWN_CHILDREN } from "./doubts.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
 import { StackReader } from "./stack-reader.ts";
 
@@ -199,17 +199,17 @@ export class OtherStacks {
   }
 
   #findDoubt(stack: StackConfig): Doubt | undefined {
-    const suspicion = findSuspicion(stack, this.#reader);
-    if (suspicion === undefined) return undefined;
-    const { reason, search } = suspicion;
-    return { reason, reach: search && this.#registry.reaches.get(stack, search.clues) };
+    const failure = findLoadFailure(stack, this.#reader);
+    if (failure === undefined) return undefined;
+    const { reason, search } = failure;
+    return { reason, reach: search && this.#registry.reaches.get(stack, search.input) };
   }
 
   async #readReach(stack: StackConfig): Promise<void> {
-    const search = findSuspicion(stack, this.#reader)?.search;
+    const search = findLoadFailure(stack, this.#reader)?.search;
     if (search === undefined) return;
-    const { clues, origin } = search;
-    await this.#registry.reaches.read(stack, clues, () =>
+    const { input, origin } = search;
+    await this.#registry.reaches.read(stack, input, () =>
       origin === this.#setup.config ? this.#setup.ports.source : this.#reader.sourceOf(origin),
     );
   }

@@ -19,7 +19,7 @@ const BYTES_MAX = 16 * 1024 * 1024;
 const BUILD_FILE = /(?:^|\/)(?:kustomization(?:\.ya?ml)?|Chart\.yaml)$/i;
 
 /** Where the search for a stack's reach begins. */
-export interface Clues {
+export interface SearchInput {
   readonly commit: string;
   /** Files and folders, from the repository's root. */
   readonly paths: readonly string[];
@@ -31,7 +31,7 @@ export interface Clues {
 }
 
 interface Search {
-  readonly clues: Clues;
+  readonly input: SearchInput;
   readonly found: Promise<Reach | undefined>;
   reach?: Reach | undefined;
 }
@@ -40,15 +40,15 @@ interface Search {
 export class ReachReader {
   readonly #searches = new WeakMap<StackConfig, Search>();
 
-  /** `undefined` unless `read` has found it for the same clues. */
-  get(stack: StackConfig, clues: Clues): Reach | undefined {
-    return this.#searchOf(stack, clues)?.reach;
+  /** `undefined` unless `read` has found it for the same search input. */
+  get(stack: StackConfig, input: SearchInput): Reach | undefined {
+    return this.#searchOf(stack, input)?.reach;
   }
 
-  async read(stack: StackConfig, clues: Clues, openSource: () => SourcePort): Promise<void> {
-    const search: Search = this.#searchOf(stack, clues) ?? {
-      clues,
-      found: findReach(clues, openSource),
+  async read(stack: StackConfig, input: SearchInput, openSource: () => SourcePort): Promise<void> {
+    const search: Search = this.#searchOf(stack, input) ?? {
+      input,
+      found: findReach(input, openSource),
     };
     this.#searches.set(stack, search);
     try {
@@ -59,18 +59,21 @@ export class ReachReader {
     }
   }
 
-  #searchOf(stack: StackConfig, clues: Clues): Search | undefined {
+  #searchOf(stack: StackConfig, input: SearchInput): Search | undefined {
     const search = this.#searches.get(stack);
-    return isDeepStrictEqual(search?.clues, clues) ? search : undefined;
+    return isDeepStrictEqual(search?.input, input) ? search : undefined;
   }
 }
 
 /** @throws {SourceError} */
-async function findReach(clues: Clues, openSource: () => SourcePort): Promise<Reach | undefined> {
-  const words = new Set(clues.declarations.flatMap(({ text }) => wordsOf(text)));
-  const namespaces = new Set([...clues.namespaces, ...words]);
-  const texts = await readTexts(clues, openSource).catch((error: unknown) => {
-    if (error instanceof SourceError && clues.isOtherRepository) return [];
+async function findReach(
+  input: SearchInput,
+  openSource: () => SourcePort,
+): Promise<Reach | undefined> {
+  const words = new Set(input.declarations.flatMap(({ text }) => wordsOf(text)));
+  const namespaces = new Set([...input.namespaces, ...words]);
+  const texts = await readTexts(input, openSource).catch((error: unknown) => {
+    if (error instanceof SourceError && input.isOtherRepository) return [];
     throw error;
   });
   if (texts === undefined) return undefined;
@@ -81,9 +84,9 @@ async function findReach(clues: Clues, openSource: () => SourcePort): Promise<Re
   return { namespaces, words };
 }
 
-/** The files that the clues name, and those that they refer to. @returns `undefined` over a limit. */
+/** The files that the input names, and those that they refer to. @returns `undefined` over a limit. */
 async function readTexts(
-  { commit, paths, declarations }: Clues,
+  { commit, paths, declarations }: SearchInput,
   openSource: () => SourcePort,
 ): Promise<readonly string[] | undefined> {
   if (commit === "") throw new SourceError("unreachable", "no commit has been fetched");

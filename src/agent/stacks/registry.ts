@@ -6,7 +6,7 @@ import { isAtRest } from "../../core/report/status/at-rest.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { ChildStacks } from "../children/child-stacks.ts";
-import type { Relative } from "../children/relative.ts";
+import type { RunningStack } from "../children/running-stack.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
@@ -17,7 +17,7 @@ import { ReachReader } from "./reach-reader.ts";
 import { SecretCollector } from "./secrets.ts";
 
 /** What the stacks of one process see of each other. */
-export interface RegisteredStack extends Pick<Relative, "health"> {
+export interface RegisteredStack extends Pick<RunningStack, "health"> {
   readonly setup: StackSetup;
   readonly source: Pick<
     SourceTracker,
@@ -41,8 +41,8 @@ export interface RegisteredStack extends Pick<Relative, "health"> {
   >;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasLoopStopped">;
-  readonly state: Relative["state"];
-  readonly errors: Relative["errors"];
+  readonly state: RunningStack["state"];
+  readonly errors: RunningStack["errors"];
   readonly pullRequests: {
     readonly exchange: { onRegistered(registry: StackRegistry): void; onPassEnded(): void };
   };

@@ -83,7 +83,7 @@ export class StackReader {
     const { children } = this.#registry;
     const { name } = parent;
     if (this.#isManaged(parent)) {
-      return children.familyOf(name).isAtTip ? children.tree.children.get(name) : undefined;
+      return children.relayOf(name).isAtTip ? children.tree.children.get(name) : undefined;
     }
     const isCurrent = this.#discovery?.declarations.get(name) === this.#declarationsOf(parent);
     return isCurrent ? this.#discovery?.children.get(name) : undefined;
@@ -206,12 +206,12 @@ export class StackReader {
     this.#discovery = { stacks: found, children: tree.children, declarations };
   }
 
-  /** False for a follower that lacks the commit that its parent's tip calls for. */
+  /** False for a child that lacks the commit that its parent's tip calls for. */
   #isPassedOn(stack: StackConfig, { source }: RegisteredStack): boolean {
     const { children } = this.#registry;
-    if (stack.parent === undefined || !children.isFollower(stack)) return true;
-    const family = children.familyOf(stack.parent.name);
-    return family.isAtTip && family.tipOf(stack.name) === source.tip;
+    if (stack.parent === undefined || !children.followsParent(stack)) return true;
+    const relay = children.relayOf(stack.parent.name);
+    return relay.isAtTip && relay.tipOf(stack.name) === source.tip;
   }
 
   async #refresh(stack: StackConfig): Promise<void> {
@@ -230,16 +230,16 @@ export class StackReader {
     await this.#registry.waitForFirstObservation(name, ports.clock);
   }
 
-  /** A follower that has its commit is left alone: a fetch would make an error of its parent its own. */
+  /** A child that has its commit is left alone: a fetch would make an error of its parent its own. */
   async #fetch(stack: StackConfig, localStack: RegisteredStack): Promise<void> {
     const { children } = this.#registry;
     const { source } = localStack;
-    if (stack.parent !== undefined && children.isFollower(stack)) {
-      if (!children.familyOf(stack.parent.name).isAtTip) return;
+    if (stack.parent !== undefined && children.followsParent(stack)) {
+      if (!children.relayOf(stack.parent.name).isAtTip) return;
       if (!this.#isPassedOn(stack, localStack)) await source.fetch();
       else if (isAtTip(localStack) && !declaresChildren(stack)) return;
     } else if (declaresChildren(stack)) {
-      await children.familyOf(stack.name).refresh();
+      await children.relayOf(stack.name).refresh();
       return;
     } else await source.fetch();
     // A stack that has stopped meanwhile must not open watches again.

@@ -1,15 +1,18 @@
 import type { StackRegistry } from "./registry.ts";
 
 /** The stacks of this process, as a configured stack's publishers read them. */
-export type Relatives = Pick<StackRegistry, "get" | "isInTransition" | "children">;
+export type LocalStacks = Pick<StackRegistry, "get" | "isInTransition" | "children">;
 
 /**
  * Whether a stack's active revision is its tip. One that is `behind` gets there by itself, and a
  * `broken` one may not, so nothing should wait for it.
  */
-export function findTipState(name: string, relatives: Relatives): "current" | "behind" | "broken" {
-  const stack = relatives.get(name);
-  if (stack === undefined) return relatives.isInTransition(name) ? "behind" : "broken";
+export function findTipState(
+  name: string,
+  localStacks: LocalStacks,
+): "current" | "behind" | "broken" {
+  const stack = localStacks.get(name);
+  if (stack === undefined) return localStacks.isInTransition(name) ? "behind" : "broken";
   const { errors, source } = stack;
   const isRejected = source.tip !== "" && source.isTipRejected;
   if (isRejected || errors.has("source") || errors.has("cluster")) return "broken";

@@ -44,7 +44,7 @@ export interface StackConfig
 /** The keys of a stack whose shape differs from the file's. */
 interface NormalisedStackKeys {
   /** Set for a child stack. */
-  readonly parent?: Parentage;
+  readonly parent?: ChildInfo;
   readonly source: SourceConfig;
   /** `source.allowHosts` and `source.credentials`. */
   readonly remotes: RemoteSettings;
@@ -80,7 +80,7 @@ interface NormalisedStackKeys {
 }
 
 /** Where a child stack comes from. It names no commit, so that a commit does not restart the child. */
-export interface Parentage {
+export interface ChildInfo {
   /** The parent's name. */
   readonly name: string;
   /** The names of all ancestors, from the configured stack to the parent. */

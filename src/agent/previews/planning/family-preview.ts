@@ -111,7 +111,7 @@ export class FamilyPreview {
 
   #buildTree(previous: StackTree): StackTree {
     const { memos, ports, root, tree } = this.#family;
-    const { children } = ports.relatives;
+    const { children } = ports.localStacks;
     return buildStackTree({
       configured: tree.stacks.filter(({ parent }) => parent === undefined),
       agentNamespace: root.setup.agentNamespace,
@@ -120,7 +120,7 @@ export class FamilyPreview {
       states: children.states,
       declarationsOf: ({ name }) =>
         this.#declarations.get(name) ??
-        (tree.children.has(name) ? children.familyOf(name).declarations : undefined),
+        (tree.children.has(name) ? children.relayOf(name).declarations : undefined),
     });
   }
 

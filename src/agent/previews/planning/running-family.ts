@@ -10,7 +10,7 @@ import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-
 import { Memos } from "../../../core/model/base/memoize.ts";
 import { haveSameCommits } from "../../../core/plan/stacks/stack-set.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
-import { findTipState, type Relatives } from "../../stacks/tip-state.ts";
+import { findTipState, type LocalStacks } from "../../stacks/tip-state.ts";
 import { mergeSource } from "../repository/merged-source.ts";
 import {
   type Baseline,
@@ -24,7 +24,7 @@ import {
 const PLANNERS_MAX = 100;
 
 export interface FamilyPorts extends PreviewPorts {
-  readonly relatives: Relatives;
+  readonly localStacks: LocalStacks;
 }
 
 /** What a merge does to the running stacks, as far as that is known without a render. */
@@ -37,14 +37,14 @@ export interface Impact {
 }
 
 /** Whether a stack below `root` is still starting or rendering, so that a preview would lack its base. */
-export function isCatchingUp(root: StackConfig, relatives: Relatives): boolean {
+export function isCatchingUp(root: StackConfig, localStacks: LocalStacks): boolean {
   return (
     declaresChildren(root) &&
-    relatives.children.tree.stacks.some(
+    localStacks.children.tree.stacks.some(
       (each) =>
         each.parent?.lineage[0] === root.name &&
         haveSameCommits(each, root) &&
-        findTipState(each.name, relatives) === "behind",
+        findTipState(each.name, localStacks) === "behind",
     )
   );
 }
@@ -66,7 +66,7 @@ export class RunningFamily {
     const { config } = root.setup;
     this.root = root;
     this.ports = ports;
-    this.tree = ports.relatives.children.tree;
+    this.tree = ports.localStacks.children.tree;
     this.stacks = [
       config,
       ...this.tree.stacks.filter((each) => each.parent && rootNameOf(each) === config.name),
@@ -76,7 +76,7 @@ export class RunningFamily {
   }
 
   get(name: string): PreviewedStack | undefined {
-    return name === this.root.setup.config.name ? this.root : this.ports.relatives.get(name);
+    return name === this.root.setup.config.name ? this.root : this.ports.localStacks.get(name);
   }
 
   /** Whether a stack reads the branch that the pull requests are merged into. */
@@ -88,7 +88,7 @@ export class RunningFamily {
   mayTouch(stack: StackConfig, changes: TreeChanges): boolean {
     if (!this.isOnBranch(stack)) return false;
     const active = this.get(stack.name)?.source.active;
-    const isCurrent = findTipState(stack.name, this.ports.relatives) === "current";
+    const isCurrent = findTipState(stack.name, this.ports.localStacks) === "current";
     return changes.touches((isCurrent ? active?.footprint : undefined) ?? ["."]);
   }
 
@@ -167,7 +167,7 @@ export class RunningFamily {
       config.parent?.lineage.length === 1 &&
       config.parent.sharesCommit &&
       !this.root.source.isTipRejected &&
-      findTipState(config.name, this.ports.relatives) === "current";
+      findTipState(config.name, this.ports.localStacks) === "current";
     return { stack, source, commit: isAtTip ? this.#tip : stack.source.desired?.revision };
   }
 

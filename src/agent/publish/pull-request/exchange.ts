@@ -6,7 +6,7 @@ import { parseProposals } from "../../../core/drift/proposals/storage.ts";
 import { invariant } from "../../../core/model/base/invariant.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { RegisteredStack } from "../../stacks/registry.ts";
-import { findTipState, type Relatives } from "../../stacks/tip-state.ts";
+import { findTipState, type LocalStacks } from "../../stacks/tip-state.ts";
 
 /**
  * Passes proposals between a configured stack and its children, through their state ConfigMaps.
@@ -14,7 +14,7 @@ import { findTipState, type Relatives } from "../../stacks/tip-state.ts";
  */
 export class ProposalExchange {
   readonly #setup: StackSetup;
-  #registry: Relatives | undefined;
+  #registry: LocalStacks | undefined;
   #parsed = new Map<string, ProposalList>();
   #announced = "";
 
@@ -23,11 +23,11 @@ export class ProposalExchange {
   }
 
   /** Called when the stack joins the others of its process. */
-  onRegistered(registry: Relatives): void {
+  onRegistered(registry: LocalStacks): void {
     this.#registry = registry;
   }
 
-  get #relatives(): Relatives {
+  get #localStacks(): LocalStacks {
     invariant(this.#registry !== undefined, "a stack is registered before its first pass");
     return this.#registry;
   }
@@ -44,7 +44,7 @@ export class ProposalExchange {
       found.set(name, parsed.get(text) ?? []);
     }
     this.#parsed = parsed;
-    const { children } = this.#relatives.children.tree;
+    const { children } = this.#localStacks.children.tree;
     const isComplete = family.every(
       (each) => !declaresChildren(each) || children.get(each.name)?.isComplete === true,
     );
@@ -76,7 +76,7 @@ export class ProposalExchange {
       config.parent === undefined
         ? parseProposals(text).proposals.flatMap(({ stack }) => stack ?? [])
         : [rootNameOf(config)];
-    for (const name of readers) this.#relatives.get(name)?.queue.requestPass();
+    for (const name of readers) this.#localStacks.get(name)?.queue.requestPass();
   }
 
   /**
@@ -86,13 +86,13 @@ export class ProposalExchange {
   findEditable(proposals: ProposalList): ReadonlyMap<string, RegisteredStack> | undefined {
     const editable = new Map<string, RegisteredStack>();
     for (const name of new Set(proposals.flatMap(({ stack }) => stack ?? []))) {
-      const child = this.#relatives.get(name);
+      const child = this.#localStacks.get(name);
       const lineage = this.#setup.stacks.current.get(name)?.parent?.lineage.slice(1);
       // A child that is not known yet may be declared by any parent.
       const names = lineage
         ? [...lineage, name]
         : this.#family.flatMap((each) => (declaresChildren(each) ? [each.name] : []));
-      const states = new Set(names.map((each) => findTipState(each, this.#relatives)));
+      const states = new Set(names.map((each) => findTipState(each, this.#localStacks)));
       if (lineage !== undefined && states.has("broken")) continue;
       if (states.has("behind")) return undefined;
       if (child !== undefined) editable.set(name, child);
@@ -111,7 +111,7 @@ export class ProposalExchange {
   }
 
   #storedTextOf(name: string): string | undefined {
-    return this.#relatives.get(name)?.state.current?.content.offers;
+    return this.#localStacks.get(name)?.state.current?.content.offers;
   }
 
   #parse(text: string): ProposalList {

@@ -4,7 +4,7 @@ import type { RemoteHost } from "../../manifests/render/settings.ts";
 import { uniqueBy } from "../../model/base/collections.ts";
 import type { Mode } from "../../model/base/mode.ts";
 import { valueAt } from "../../model/object/json.ts";
-import type { Parentage, SourceConfig, StackConfig } from "../agent-config.ts";
+import type { ChildInfo, SourceConfig, StackConfig } from "../agent-config.ts";
 import { parseSshAddress } from "../git/address.ts";
 import { describeRef } from "../git/ref.ts";
 import { repositoryOrFolderKey } from "../values/git.ts";
@@ -18,7 +18,7 @@ export interface DeclaredStack {
   readonly own: StackConfig;
 }
 
-export type ChildConfig = StackConfig & { readonly parent: Parentage };
+export type ChildConfig = StackConfig & { readonly parent: ChildInfo };
 
 /** Whether the declaration sets a key. */
 export function sets({ declaration }: DeclaredStack, ...path: readonly string[]): boolean {

@@ -3,7 +3,7 @@ import { invariant } from "../../model/base/invariant.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
-import type { Parentage, StackConfig } from "../agent-config.ts";
+import type { ChildInfo, StackConfig } from "../agent-config.ts";
 import type { Declaration, Declarations } from "./declarations.ts";
 import { type ChildConfig, inherit } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
@@ -118,7 +118,7 @@ class TreeBuilder {
       }
       const { child, source } = resolve(parent, declaration, duplicates, this.#input);
       const formerName = findFormerName(child);
-      found.push(formerName === undefined ? child : withParentage(child, { formerName }));
+      found.push(formerName === undefined ? child : withChildInfo(child, { formerName }));
       if (source !== undefined) this.#lastGood.set(child.name, source);
     }
     const isComplete = declarations.isComplete && rejected.length === 0;
@@ -147,7 +147,7 @@ class TreeBuilder {
 
   #add(child: ChildConfig, children: FoundChildren): void {
     const hasFormerChildren = !declaresChildren(child) && this.#recordsByParent.has(child.name);
-    const stack = hasFormerChildren ? withParentage(child, { hasFormerChildren }) : child;
+    const stack = hasFormerChildren ? withChildInfo(child, { hasFormerChildren }) : child;
     children.stacks.push(stack);
     this.#stacks.push(stack);
   }
@@ -162,7 +162,7 @@ class TreeBuilder {
   }
 }
 
-function withParentage(child: ChildConfig, changes: Partial<Parentage>): ChildConfig {
+function withChildInfo(child: ChildConfig, changes: Partial<ChildInfo>): ChildConfig {
   return { ...child, parent: { ...child.parent, ...changes } };
 }
 
@@ -172,7 +172,7 @@ function withParentage(child: ChildConfig, changes: Partial<Parentage>): ChildCo
  */
 export function asRemoved(child: ChildConfig): ChildConfig {
   const { chart: _, ...helm } = child.helm;
-  return withParentage(
+  return withChildInfo(
     { ...child, helm, substitute: undefined },
     { isRemoved: true, sharesCommit: true },
   );
@@ -246,11 +246,11 @@ export function configureRecorded(
   if (result.ok) return result.value;
   const child = placeholderOf(parent, declaration);
   const invalid = { problems: result.problems, hasLastGood: false };
-  return withParentage(child, { invalid });
+  return withChildInfo(child, { invalid });
 }
 
 function withRecord(child: ChildConfig, declaration: Pick<Declaration, "spec">): ChildConfig {
-  return withParentage(child, { record: recordOf(child, declaration) });
+  return withChildInfo(child, { record: recordOf(child, declaration) });
 }
 
 /** A stack with only its parent's settings, which stands for an invalid declaration in the status. */

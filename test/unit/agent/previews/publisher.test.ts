@@ -48,7 +48,7 @@ async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {
   };
   const ports = {
     openForge: () => forge,
-    relatives: registry,
+    localStacks: registry,
     reportBranch: fake.reportBranch,
     openSource: () => fake.source,
     openRenderers: () => stack.renderers ?? [plainRenderer({ sops: SOPS_PLACEHOLDERS })],

@@ -45,7 +45,7 @@ async function runPreviewedParent(files: Record<string, string> = FILES) {
   const rendered: string[] = [];
   const publisher = new PreviewPublisher(root, {
     repositories: new PreviewRepositories(),
-    relatives: agent.registry,
+    localStacks: agent.registry,
     openForge: () => forge,
     reportBranch: agent.world.ports.reportBranch,
     openSource: (stack) => agent.repository(stack.source.url.replace(/.*\//, "")),

@@ -50,7 +50,7 @@ function openRepository() {
     const publisher = new PreviewPublisher(fake.stack, {
       key,
       repositories,
-      relatives: new StackRegistry(),
+      localStacks: new StackRegistry(),
       openForge: () => forge,
       reportBranch: fake.reportBranch,
       openSource: () => source,

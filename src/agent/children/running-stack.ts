@@ -7,7 +7,7 @@ import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 
 /** What a running parent and its running children see of each other. */
-export interface Relative {
+export interface RunningStack {
   readonly source: Pick<
     SourceTracker,
     | "tip"

@@ -7,18 +7,18 @@ import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { receiverOf } from "../../core/plan/policy/keep.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import type { Relative } from "./relative.ts";
+import type { RunningStack } from "./running-stack.ts";
 
 /** A commit message with a trailer of Lockstep's, which may address a child that no file touches. */
 const HAS_TRAILER = /^Lockstep-[\w-]+[ \t]*:/im;
 
-interface FamilyParts {
+interface RelayParts {
   /** `undefined` unless the stack runs in this process with its current settings. */
-  readonly running: (name: string) => Relative | undefined;
+  readonly running: (name: string) => RunningStack | undefined;
   /** The children that are at the parent's commit. */
-  readonly followers: () => readonly StackConfig[];
+  readonly sameCommitChildren: () => readonly StackConfig[];
   /** `undefined` for a stack that has not declared children. */
-  readonly familyOf: (name: string) => Family | undefined;
+  readonly relayOf: (name: string) => CommitRelay | undefined;
   /** Starts, restarts and stops children. It returns when the outdated ones no longer count as running. */
   readonly onDeclarationsChanged: () => void;
 }
@@ -35,9 +35,9 @@ interface Step {
  * Passes a parent's commits on to its children, together with the declarations of the same commit.
  * A child stays at the last commit that touched it, so the others cost it no work and no write.
  */
-export class Family {
+export class CommitRelay {
   readonly #name: string;
-  readonly #parts: FamilyParts;
+  readonly #parts: RelayParts;
   #declarations: Declarations | undefined;
   /** The newest valid tip. It is never a revision that the parent fell back to, which a child may be ahead of. */
   #commit = "";
@@ -50,7 +50,7 @@ export class Family {
   readonly #refreshQueue = pLimit(1);
   #queuedRefresh: Promise<void> | undefined;
 
-  constructor(name: string, parts: FamilyParts) {
+  constructor(name: string, parts: RelayParts) {
     this.#name = name;
     this.#parts = parts;
   }
@@ -72,7 +72,7 @@ export class Family {
   }
 
   /** Call it whenever the parent may have activated or rejected a commit. Calls must not overlap. */
-  async follow(parent: Relative, source: SourcePort): Promise<void> {
+  async follow(parent: RunningStack, source: SourcePort): Promise<void> {
     const { active, tip, isTipRejected } = parent.source;
     const isValid = isTipActive(parent);
     const isNew = tip !== "" && tip !== this.#commit && tip !== this.#rejectedTip;
@@ -153,9 +153,11 @@ export class Family {
   /** Gives a valid commit to the children that it touches. An invalid one makes them report that they are held. */
   #passOn(step: Step, isValid: boolean): void {
     if (!isValid) this.#rejectedTip = step.commit;
-    const followers = new Map(this.#parts.followers().map((each) => [each.name, each]));
+    const sameCommitChildren = new Map(
+      this.#parts.sameCommitChildren().map((each) => [each.name, each]),
+    );
     for (const name of this.#tips.keys()) {
-      const config = followers.get(name);
+      const config = sameCommitChildren.get(name);
       const child = this.#parts.running(name);
       if (config === undefined || child === undefined) this.#tips.delete(name);
       else if (!this.#isTouched(config, step)) continue;
@@ -181,9 +183,9 @@ export class Family {
     }
     if (step.hasTrailer && !inSync) return true;
     if ((children?.folders.length ?? 0) > 0) return true;
-    const family = this.#parts.familyOf(name);
-    if (family === undefined) return false;
-    return family.#parts.followers().some((each) => family.#isTouched(each, step));
+    const relay = this.#parts.relayOf(name);
+    if (relay === undefined) return false;
+    return relay.#parts.sameCommitChildren().some((each) => relay.#isTouched(each, step));
   }
 
   #wakeHeld(): void {
@@ -201,6 +203,6 @@ export class Family {
   }
 }
 
-function isTipActive({ source, errors }: Relative): boolean {
+function isTipActive({ source, errors }: RunningStack): boolean {
   return source.isCurrent(source.tip) && !source.isTipRejected && !errors.has("source");
 }
