@@ -128,8 +128,9 @@ describeReal("The agent as a process", () => {
     await agent.exited;
     const driftPatch = { merge: { data: { sky: "green" } } };
     await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, { as: "painter" });
-    const { code } = await lockstep(["sync"], { folder: workspace.folder });
-    expect([code, await liveSkyColour(), await leaseHolder()]).toEqual([0, "blue", ""]);
+    const { code, stdout } = await lockstep(["sync"], { folder: workspace.folder });
+    expect([code, stdout]).toEqual([0, expect.stringContaining("shop: in sync")]);
+    expect([await liveSkyColour(), await leaseHolder()]).toEqual(["blue", ""]);
   });
 });
 

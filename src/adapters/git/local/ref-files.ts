@@ -1,17 +1,9 @@
-import {
-  type FileHandle,
-  mkdir,
-  open,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  stat,
-} from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { readdir, readFile, stat } from "node:fs/promises";
+import { join } from "node:path";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { errorCode } from "../../files/errors.ts";
 import type { GitRef } from "../store/refs.ts";
+import { RefLock } from "./ref-lock.ts";
 
 const SYMBOLIC_STEPS_MAX = 5;
 
@@ -106,48 +98,25 @@ interface RefUpdate {
 }
 
 /**
- * Moves a local ref as Git does: create `<ref>.lock` exclusively, check the ref's value, then
- * rename the lock into place. Returns `lost-race` if the ref is locked or has another value.
+ * Moves a local ref under Git's lock. Returns `lost-race` if the ref is locked or has another value.
  * @throws {SourceError} `push-refused` if the name conflicts with another branch, as `a` does with
  * `a/b`.
- * @see https://git-scm.com/docs/api-lockfile
  */
 export async function updateRef(update: RefUpdate): Promise<"updated" | "lost-race"> {
+  const { gitdir, ref, expected, value } = update;
   await checkPackedConflict(update);
-  const path = join(update.gitdir, update.ref);
-  const lock = `${path}.lock`;
-  const file = await openLock(lock, update.ref);
-  if (file === undefined) return "lost-race";
+  const lock = new RefLock(gitdir, ref);
   try {
-    if ((await readRef(update.gitdir, update.ref)) !== update.expected) return "lost-race";
-    await file.writeFile(`${update.value}\n`);
-    await file.sync();
-    await rename(lock, path);
-    return "updated";
+    if (!(await lock.acquire(value))) return "lost-race";
+    if ((await readRef(gitdir, ref)) !== expected) return "lost-race";
+    return (await lock.commit()) ? "updated" : "lost-race";
   } catch (error) {
-    const code = errorCode(error);
-    if (code === "EISDIR" || code === "ENOTEMPTY" || code === "EEXIST") {
-      throw refConflictError(update.ref);
-    }
-    throw error;
+    const isConflict = ["EISDIR", "ENOTDIR", "ENOTEMPTY", "EEXIST"].includes(
+      errorCode(error) ?? "",
+    );
+    throw isConflict ? refConflictError(ref) : error;
   } finally {
-    await file.close();
-    // Releases our lock if it was not renamed into place.
-    await rm(lock, { force: true });
-  }
-}
-
-async function openLock(lock: string, ref: string): Promise<FileHandle | undefined> {
-  try {
-    await mkdir(dirname(lock), { recursive: true });
-    return await open(lock, "wx");
-  } catch (error) {
-    const code = errorCode(error);
-    // git removed the empty folder between `mkdir` and `open`.
-    if (code === "ENOENT") return undefined;
-    const isOpenError = error instanceof Error && "syscall" in error && error.syscall === "open";
-    if (code === "EEXIST" && isOpenError) return undefined;
-    throw code === "EEXIST" || code === "ENOTDIR" ? refConflictError(ref) : error;
+    lock.release();
   }
 }
 
