@@ -35,7 +35,7 @@ describeReal("What operators add", () => {
     onTestFinished: registerCleanup,
   }) => {
     const object = await OperatedObject.open({ registerCleanup }, bucket());
-    const annotations = { "crossplane.io/external-name": "b-17", "operator-version": "1" };
+    const annotations = { "crossplane.io/external-name": "bucket-17", "operator-version": "1" };
     const controllerAdditions = {
       metadata: { annotations, labels: { "secret.example/17": "true" } },
       spec: { region: "north" },
@@ -62,7 +62,7 @@ describeReal("What operators add", () => {
     expect(await object.live()).toMatchObject(controllerAdditions);
 
     await object.restart(["ownership: { strict: true }"]);
-    expect(JSON.stringify(await object.live())).not.toMatch(/north|b-17/);
+    expect(JSON.stringify(await object.live())).not.toMatch(/north|bucket-17/);
   });
 
   test.concurrent("a field removed from Git is removed although the controller has added to it", async ({

@@ -143,9 +143,11 @@ describeReal("targets outside the cluster", () => {
         stack.logLines,
       ]);
       expect(allOutput).toContain("ExternalUnreachable");
-      for (const secret of [USERNAME, PASSWORD, basicCredentials(), String(server.port)]) {
+      for (const secret of [USERNAME, PASSWORD, basicCredentials()]) {
         expect(allOutput).not.toContain(secret);
       }
+      // The digits alone could also be part of a commit, a uid or a resource version.
+      expect(allOutput).not.toMatch(new RegExp(`(:|port\\W+)${server.port}\\b`, "i"));
     },
   );
 
