@@ -13,7 +13,7 @@ export interface ReportBranchPort {
 }
 
 export interface ReportBranchChange {
-  /** Text by path. */
-  readonly files: ReadonlyMap<string, string>;
+  /** Text by path. `null` deletes the file. */
+  readonly files: ReadonlyMap<string, string | null>;
   readonly message: string;
 }

@@ -22,8 +22,8 @@ export interface RemovalPass {
 
 /**
  * Takes the next step of a child's removal. Before the prunes, it records whether data stays. After
- * them, it releases the kept objects, and then deletes the inputs Secret and the state. Each step
- * follows from what is in the cluster, so another replica can take over at any point.
+ * them, it releases the kept objects, and then deletes the drift report, the inputs Secret and the
+ * state. Each step follows from what is stored, so another replica can take over at any point.
  *
  * @throws {ClusterError}
  */
@@ -48,12 +48,25 @@ export async function continueRemoval(
     if (isWritten) stack.queue.requestPass();
     return;
   }
+  if (!removeReport(plan, stack, mayWrite)) return;
   if (!stack.ownStatus.inSync || !mayRelease(plan, snapshot, lookup)) return;
   await setup.stacks.refresh();
   for (const { ref } of plan.orphans) if (mayWrite()) await release(ref, setup);
   if (plan.orphans.length === 0 && mayDeleteState(setup, stack)) {
     await deleteState(setup, stack, mayWrite);
   }
+}
+
+/**
+ * It does not wait for the stack to be in sync, which an error in pushing the report would prevent.
+ * @returns whether that has ended.
+ */
+function removeReport(
+  { orphans }: Plan,
+  { reports }: RunningStack,
+  mayWrite: () => boolean,
+): boolean {
+  return orphans.every(({ action }) => action === "keep") && mayWrite() && reports.remove();
 }
 
 function mayDeleteState({ config }: StackSetup, { state }: RunningStack): boolean {

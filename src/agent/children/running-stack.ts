@@ -23,6 +23,7 @@ export interface RunningStack {
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly state: Pick<StateStore, "allowsWrites" | "current" | "read" | "write">;
   readonly cache: Pick<ClusterCache, "orphans">;
+  readonly reports: { remove(): boolean };
   readonly status: StackStatus;
   readonly ownStatus: StackStatus;
   readonly health: StackHealth;

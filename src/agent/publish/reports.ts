@@ -8,6 +8,7 @@ import { redactEntry } from "../../core/report/documents/redaction.ts";
 import type { DriftStatus } from "../../core/report/documents/status-document.ts";
 import { parseReport, renderReportJson } from "../../core/report/json-report.ts";
 import { renderReportMarkdown } from "../../core/report/markdown-report.ts";
+import { removedReportMessage } from "../../core/report/messages/report-commits.ts";
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
 import {
   EMPTY_QUEUE,
@@ -58,6 +59,8 @@ export class ReportPublisher {
   #isRestored = false;
   /** Whether the branch may have a report that must be closed. A child without one never reads it. */
   #mayHaveOpenReport: boolean;
+  /** Set once a removed child has begun to delete its report. Nothing is published after that. */
+  #removal: "running" | "ended" | undefined;
   #lastCommitAtMs: number | undefined;
   #retryAtMs = 0;
 
@@ -136,17 +139,57 @@ export class ReportPublisher {
     this.#isFlushing = false;
   }
 
+  /**
+   * Commits what is queued, and then deletes a removed child's files, which stay in the history. A
+   * failure is only logged, because the credentials may be read-only.
+   *
+   * @returns whether that has ended. A pass is requested when it does.
+   */
+  remove(): boolean {
+    if (this.#removal !== undefined) return this.#removal === "ended";
+    this.#removal = "running";
+    this.#delivery = this.#deleteFiles(this.#delivery).finally(() => {
+      this.#delivery = undefined;
+      this.#removal = "ended";
+      this.#context.errors.clear("reports");
+      this.#context.queue.requestPass();
+    });
+    return false;
+  }
+
   stop(): void {
     this.#timer.stop();
   }
 
   #start(): void {
-    if (this.isDelivering || this.#context.setup.ports.clock.now() < this.#retryAtMs) return;
+    if (this.isDelivering || this.#removal !== undefined) return;
+    if (this.#context.setup.ports.clock.now() < this.#retryAtMs) return;
     this.#needsDelivery = false;
     this.#delivery = this.#deliver().finally(() => {
+      if (this.#removal !== undefined) return;
       this.#delivery = undefined;
       if (this.#needsDelivery) this.#start();
     });
+  }
+
+  async #deleteFiles(runningDelivery: Promise<void> | undefined): Promise<void> {
+    const { config, ports } = this.#context.setup;
+    await runningDelivery;
+    this.#isFlushing = true;
+    try {
+      await this.#readBranch();
+      const decision = this.#decide();
+      if (decision.kind === "commit" && this.#hasUnsentEntries) await this.#commit(decision);
+      if (this.#files.size === 0) return;
+      const files = new Map([...this.#files.keys()].map((path) => [path, null]));
+      await ports.reportBranch.commit({ files, message: removedReportMessage(this.#location) });
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      ports.log.warn(`cannot delete the drift report of the removed stack: ${error.message}`, {
+        stack: config.name,
+        code: error.code,
+      });
+    }
   }
 
   async #deliver(): Promise<void> {

@@ -17,7 +17,7 @@ import { ReachReader } from "./reach-reader.ts";
 import { SecretCollector } from "./secrets.ts";
 
 /** What the stacks of one process see of each other. */
-export interface RegisteredStack extends Pick<RunningStack, "health"> {
+export interface RegisteredStack extends Pick<RunningStack, "health" | "reports"> {
   readonly setup: StackSetup;
   readonly source: Pick<
     SourceTracker,

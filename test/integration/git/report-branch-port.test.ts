@@ -55,6 +55,23 @@ describe.each([
     expect(await logOfBranch(folder, "%s", ["--reverse"])).toBe("Report drift\nReport drift");
   });
 
+  test("deletes files, and the folders that this leaves empty", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    const reportBranch = fixture.openReportBranch(url);
+    async function commit(files: Record<string, string | null>) {
+      return reportBranch.commit({ files: new Map(Object.entries(files)), message: "Change" });
+    }
+    await commit({ "a/b/1": "1", "a/b/2": "2" });
+    await commit({ "a/b/1": null });
+    expect(await filesOnBranch(folder)).toEqual(["a/b/2: 2"]);
+    expect(await commit({ "a/b/1": null, "c/1": null })).toBeUndefined();
+    await commit({ "a/b/2": null });
+    expect(await git(folder, ["ls-tree", BRANCH])).toBe("");
+    await commit({ "a/b/1": "again" });
+    expect(await filesOnBranch(folder)).toEqual(["a/b/1: again"]);
+    await git(folder, ["fsck", "--strict"]);
+  });
+
   test("keeps other authors' files and commits, whatever the tree contains", async () => {
     const { folder, url } = await fixture.makeRepository();
     const reportBranch = fixture.openReportBranch(url);

@@ -26,8 +26,12 @@ export class FakeReportBranch implements ReportBranchPort {
     this.requests.push("commit");
     await this.commitBarrier;
     if (this.error !== undefined) throw this.error;
-    if ([...files].every(([path, text]) => this.files.get(path) === text)) return undefined;
-    for (const [path, text] of files) this.files.set(path, text);
+    const isSame = [...files].every(([path, text]) => (this.files.get(path) ?? null) === text);
+    if (isSame) return undefined;
+    for (const [path, text] of files) {
+      if (text === null) this.files.delete(path);
+      else this.files.set(path, text);
+    }
     this.commits.push(message.split("\n")[0] ?? "");
     return `commit-${this.commits.length}`;
   }

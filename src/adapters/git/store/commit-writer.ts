@@ -8,6 +8,7 @@ import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 
 const FILE_MODE = "100644";
 const EXECUTABLE_MODE = "100755";
+const EMPTY_TREE = "4b825dc642cb6eb9a060e54bf8d69288fbee4904";
 const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 
 export interface Committer {
@@ -52,8 +53,8 @@ interface ObjectWriter {
   readonly newObjectIds: Set<string>;
 }
 
-/** Entries by name: a string is a file's text, and a map is a folder. */
-type FileTree = ReadonlyMap<string, string | FileTree>;
+/** Entries by name: a string is a file's text, `null` deletes a file, and a map is a folder. */
+type FileTree = ReadonlyMap<string, string | null | FileTree>;
 
 /**
  * Commits the files on top of the parent's tree.
@@ -69,7 +70,7 @@ export async function writeCommit(request: CommitRequest): Promise<WrittenCommit
 export async function stageFiles(
   store: ObjectStore,
   parent: string | undefined,
-  files: ReadonlyMap<string, string>,
+  files: ReportBranchChange["files"],
 ): Promise<StagedTree> {
   const previousTree = parent === undefined ? undefined : await readRootTree(store, parent);
   const writer: ObjectWriter = { store, newObjectIds: new Set() };
@@ -168,14 +169,16 @@ async function writeFolder(
 ): Promise<string> {
   const previousEntries =
     previousTree === undefined ? [] : await readEntries(writer.store, previousTree);
-  const writtenEntries = new Map<string, StoredEntry>();
+  const entries = new Map(previousEntries.map((entry) => [entry.name, entry]));
   for (const [segment, content] of fileTree) {
     const name = toStoredName(segment);
-    const existing = previousEntries.find((entry) => entry.name === name);
-    writtenEntries.set(name, await writeEntry(writer, { name, existing, content }));
+    const existing = entries.get(name);
+    const entry = content === null ? null : await writeEntry(writer, { name, existing, content });
+    // Git stores no empty folders.
+    if (entry === null || entry.oid === EMPTY_TREE) entries.delete(name);
+    else entries.set(name, entry);
   }
-  const keptEntries = previousEntries.filter(({ name }) => !writtenEntries.has(name));
-  return await write(writer, "tree", renderGitTree([...keptEntries, ...writtenEntries.values()]));
+  return await write(writer, "tree", renderGitTree([...entries.values()]));
 }
 
 async function writeEntry(
@@ -209,12 +212,12 @@ async function readEntries(store: ObjectStore, tree: string): Promise<readonly S
   return entries;
 }
 
-function toFileTree(files: ReadonlyMap<string, string>): FileTree {
+function toFileTree(files: ReportBranchChange["files"]): FileTree {
   return groupBySegment([...files].map(([path, text]) => ({ segments: segmentsOf(path), text })));
 }
 
 function groupBySegment(
-  files: readonly { readonly segments: readonly string[]; readonly text: string }[],
+  files: readonly { readonly segments: readonly string[]; readonly text: string | null }[],
 ): FileTree {
   const firstSegments = new Set(files.map(({ segments }) => segments[0] ?? ""));
   return new Map(
@@ -225,7 +228,7 @@ function groupBySegment(
         segments: segments.slice(1),
         text,
       }));
-      return [first, file?.text ?? groupBySegment(childFiles)] as const;
+      return [first, file === undefined ? groupBySegment(childFiles) : file.text] as const;
     }),
   );
 }

@@ -7,3 +7,12 @@ export function joinReportMessages(messages: readonly string[]): string {
   const trailers = messages.flatMap((each) => each.match(TRAILER) ?? []);
   return `Drift reports of ${messages.length} stacks\n\n${subjects.join("\n")}\n\n${trailers.join("\n")}\n`;
 }
+
+/** The message of the commit that deletes the report of a removed child. */
+export function removedReportMessage(location: {
+  readonly cluster: string;
+  readonly stack: string;
+}): string {
+  const { cluster, stack } = location;
+  return `Remove the report of ${stack} on ${cluster}\n\nThe stack was removed.\n\nLockstep-Report: ${cluster}/${stack}\n`;
+}

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { CLAIM } from "../../../../support/agent/child-removal.ts";
 import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { REPORT_INTERVAL_MS } from "../../../../support/agent/proposal-fixture.ts";
@@ -103,4 +104,20 @@ test("a value from a child's own variables is reported, and stays out of Git", a
   expect(pulls).toMatchObject([{ title: expect.stringMatching(/^Report 1 change/) }]);
   expect([...(branchTip?.files.values() ?? [])]).toEqual([expect.stringContaining("stack `db`")]);
   expect(JSON.stringify([pulls, ...(branchTip?.files ?? [])])).not.toContain("internal.example");
+});
+
+test.each([
+  ["is gone", {}],
+  ["waits for a confirmation", { "apps/a/claim.yaml": CLAIM }],
+])("the changes of a removed child that %s leave the pull request", async (_, files) => {
+  const agent = await runReportingParent({ ...FILES, ...files });
+  for (const id of ["a/a", "shop/deep"]) agent.edit(id, "edited");
+  await settle(agent);
+  await agent.push({ "apps/a/a.yaml": null, "apps/a/claim.yaml": null });
+  await settle(agent);
+  expect(editedFiles(agent)).toEqual(["deep/deep.yaml"]);
+  expect(agent.forge.pulls[0]?.body).not.toContain("stack `a`");
+  await agent.push({ "clusters/prod/team.yaml": null });
+  await settle(agent);
+  expect(agent.forge.pulls).toMatchObject([{ state: "closed" }]);
 });
