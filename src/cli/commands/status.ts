@@ -3,6 +3,7 @@ import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { isRemoteUrl } from "../../core/config/git/address.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withLaggingChildren } from "../../core/report/status/children.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import { topStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
@@ -37,7 +38,7 @@ export async function showStatus(
     });
     return [status, ...(await readChildStatuses(stack, children))];
   });
-  const stacks = families.flat();
+  const stacks = withLaggingChildren(families.flat());
   showDocument(command, { stacks }, context, renderClusterStatus);
   return chooseExitCode({ stacks });
 }

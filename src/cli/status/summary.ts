@@ -1,4 +1,5 @@
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import { nameChild } from "../../core/report/messages/child-names.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
 import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { isMissingPermission } from "../../core/report/messages/permissions.ts";
@@ -78,7 +79,7 @@ export function listChildren(
 ): readonly Line[] {
   if (children === undefined) return [];
   const { total, inSync, notInSync, rejected } = children;
-  const names = notInSync.slice(0, CHILD_NAMES_MAX).map(({ name }) => name);
+  const names = notInSync.slice(0, CHILD_NAMES_MAX).map(nameChild);
   const moreCount = total - inSync - names.length;
   const more = moreCount > 0 ? ` and ${moreCount} more` : "";
   const [good, bad] = tense === "planned" ? ["unchanged", "see"] : ["in sync", "not"];

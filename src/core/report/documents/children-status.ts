@@ -12,7 +12,14 @@ export const childrenSchema = z.object({
   /** How many are not in sync, but still make progress by themselves. */
   progressing: z.int(),
   /** The children that are not in sync, those that make no progress first. Bounded. */
-  notInSync: z.array(z.object({ name: z.string(), isProgressing: z.boolean() })),
+  notInSync: z.array(
+    z.object({
+      name: z.string(),
+      isProgressing: z.boolean(),
+      /** The first stacks below it, at any depth, that are not in sync either. */
+      below: z.array(z.string()).optional(),
+    }),
+  ),
   /** Declarations whose name is invalid or in use, or that exceed a limit. Bounded. */
   rejected: z.array(z.object({ where: z.string(), what: z.string(), expected: z.string() })),
 });

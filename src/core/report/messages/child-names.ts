@@ -1,5 +1,16 @@
 const NAMES_MAX = 10;
 
+/** A child that is not in sync, with the stacks below it that are not either: `team (db)`. */
+export function nameChild({
+  name,
+  below,
+}: {
+  readonly name: string;
+  readonly below?: readonly string[] | undefined;
+}): string {
+  return below === undefined ? name : `${name} (${below.join(", ")})`;
+}
+
 /** The first names of stacks, and how many there are besides. */
 export function listNames(names: readonly string[], total = names.length): string {
   const listed = names.slice(0, NAMES_MAX);

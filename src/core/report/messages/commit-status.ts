@@ -4,7 +4,7 @@ import { countText, truncate } from "../../model/base/text.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isSettled, isTipRejected } from "../documents/status-predicates.ts";
 import { explainHeld } from "./blockers.ts";
-import { listNames } from "./child-names.ts";
+import { listNames, nameChild } from "./child-names.ts";
 import { groupByTier, nameObjects } from "./objects.ts";
 import { describeState, type StateSummary } from "./stack-state.ts";
 
@@ -71,10 +71,7 @@ function withChildren(own: Verdict, children: NonNullable<StackStatus["children"
   if (inSync === total) {
     return { ...own, text: `${own.text}; ${inSync} of ${total} children in sync` };
   }
-  const names = listNames(
-    notInSync.map(({ name }) => name),
-    total - inSync,
-  );
+  const names = listNames(notInSync.map(nameChild), total - inSync);
   const text = `${total - inSync} of ${total} children not in sync: ${names}${ownText}`;
   if (own.state !== "success") return { ...own, text };
   if (progressing > 0) return { state: "pending", text };

@@ -1,3 +1,4 @@
+import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type ChildrenStatus, LISTED_CHILDREN_MAX } from "../documents/children-status.ts";
 import type { StackStatus } from "../documents/status-document.ts";
@@ -9,12 +10,16 @@ export interface ChildState {
   readonly isInSync: boolean;
   readonly isRolledOut: boolean;
   readonly isProgressing: boolean;
+  /** The first stacks below it that are not in sync. */
+  readonly below: readonly string[];
 }
+
+const NAMES_BELOW_MAX = 3;
 
 /** @param status `undefined` while the child is starting, or has not assessed its commit. */
 export function childStateOf(name: string, status: StackStatus | undefined): ChildState {
   if (status === undefined) {
-    return { name, isInSync: false, isRolledOut: false, isProgressing: true };
+    return { name, isInSync: false, isRolledOut: false, isProgressing: true, below: [] };
   }
   const { inSync, revision, tip, rollout, problems, refusals } = status;
   const isAssessed = revision === tip && rollout !== undefined;
@@ -25,6 +30,10 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
     isInSync: inSync,
     isRolledOut: isAssessed && rollout !== "incomplete" && problems.length === 0,
     isProgressing: !inSync && !isFailing && !(isAssessed && isAtRest(status)),
+    // The deepest come first, because they are why the stacks above them are not in sync.
+    below: (status.children?.notInSync ?? [])
+      .flatMap((each) => [...(each.below ?? []), each.name])
+      .slice(0, NAMES_BELOW_MAX),
   };
 }
 
@@ -41,7 +50,11 @@ export function summarizeChildren(
     notInSync: notInSync
       .toSorted((a, b) => Number(a.isProgressing) - Number(b.isProgressing))
       .slice(0, LISTED_CHILDREN_MAX)
-      .map(({ name, isProgressing }) => ({ name, isProgressing })),
+      .map(({ name, isProgressing, below }) => ({
+        name,
+        isProgressing,
+        ...(below.length > 0 && { below: [...below] }),
+      })),
     rejected: rejected
       .slice(0, LISTED_CHILDREN_MAX)
       .map(({ where, what, expected }) => ({ where, what, expected })),
@@ -58,6 +71,23 @@ export function withChildren(own: StackStatus, children: ChildrenStatus): StackS
     inSync: own.inSync && isValid && children.inSync === children.total,
     ...(own.rollout !== undefined && !isRolledOut && { rollout: "incomplete" }),
   };
+}
+
+/**
+ * A child may store its status a moment after its parent has counted it as in sync. Such a parent is
+ * summarized again, so that the stored statuses do not contradict each other.
+ * @param statuses Each after its parent.
+ */
+export function withLaggingChildren(statuses: readonly StackStatus[]): readonly StackStatus[] {
+  const byName = new Map(statuses.map((each) => [each.name, each]));
+  const byParent = groupBy(statuses, ({ parent }) => parent);
+  for (const parent of statuses.filter(({ inSync }) => inSync).toReversed()) {
+    const children = byParent.get(parent.name) ?? [];
+    const states = children.map(({ name }) => childStateOf(name, byName.get(name)));
+    if (states.every(({ isInSync }) => isInSync)) continue;
+    byName.set(parent.name, withChildren(parent, summarizeChildren(states, [])));
+  }
+  return [...byName.values()];
 }
 
 /**

@@ -1,4 +1,6 @@
 import { describe, expect, test } from "vitest";
+import { SourceError } from "../../../../../src/core/model/base/errors.ts";
+import { CLAIM, child, PARENT } from "../../../../support/agent/child-removal.ts";
 import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { runReportingParent } from "../../../../support/agent/reporting-parent.ts";
@@ -85,6 +87,27 @@ describe("a commit", () => {
     ]);
   });
 
+  test("that breaks a stack further down is never green, and names that stack", async () => {
+    const agent = await runReportingParent({
+      ...child("team", PARENT),
+      ...child("unit", PARENT, "team"),
+      ...child("db", {}, "unit"),
+    });
+    const commit = await agent.push({ "db/a.yaml": INVALID });
+    const statuses = agent.forge.statuses.filter((each) => each.startsWith(commit.slice(0, 7)));
+    expect(statuses.filter((each) => !each.includes(" pending "))).toEqual([
+      expect.stringMatching(/ failure 1 of 1 children not in sync: team \(db, unit\)$/),
+    ]);
+  });
+
+  test("is pending while a child rolls out", async () => {
+    const agent = await runReportingParent(APPS);
+    const web = { apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "web" }, spec: {} };
+    await agent.push({ "apps/a/web.yaml": JSON.stringify(web) });
+    await agent.clock.advance(20_000);
+    expect(agent.forge.statuses.at(-1)).toMatch(/ pending 1 of 3 children not in sync: a$/);
+  });
+
   test("with a rejected name fails, and is reported once", async () => {
     const agent = await runReportingParent(APPS);
     agent.notifications.length = 0;
@@ -119,4 +142,43 @@ test.each([
   await agent.clock.advance(80_000);
   expect(pushed).toEqual(reason === undefined ? [commit] : []);
   expect(agent.statusOf("prod")?.promotion?.reason).toBe(reason);
+});
+
+describe("a removed child", () => {
+  const WITHOUT_A = { "apps/a/x.yaml": null };
+
+  test("commits its queued drift, and then deletes only its own report", async () => {
+    const agent = await runReportingParent(APPS);
+    for (const id of ["a/a", "b/b"]) agent.edit(id, "edited");
+    await agent.clock.advance(10_000);
+    agent.edit("a/a", "again");
+    await agent.clock.advance(10_000);
+    await agent.push({ ...WITHOUT_A, "apps/c/x.yaml": null });
+    await agent.clock.advance(600_000);
+    const { commits, files } = agent.reportBranch;
+    expect([...files.keys()]).toEqual(["drift-reports/demo/b.md", "drift-reports/demo/b.json"]);
+    expect(commits.filter((each) => / of [ac] /.test(each))).toEqual([
+      expect.stringMatching(/rift of a on demo/),
+      expect.stringMatching(/rift of a on demo/),
+      "Remove the report of a on demo",
+    ]);
+    expect(agent.configOf("a")).toBeUndefined();
+  });
+
+  test("is gone even if its report cannot be pushed", async () => {
+    const agent = await runReportingParent(APPS);
+    agent.reportBranch.error = new SourceError("forbidden", "the token is read-only");
+    agent.edit("a/a", "edited");
+    await agent.clock.advance(10_000);
+    await agent.push(WITHOUT_A);
+    expect(agent.has("ConfigMap/agents/lockstep-a")).toBe(false);
+  });
+
+  test("keeps its report while its removal waits for a confirmation", async () => {
+    const agent = await runReportingParent({ ...APPS, "apps/a/claim.yaml": CLAIM });
+    agent.edit("a/a", "edited");
+    await agent.clock.advance(10_000);
+    await agent.push({ ...WITHOUT_A, "apps/a/claim.yaml": null });
+    expect(agent.reportBranch.files.size).toBe(2);
+  });
 });
