@@ -1,9 +1,12 @@
+import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import type { PostedStatus } from "../../ports/forge-port.ts";
 
 /** What a comment records about its preview, for a restarted agent and the next leader. */
 export interface Marker {
   /** A digest of the inputs of the preview. Absent if it must be retried. */
   readonly fingerprint?: string | undefined;
+  /** What the stacks that the pull request adds or redeclares read. The fingerprint covers it. */
+  readonly footprint?: Footprint | undefined;
   /** The commit status, if a later pipeline may lack it. */
   readonly watchedStatus?: PostedStatus | undefined;
 }
@@ -15,17 +18,21 @@ const MARKER = /^<!-- \S+ (?<fingerprint>\w+)(?: (?<query>\S+))? -->/;
 const RETRY = "retry";
 
 /** The first line of a comment, which the forge does not show. */
-export function renderMarker(context: string, { fingerprint, watchedStatus }: Marker): string {
-  const query =
-    watchedStatus === undefined ? "" : ` ${new URLSearchParams(watchedStatus).toString()}`;
+export function renderMarker(context: string, marker: Marker): string {
+  const { fingerprint, footprint = [], watchedStatus } = marker;
+  const parameters = new URLSearchParams(watchedStatus);
+  for (const path of footprint) parameters.append("path", path);
+  const query = parameters.size === 0 ? "" : ` ${parameters.toString()}`;
   return `<!-- ${context} ${fingerprint ?? RETRY}${query} -->`;
 }
 
 export function parseMarker(body: string): Marker {
   const { fingerprint, query } = MARKER.exec(body)?.groups ?? {};
-  const { state, description = "" } = Object.fromEntries(new URLSearchParams(query));
+  const parameters = new URLSearchParams(query);
+  const { state, description = "" } = Object.fromEntries(parameters);
   return {
     fingerprint: fingerprint === RETRY ? undefined : fingerprint,
+    footprint: parameters.getAll("path"),
     watchedStatus: state === "success" || state === "failure" ? { state, description } : undefined,
   };
 }

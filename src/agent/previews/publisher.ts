@@ -269,7 +269,7 @@ export class PreviewPublisher {
 
   /** Updates one preview and records the result. */
   async #updateAndRecord(pull: OpenPullRequest, round: Round): Promise<void> {
-    const { fingerprint, watchedStatus } = await this.#update(pull, round).catch(
+    const { fingerprint, footprint, watchedStatus } = await this.#update(pull, round).catch(
       (error: unknown): Marker => {
         this.#warnUnlessRateLimited(pull, error);
         const previous = this.#records.get(pull.number);
@@ -284,7 +284,7 @@ export class PreviewPublisher {
       baseKey: `${round.tip} ${round.stackState} ${pull.mergeBase}`,
       ...(fingerprint === undefined
         ? { retry: { atMs: nextAttemptAtMs(BACKOFF, { atMs: nowMs, count: failures }), failures } }
-        : { fingerprint }),
+        : { fingerprint, footprint }),
     });
   }
 
@@ -304,36 +304,37 @@ export class PreviewPublisher {
     const merge = { head, sourceAt: await mergeSource(this.#source, commits, changes) };
     const impact = await family.assess(merge);
     const { inputKey } = impact;
-    const fingerprint = this.#fingerprintOf(head, { inputKey, stackState });
+    const fingerprintOf = async ({ footprint = [] }: Pick<Marker, "footprint">): Promise<string> =>
+      this.#fingerprintOf(
+        head,
+        inputKey === undefined
+          ? undefined
+          : [inputKey, stackState, await family.readFootprintKey(footprint)],
+      );
     const record = this.#records.get(number);
-    if (record?.fingerprint === fingerprint) return record;
+    if (record !== undefined && record.fingerprint === (await fingerprintOf(record))) return record;
     const comment = await this.#findComment(number, { isFresh: inputKey !== undefined });
     const marker = parseMarker(comment?.body ?? "");
-    if (marker.fingerprint === fingerprint) return marker;
+    if (marker.fingerprint === (await fingerprintOf(marker))) return marker;
     const preview: FamilyResult =
       inputKey === undefined
         ? { review: undefined }
         : await new FamilyPreview(family, merge, impact).run(signal);
     if (signal.aborted || !this.#stack.elector.isLeader) return {};
-    const result = { fingerprint: preview.isTransient === true ? undefined : fingerprint };
+    const result =
+      preview.isTransient === true
+        ? {}
+        : { fingerprint: await fingerprintOf(preview), footprint: preview.footprint };
     if ((preview.review ?? comment) === undefined) return result;
     return this.#post(pull, preview, { ...result, comment });
   }
 
-  /** `inputKey` is `undefined` if the pull request does not affect the stack. */
-  #fingerprintOf(
-    head: string,
-    {
-      inputKey,
-      stackState,
-    }: { readonly inputKey: string | undefined; readonly stackState: string },
-  ): string {
+  /** @param inputs `undefined` if the pull request does not affect the stack. */
+  #fingerprintOf(head: string, inputs: readonly unknown[] | undefined): string {
     const { config, ports, version } = this.#stack.setup;
-    const { mode, modes, prune, gates, ignore, previews } = config;
-    const settings = [version, mode, modes, prune, gates, ignore, previews?.commitStatus];
-    return ports
-      .digest(JSON.stringify([head, inputKey && [inputKey, stackState, settings]]))
-      .slice(0, 32);
+    // Any other setting may be what a preview failed for, such as a host that is not allowed.
+    const { notifications: _, promote: __, reports: ___, schedule: ____, ...settings } = config;
+    return ports.digest(JSON.stringify([head, inputs && [inputs, version, settings]])).slice(0, 32);
   }
 
   /**
@@ -359,7 +360,7 @@ export class PreviewPublisher {
   async #post(
     pull: OpenPullRequest,
     { review = reviewPlan(emptyStatus("")), stacks }: FamilyResult,
-    { comment, fingerprint }: Marker & { readonly comment: ForgeComment | undefined },
+    { comment, ...inputs }: Marker & { readonly comment: ForgeComment | undefined },
   ): Promise<Marker> {
     const { clusterName, config } = this.#stack.setup;
     const { comments, forge } = this.#repository;
@@ -367,7 +368,7 @@ export class PreviewPublisher {
       state: review.failures.length > 0 ? "failure" : "success",
       description: summarizeReview(review).slice(0, forge.limits.description),
     });
-    const marker = { fingerprint, watchedStatus };
+    const marker = { ...inputs, watchedStatus };
     const title = `Lockstep preview: ${markdownCode(config.name)} on ${markdownCode(clusterName)}`;
     const text = stacks ? renderStackReviews(title, review, stacks) : renderReview(title, review);
     const body = `${renderMarker(this.#statusContext, marker)}\n${text}\n<sub>Commit ${shortCommit(pull.headCommit)}, as if merged. Nothing was applied.</sub>`;

@@ -4,6 +4,7 @@ import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../../core/report/diff/markdown.ts";
 import { reviewPlan } from "../../core/report/diff/review.ts";
+import { joinSections } from "../../core/report/diff/sections.ts";
 import type { StackStatus, StatusDocument } from "../../core/report/documents/status-document.ts";
 import { markdownCode } from "../../core/report/messages/markdown.ts";
 import {
@@ -66,16 +67,12 @@ function renderMarkdown(document: StatusDocument, ref: string | undefined): stri
     ...each,
     problems: [...each.problems, ...(each.children?.rejected ?? [])],
   }));
-  const lengthMax = MARKDOWN_LENGTH_MAX / stacks.length;
-  return stacks
-    .map((each) =>
-      renderReview(
-        `Lockstep plan for ${markdownCode(each.name)}`,
-        { ...reviewPlan(each), ref },
-        lengthMax,
-      ),
-    )
-    .join("\n");
+  const sections = stacks.map((each) => {
+    const review = { ...reviewPlan(each), ref };
+    const title = `Lockstep plan for ${markdownCode(each.name)}`;
+    return (lengthMax: number) => renderReview(title, review, lengthMax);
+  });
+  return joinSections(sections, MARKDOWN_LENGTH_MAX);
 }
 
 /** Validates `--path`. It must name a folder, and can replace the source of only one stack. */

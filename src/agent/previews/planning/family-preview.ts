@@ -7,6 +7,7 @@ import {
   rootNameOf,
   type StackTree,
 } from "../../../core/config/children/tree.ts";
+import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
@@ -14,6 +15,7 @@ import { exceedsLimit } from "../../../core/plan/prune/limit.ts";
 import type { Review } from "../../../core/report/diff/review.ts";
 import { markdownCode } from "../../../core/report/messages/markdown.ts";
 import {
+  describeAdded,
   joinReviews,
   type StackReview,
   withoutMoved,
@@ -35,10 +37,14 @@ import { readDeclaredInputs } from "./settings.ts";
 
 /** The most stacks that one preview renders. */
 const RENDERED_MAX = 200;
+/** A comment records its footprint. A longer one is replaced with the whole repository. */
+const FOOTPRINT_LENGTH_MAX = 1_000;
 
 export interface FamilyResult extends Preview {
   /** Set if a child is affected. `review` is then the total. */
   readonly stacks?: readonly StackReview[];
+  /** What the added and redeclared stacks read, which only a render can tell. */
+  readonly footprint?: Footprint;
 }
 
 /** A stack that the pull request may affect. */
@@ -61,6 +67,7 @@ export class FamilyPreview {
   readonly #entries: Entry[] = [];
   readonly #declarations = new Map<string, Declarations | undefined>();
   readonly #checkouts = new Map<string, Checkout>();
+  readonly #footprint = new Set<string>();
   /** The sources of other repositories, which are closed at the end. */
   readonly #opened: SourcePort[] = [];
   /** The stacks after the merge. */
@@ -77,7 +84,10 @@ export class FamilyPreview {
   async run(signal: AbortSignal): Promise<FamilyResult> {
     try {
       await this.#renderDeclared(signal);
-      return this.#join(await this.#planAll(signal));
+      const paths = [...this.#footprint];
+      const footprint =
+        encodeURIComponent(paths.join()).length > FOOTPRINT_LENGTH_MAX ? ["."] : paths;
+      return { ...this.#join(await this.#planAll(signal)), footprint };
     } finally {
       await Promise.all(this.#opened.map(async (each) => each.close()));
     }
@@ -130,15 +140,24 @@ export class FamilyPreview {
     if (change === undefined) return;
     const isTouched = this.#impact.touched.has(name);
     if (hasErrors(stack)) return this.#addInvalid(stack, running, change);
-    const notes = change === "changed" ? describeSettings(running ?? stack, stack) : [];
+    const notes = describeDeclaration(change, running ?? stack, stack);
     const isRedeclared = change !== "changed" || notes.length > 0 || hasErrors(running);
     if (!isTouched && !isRedeclared) return;
     const work =
       change === "removed" || this.#entries.length < RENDERED_MAX
         ? await this.#render(stack, running, isRedeclared)
         : { review: { ...reviewOf([]), summary: `not previewed: over ${RENDERED_MAX} stacks` } };
+    if (isRedeclared && change !== "removed") this.#addFootprint(stack);
     const isHidden = isForeign(stack, this.#tree) || isForeign(running, this.#family.tree);
     this.#entries.push({ name, change, isForeign: isHidden, notes, work });
+  }
+
+  /** Any commit may repair a render that failed, or add a folder that declares a child. */
+  #addFootprint(stack: StackConfig): void {
+    if (!this.#family.isOnBranch(stack)) return;
+    const hasFolders = (stack.children?.folders.length ?? 0) > 0;
+    const footprint = hasFolders ? undefined : this.#checkouts.get(stack.name)?.footprint;
+    for (const path of footprint ?? ["."]) this.#footprint.add(path);
   }
 
   /** A declaration that is invalid already counts only if the pull request changes the child's files. */
@@ -256,7 +275,7 @@ export class FamilyPreview {
       const { name, change, notes } = entry;
       const rejected = reviewOf(this.#findRejected(name)).failures;
       const isAffected = change !== "changed" || notes.length + rejected.length > 0;
-      const own = preview.review ?? (isAffected ? reviewOf([]) : undefined);
+      const own = preview.review ?? (isAffected ? emptyReviewOf(change) : undefined);
       if (own === undefined) return [];
       const { summary, ...counted } = withoutMoved(own, (id) => owners.get(id));
       const review: Review = {
@@ -312,12 +331,21 @@ function findChange(
   return wasDeclared ? "changed" : "added";
 }
 
+function emptyReviewOf(change: Entry["change"]): Review {
+  return { ...reviewOf([]), ...(change === "added" && { summary: "no objects" }) };
+}
+
 function hasErrors(stack: StackConfig | undefined): boolean {
   return stack?.parent?.invalid !== undefined;
 }
 
-/** A note that names the settings that differ, if any do. Where a child is declared is no setting. */
-function describeSettings(before: StackConfig, after: StackConfig): readonly string[] {
+/** A note on a new child, or on the settings that differ. Where a child is declared is no setting. */
+function describeDeclaration(
+  change: Entry["change"],
+  before: StackConfig,
+  after: StackConfig,
+): readonly string[] {
+  if (change !== "changed") return change === "added" ? [describeAdded(after)] : [];
   const earlier = new Map(Object.entries(before));
   const keys = Object.entries(after).flatMap(([key, value]) =>
     key === "parent" || isDeepStrictEqual(value, earlier.get(key)) ? [] : [markdownCode(key)],

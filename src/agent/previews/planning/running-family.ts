@@ -5,7 +5,7 @@ import {
   rootNameOf,
   type StackTree,
 } from "../../../core/config/children/tree.ts";
-import { TreeChanges } from "../../../core/manifests/files/footprint.ts";
+import { entriesOf, type Footprint, TreeChanges } from "../../../core/manifests/files/footprint.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { Memos } from "../../../core/model/base/memoize.ts";
 import { haveSameCommits } from "../../../core/plan/stacks/stack-set.ts";
@@ -107,9 +107,18 @@ export class RunningFamily {
         keys.push(key, await this.#describeChild(stack));
       }
     }
-    // A stack without children has the key that its existing comments record.
-    const inputKey = declaresChildren(this.root.setup.config) ? JSON.stringify(keys) : keys.join();
-    return { changes, touched, inputKey: touched.size === 0 ? undefined : inputKey };
+    // Whether a new declaration is accepted depends on the names that are in use.
+    if (this.stacks.some((each) => touched.has(each.name) && declaresChildren(each))) {
+      keys.push(this.tree.stacks.map(({ name, parent }) => [name, parent?.isRemoved]));
+    }
+    return { changes, touched, inputKey: touched.size === 0 ? undefined : JSON.stringify(keys) };
+  }
+
+  /** Identifies what the tip has within a footprint. */
+  async readFootprintKey(footprint: Footprint): Promise<readonly string[]> {
+    if (footprint.length === 0) return [];
+    const tree = await this.#source.readRepositoryTree(this.#tip);
+    return entriesOf(footprint, tree).map(({ path, oid }) => `${oid} ${path}`);
   }
 
   #isRendered(stack: StackConfig): boolean {

@@ -1,4 +1,4 @@
-import { ancestorsOf, type TreeEntry } from "./source-tree.ts";
+import { ancestorsOf, isWithin, type TreeEntry } from "./source-tree.ts";
 
 /** The files and folders that a checkout depends on. They need not exist. */
 export type Footprint = readonly string[];
@@ -28,8 +28,20 @@ export class TreeChanges {
     return this.#touchesAll || footprint.some((path) => this.#paths.has(path));
   }
 
-  #add({ path, kind }: TreeEntry): void {
-    for (const each of [path, ...ancestorsOf(path)]) this.#paths.add(each);
-    if (kind !== "file" || SETTINGS_FILE.test(path)) this.#touchesAll = true;
+  #add(entry: TreeEntry): void {
+    for (const each of [entry.path, ...ancestorsOf(entry.path)]) this.#paths.add(each);
+    if (touchesAll(entry)) this.#touchesAll = true;
   }
+}
+
+/** The entries of a commit whose change would touch a footprint. */
+export function entriesOf(footprint: Footprint, tree: readonly TreeEntry[]): readonly TreeEntry[] {
+  if (footprint.length === 0) return [];
+  return tree.filter(
+    (entry) => touchesAll(entry) || footprint.some((path) => isWithin(entry.path, path)),
+  );
+}
+
+function touchesAll({ path, kind }: TreeEntry): boolean {
+  return kind !== "file" || SETTINGS_FILE.test(path);
 }

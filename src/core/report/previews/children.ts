@@ -1,7 +1,11 @@
+import type { StackConfig } from "../../config/agent-config.ts";
+import { describeRef } from "../../config/git/ref.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { countText } from "../../model/base/text.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../diff/markdown.ts";
 import { distinctFailures, type Review, summarizeReview } from "../diff/review.ts";
+import { joinSections } from "../diff/sections.ts";
+import { listNames } from "../messages/child-names.ts";
 import { markdownCode, markdownRow, markdownTable } from "../messages/markdown.ts";
 import { isMissingPermission } from "../messages/permissions.ts";
 
@@ -13,15 +17,23 @@ export interface StackReview {
 }
 
 const ROWS_MAX = 100;
-/** The least room that a stack's section gets. */
-const SECTION_LENGTH_MIN = 2_000;
 /** With more stacks, the sections without errors or loss of data start collapsed. */
 const OPEN_SECTIONS_MAX = 3;
-/** The room for a section's wrapper, or for the closing notice. */
-const MARGIN = 400;
 
 const WITHHELD =
   "the details are withheld, because the stack reads another repository; run lockstep plan --ref to see them";
+
+/** A note on where an added child is declared, what else it reads, and what it waits for. */
+export function describeAdded({ dependsOn = [], parent, source }: StackConfig): string {
+  if (parent === undefined) return "";
+  return [
+    `A child of ${markdownCode(parent.name)}, declared by ${markdownCode(parent.file)}.`,
+    ...(parent.sharesCommit
+      ? []
+      : [`It reads ${markdownCode(`${source.url}, ${describeRef(source)}`)}.`]),
+    ...(dependsOn.length === 0 ? [] : [`It waits for ${listNames(dependsOn.map(markdownCode))}.`]),
+  ].join(" ");
+}
 
 /** Keeps only names and actions, for a child whose repository the readers may not have access to. */
 export function withoutValues(review: Review): Review {
@@ -95,18 +107,12 @@ export function renderStackReviews(
     ROWS_MAX,
     (more) => (more === 0 ? [] : [`… and ${more} more.`]),
   );
-  let text = `${renderReview(title, head, MARKDOWN_LENGTH_MAX / 4)}\n${table.join("\n")}\n`;
-  let omittedCount = 0;
-  for (const [index, stack] of sorted.entries()) {
-    const room = MARKDOWN_LENGTH_MAX - text.length - 2 * MARGIN;
-    const share = Math.max(SECTION_LENGTH_MIN, room / (sorted.length - index));
+  const text = `${renderReview(title, head, MARKDOWN_LENGTH_MAX / 4)}\n${table.join("\n")}\n\n`;
+  const sections = sorted.map((stack) => {
     const isOpen = sorted.length <= OPEN_SECTIONS_MAX || urgencyOf(stack) > 1;
-    const section = share > room ? undefined : renderSection(stack, share, isOpen);
-    if (section === undefined || section.length > room + MARGIN) omittedCount += 1;
-    else text += `\n${section}`;
-  }
-  if (omittedCount === 0) return text;
-  return `${text}\n**The details of ${countText(omittedCount, "stack")} do not fit here.** Run \`lockstep plan --ref <branch>\` for them.\n`;
+    return (lengthMax: number) => renderSection(stack, lengthMax, isOpen);
+  });
+  return text + joinSections(sections, MARKDOWN_LENGTH_MAX - text.length);
 }
 
 function urgencyOf({ change, review }: StackReview): number {

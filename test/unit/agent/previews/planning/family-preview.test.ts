@@ -1,91 +1,8 @@
 import { expect, test } from "vitest";
-import { PreviewPublisher } from "../../../../../src/agent/previews/publisher.ts";
-import { PreviewRepositories } from "../../../../../src/agent/previews/repository/repository.ts";
-import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
+import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
-import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
-
-const FILES = {
-  "apps/a/a.yaml": configMapText("a", "old"),
-  "apps/b/b.yaml": configMapText("b", "old"),
-  "clusters/prod/team.yaml": stackDocument("team", {
-    source: { path: "team" },
-    children: { from: ["lockstep"] },
-  }),
-  "team/deep.yaml": stackDocument("deep", { source: { path: "deep" } }),
-  "deep/deep.yaml": configMapText("deep", "old"),
-  "deep/moving.yaml": configMapText("moving", "old"),
-};
-
-const CHILDREN = {
-  folders: ["/apps/*"],
-  from: ["lockstep"],
-  allow: { repositories: ["https://git.example/team/other"] },
-};
-
-async function runPreviewedParent(files: Record<string, string> = FILES) {
-  const agent = await runParent(files, { children: CHILDREN });
-  const source = agent.repository("prod");
-  const pulls: object[] = [];
-  const comments: string[] = [];
-  const statuses: string[] = [];
-  const forge = {
-    limits: { description: 140 },
-    comment: async (_: number, body: string) => void comments.push(body),
-    previews: {
-      listOpen: async () => pulls,
-      compare: async () => ({ mergeBase: agent.firstCommit }),
-      ensureStatus: async (_pull, _context, { state, description }) =>
-        void statuses.push(`${state} ${description}`),
-      listComments: async () => comments.map((body, id) => ({ id, body })),
-      editComment: async (_: number, { id, body }) => void comments.splice(id, 1, body),
-    },
-  };
-  const root = agent.stackOf("prod");
-  const rendered: string[] = [];
-  const publisher = new PreviewPublisher(root, {
-    repositories: new PreviewRepositories(),
-    localStacks: agent.registry,
-    openForge: () => forge,
-    reportBranch: agent.world.ports.reportBranch,
-    openSource: (stack) => agent.repository(stack.source.url.replace(/.*\//, "")),
-    openRenderers: ({ name }) =>
-      PLAIN_RENDERERS.map((renderer) => ({
-        ...renderer,
-        async prepare(file, context) {
-          const job = await renderer.prepare(file, context);
-          return { ...job, run: async () => rendered.push(name) && job.run(undefined) };
-        },
-      })),
-  });
-  root.setup.ports.log.warn = root.setup.ports.log.error = (message) =>
-    expect.soft(message).toBe("");
-  async function publish(): Promise<void> {
-    await agent.clock.advance(11_000);
-    publisher.poll();
-    await publisher.publish(new AbortController().signal);
-  }
-  return {
-    ...agent,
-    comments,
-    statuses,
-    rendered,
-    publish,
-    /** Opens a pull request, in which `null` deletes a file. @returns its comment. */
-    async preview(changes: Record<string, string | null>): Promise<string> {
-      const { tip } = source;
-      const merged = Object.entries({ "clusters/prod/README.md": "", ...files, ...changes });
-      const headCommit = source.commit(
-        Object.fromEntries(merged.filter(([, text]) => text !== null)),
-      );
-      source.tip = tip;
-      pulls.push({ number: 1, headCommit });
-      await publish();
-      expect(agent.cluster.writes()).toEqual([]);
-      return comments[0] ?? "";
-    },
-  };
-}
+import { FILES, runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
 
 test("one comment and one status cover changed, added and removed children at any depth", async () => {
   const agent = await runPreviewedParent();
@@ -182,15 +99,6 @@ test("a parent whose file cannot be read removes no child", async () => {
   expect(await agent.preview({ "team/deep.yaml": "apiVersion: [" })).not.toContain("removed");
 });
 
-test("a child from another repository shows its objects, and no values", async () => {
-  const agent = await runPreviewedParent();
-  agent.repository("other").commit({ "x.yaml": configMapText("far", "private") });
-  const source = { url: "https://git.example/team/other" };
-  const comment = await agent.preview({ "team/far.yaml": stackDocument("far", { source }) });
-  expect(comment).toMatch(/`ConfigMap\S+far` \| create/);
-  expect(comment).not.toContain("private");
-});
-
 test("a source of variables that only the pull request names is not printed", async () => {
   const agent = await runPreviewedParent();
   const metadata = { name: "foreign", namespace: "shop" };
@@ -215,4 +123,23 @@ test("the comment on 120 large children fits every forge, and lists an error fir
   const comment = await agent.preview({ ...Object.fromEntries(apps), ...broken });
   expect(comment.length).toBeLessThan(65_536);
   expect(comment).toMatch(/--- \|\n\| `z` \| added \| 1 error[^]*apps\/z\/a.yaml[^]*do not fit/);
+});
+
+test("a missing right of several children is one line, which names the command", async () => {
+  const agent = await runPreviewedParent();
+  const user = "system:serviceaccount:agents:lockstep";
+  agent.cluster.onRequest = (line) => {
+    if (!line.startsWith("dry-run ConfigMap/shop/new")) return;
+    const denial = `User "${user}" cannot patch resource "configmaps" in API group "" in the namespace "shop"`;
+    throw new ClusterError("forbidden", `configmaps is forbidden: ${denial}`);
+  };
+  const comment = await agent.preview({
+    "deep/new.yaml": configMapText("new-1", "1"),
+    "team/next.yaml": stackDocument("next", { source: { path: "next" } }),
+    "next/new.yaml": configMapText("new-2", "1"),
+  });
+  expect(comment.split("\n").filter((line) => line.includes(user))).toEqual([
+    expect.stringMatching(/Missing permission.*lockstep install --ref [0-9a-f]{40}/),
+  ]);
+  expect(agent.statuses).toEqual([expect.stringMatching(/^failure .*: 1 error/)]);
 });

@@ -1,0 +1,43 @@
+import { countText } from "../../model/base/text.ts";
+
+/** Renders one stack's part of a text in about `lengthMax` characters. */
+type Section = (lengthMax: number) => string;
+
+/** The least room that a section gets. */
+const SECTION_LENGTH_MIN = 2_000;
+/** The room for a section's wrapper, or for the closing notice. */
+const MARGIN = 400;
+
+/**
+ * Joins the sections of several stacks. Short ones stay whole, and long ones share the room that
+ * those leave. If that is too little, the last ones are left out.
+ */
+export function joinSections(sections: readonly Section[], lengthMax: number): string {
+  const room = lengthMax - MARGIN;
+  const wholeTexts = sections.map((render) => render(room - MARGIN));
+  const share = Math.max(SECTION_LENGTH_MIN, findShare(wholeTexts, room));
+  const texts: string[] = [];
+  let length = 0;
+  for (const [index, render] of sections.entries()) {
+    const whole = wholeTexts[index] ?? "";
+    const text = whole.length < share ? whole : render(share - MARGIN);
+    if (length + text.length > room) continue;
+    texts.push(text);
+    length += text.length + 1;
+  }
+  const omittedCount = sections.length - texts.length;
+  const notice = `**The details of ${countText(omittedCount, "stack")} do not fit here.** Run \`lockstep plan --ref <branch>\` for them.\n`;
+  return [...texts, ...(omittedCount === 0 ? [] : [notice])].join("\n");
+}
+
+/** The greatest length to which all texts can be cut, so that they fit together. */
+function findShare(texts: readonly string[], room: number): number {
+  const lengths = texts.map(({ length }) => length + 1).toSorted((a, b) => a - b);
+  let remaining = room;
+  for (const [index, length] of lengths.entries()) {
+    const share = remaining / (lengths.length - index);
+    if (length > share) return share;
+    remaining -= length;
+  }
+  return room;
+}

@@ -1,0 +1,48 @@
+import { posix } from "node:path";
+import { parse } from "yaml";
+import { folderOf } from "../../../src/core/manifests/files/source-tree.ts";
+import type { Renderer } from "../../../src/ports/renderer.ts";
+import { configMapText } from "./fake-stack.ts";
+
+/**
+ * Stands for Helm with a published chart. The chart renders a ConfigMap with the release's name, and
+ * the value `x`.
+ */
+export const CHART_RENDERER: Renderer = {
+  markers: ["Chart.yaml"],
+  async prepare({ path, published }, { entries, helm, source }) {
+    const { addedTemplate, valuesFolder = "." } = published ?? {};
+    const paths = helm.valuesFiles.map((each) => posix.join(valuesFolder, each));
+    const values = { x: "default" };
+    for (const { oid } of (await entries()).filter((each) => paths.includes(each.path))) {
+      Object.assign(values, parse(Buffer.from(await source.readBytes(oid)).toString()));
+    }
+    Object.assign(values, helm.values);
+    const templates = [
+      { path: "templates/a.yaml", text: configMapText(helm.releaseName, values.x) },
+      ...(addedTemplate
+        ? [{ ...addedTemplate, text: `values: ${btoa(JSON.stringify(values))}` }]
+        : []),
+    ];
+    return {
+      key: JSON.stringify(templates),
+      accessedPaths: new Set(paths),
+      run: async () =>
+        templates.map((each) => ({
+          ...each,
+          path: `${folderOf(path)}/${each.path}`,
+          isBuilt: true,
+          hasExternalInputs: true,
+        })),
+    };
+  },
+};
+
+export const CHART = { repository: "oci://registry.example/charts", name: "db", version: "1.0.0" };
+
+/** The `source` of a parent whose children may use `CHART`. */
+export const SOURCE_WITH_CHARTS = {
+  url: "https://git.example/team/prod",
+  path: "clusters/prod",
+  allowHosts: ["registry.example"],
+};

@@ -1,0 +1,108 @@
+import { expect } from "vitest";
+import { PreviewPublisher } from "../../../src/agent/previews/publisher.ts";
+import { PreviewRepositories } from "../../../src/agent/previews/repository/repository.ts";
+import { CHART_RENDERER, SOURCE_WITH_CHARTS } from "./chart-renderer.ts";
+import { runParent, stackDocument } from "./child-stacks.ts";
+import { runFakeManager } from "./fake-manager.ts";
+import { configMapText } from "./fake-stack.ts";
+import { PLAIN_RENDERERS } from "./plain-renderers.ts";
+
+export const FILES = {
+  "apps/a/a.yaml": configMapText("a", "old"),
+  "apps/b/b.yaml": configMapText("b", "old"),
+  "clusters/prod/team.yaml": stackDocument("team", {
+    source: { path: "team" },
+    children: { from: ["lockstep"] },
+  }),
+  "team/deep.yaml": stackDocument("deep", { source: { path: "deep" } }),
+  "deep/deep.yaml": configMapText("deep", "old"),
+  "deep/moving.yaml": configMapText("moving", "old"),
+};
+
+const RENDERERS = [CHART_RENDERER, ...PLAIN_RENDERERS];
+
+const CHILDREN = {
+  folders: ["/apps/*"],
+  from: ["lockstep"],
+  allow: { repositories: ["https://git.example/team/other"] },
+};
+
+/** Runs the parent `prod`, with previews on a forge in memory. Its children may read the repository `other`. */
+export async function runPreviewedParent(
+  files: Record<string, string> = FILES,
+  otherFiles: Record<string, string> = {},
+) {
+  const manager = runFakeManager();
+  manager.hooks.renderers = RENDERERS;
+  manager.repository("other").commit(otherFiles);
+  const agent = await runParent(files, { source: SOURCE_WITH_CHARTS, children: CHILDREN }, manager);
+  const source = agent.repository("prod");
+  const pulls: object[] = [];
+  const comments: string[] = [];
+  const statuses: string[] = [];
+  const forge = {
+    limits: { description: 140 },
+    comment: async (_: number, body: string) => void comments.push(body),
+    previews: {
+      listOpen: async () => pulls,
+      compare: async () => ({ mergeBase: agent.firstCommit }),
+      ensureStatus: async (_pull, _context, { state, description }) =>
+        void statuses.push(`${state} ${description}`),
+      listComments: async () => comments.map((body, id) => ({ id, body })),
+      editComment: async (_: number, { id, body }) => void comments.splice(id, 1, body),
+    },
+  };
+  const { log } = agent.stackOf("prod").setup.ports;
+  const rendered: string[] = [];
+  const ports = {
+    localStacks: agent.registry,
+    openForge: () => forge,
+    reportBranch: agent.world.ports.reportBranch,
+    openSource: (stack) => agent.repository(stack.source.url.replace(/.*\//, "")),
+    openRenderers: ({ name }) =>
+      RENDERERS.map((renderer) => ({
+        ...renderer,
+        async prepare(file, context) {
+          const job = await renderer.prepare(file, context);
+          return { ...job, run: async () => rendered.push(name) && job.run(undefined) };
+        },
+      })),
+  };
+  log.warn = log.error = (message) => expect.soft(message).toBe("");
+  function openPublisher(): PreviewPublisher {
+    const repositories = new PreviewRepositories();
+    return new PreviewPublisher(agent.stackOf("prod"), { ...ports, repositories });
+  }
+  let publisher = openPublisher();
+  async function publish(): Promise<void> {
+    await agent.clock.advance(11_000);
+    publisher.poll();
+    await publisher.publish(new AbortController().signal);
+  }
+  return {
+    ...agent,
+    comments,
+    statuses,
+    rendered,
+    publish,
+    /** Continues with a publisher that knows only what the comments record. */
+    async reconfigure(settings: object = {}): Promise<void> {
+      await agent.install({ prod: { ...agent.prod, ...settings } });
+      publisher = openPublisher();
+      await publish();
+    },
+    /** Opens a pull request, in which `null` deletes a file. @returns its comment. */
+    async preview(changes: Record<string, string | null>): Promise<string> {
+      const { tip } = source;
+      const merged = Object.entries({ "clusters/prod/README.md": "", ...files, ...changes });
+      const headCommit = source.commit(
+        Object.fromEntries(merged.filter(([, text]) => text !== null)),
+      );
+      source.tip = tip;
+      pulls.push({ number: 1, headCommit });
+      await publish();
+      expect(agent.cluster.writes()).toEqual([]);
+      return comments[0] ?? "";
+    },
+  };
+}

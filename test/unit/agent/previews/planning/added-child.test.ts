@@ -1,0 +1,66 @@
+import { expect, test } from "vitest";
+import { stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { FILES, runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
+
+const SPEC = { source: { path: "spare" } };
+const ADDED = { "team/new.yaml": stackDocument("new", SPEC) };
+const WITH_SPARE = { ...FILES, "spare/a.yaml": configMapText("spare", "first") };
+
+test.each([
+  ["an added child", ADDED],
+  ["a child with a new path", { "team/deep.yaml": stackDocument("deep", SPEC) }],
+])("the preview of %s follows its files on the base branch, and no others", async (_, changes) => {
+  const agent = await runPreviewedParent(WITH_SPARE);
+  expect(await agent.preview(changes)).toContain("first");
+  await agent.push({ "spare/a.yaml": configMapText("spare", "second") });
+  await agent.publish();
+  expect(agent.comments).toEqual([expect.stringContaining("second")]);
+  agent.rendered.length = 0;
+  await agent.push({ "apps/b/b.yaml": configMapText("b", "new") });
+  await agent.publish();
+  await agent.reconfigure();
+  expect(agent.rendered).toEqual([]);
+  await agent.push({ "spare/a.yaml": configMapText("spare", "third") });
+  await agent.reconfigure();
+  expect(agent.comments).toEqual([expect.stringContaining("third")]);
+});
+
+test.each([
+  ["adds the missing folder", FILES, { "spare/a.yaml": configMapText("spare", "1") }, "success"],
+  [
+    "breaks its file",
+    WITH_SPARE,
+    { "spare/a.yaml": "apiVersion: v1\nkind: ConfigMap\n" },
+    "failure",
+  ],
+  ["takes its name", WITH_SPARE, { "apps/new/a.yaml": configMapText("a", "1") }, "failure"],
+])("the status of an added child changes when the base %s", async (_, files, changes, state) => {
+  const agent = await runPreviewedParent(files);
+  await agent.preview(ADDED);
+  await agent.push(changes);
+  await agent.publish();
+  expect(agent.statuses.map((each) => each.startsWith(state))).toEqual([false, true]);
+});
+
+test("a refused declaration is previewed again once the administrator allows it", async () => {
+  const agent = await runPreviewedParent();
+  agent.repository("third").commit({ "x.yaml": configMapText("x", "1") });
+  const url = "https://git.example/team/third";
+  await agent.preview({ "clusters/prod/new.yaml": stackDocument("new", { source: { url } }) });
+  await agent.reconfigure({ children: { ...agent.prod.children, allow: { repositories: [url] } } });
+  expect(agent.statuses).toEqual([
+    "failure 1 stack added: 1 error",
+    "success 1 stack added: 1 to create",
+  ]);
+});
+
+test("an added child is shown with its parent, declaration, repository and dependencies", async () => {
+  const agent = await runPreviewedParent(FILES, { "README.md": "" });
+  const spec = { source: { url: "https://git.example/team/other" }, dependsOn: ["a", "b"] };
+  const comment = await agent.preview({ "team/new.yaml": stackDocument("new", spec) });
+  expect(comment).toContain("| `new` | added | no objects |");
+  expect(comment).toContain(
+    "A child of `team`, declared by `team/new.yaml`. It reads `https://git.example/team/other, branch main`. It waits for `a`, `b`.",
+  );
+});

@@ -1,0 +1,29 @@
+import { expect, test } from "vitest";
+import { joinSections } from "../../../../../src/core/report/diff/sections.ts";
+
+/** The lengths that sections of these lengths are cut to in 60,000 characters, and the notice. */
+function fit(lengths: readonly number[]): readonly (number | string)[] {
+  const sections = lengths.map((length) => (max: number) => "x".repeat(Math.min(length, max)));
+  const text = joinSections(sections, 60_000);
+  expect(text.length).toBeLessThanOrEqual(60_000);
+  return text
+    .trimEnd()
+    .split("\n")
+    .map((line) => (line.startsWith("x") ? line.length : line));
+}
+
+test("a long section gets the room that short ones leave, wherever it is", () => {
+  const short = Array<number>(9).fill(500);
+  expect(fit([50_000, ...short])).toEqual([50_000, ...short]);
+});
+
+test("sections that are too long get equal shares", () => {
+  const [first, short, last] = fit([90_000, 1_000, 40_000]);
+  expect([short, last]).toEqual([1_000, first]);
+  expect(first).toBeGreaterThan(28_000);
+});
+
+test("the last of very many sections are left out, and counted", () => {
+  const lines = fit(Array<number>(100).fill(5_000));
+  expect(lines.at(-1)).toContain(`of ${101 - lines.length} stacks do not fit`);
+});
