@@ -86,6 +86,8 @@ describeReal("child stacks", () => {
       `init ${url} --token-env GIT_TOKEN --path prod --children /apps/* --config new.yaml --kubeconfig ${kubeconfig}`,
     );
     expect(init.stdout).toContain("lockstep install --config new.yaml --rbac cluster");
-    expect(await readFile(join(folder, "new.yaml"), "utf8")).toMatch(/folders:\s+- \/apps\/\*/);
+    expect(await readFile(join(folder, "new.yaml"), "utf8")).toMatch(
+      /folders:.*\s+- \/apps\/\*\s+from:.*\s+- lockstep\n/,
+    );
   }, 90_000);
 });

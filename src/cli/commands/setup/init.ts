@@ -87,7 +87,8 @@ async function draftSource(
     path === undefined || isAbsolute(path) ? path : relative(dirname(command.config), path),
   );
   const source = withoutUnset({ ...objectAt(settings, "source"), url, sshKeyFile, knownHostsFile });
-  const children = withoutUnset({ folders: [...command.childFolders] });
+  const folders = [...command.childFolders];
+  const children = folders.length === 0 ? undefined : { folders, from: ["lockstep"] };
   const stack = withoutUnset({ ...settings, source, mode: "enforce", children });
   return { ok: true, value: { context, stacks: [{ settings: stack, notes: [] }], unmapped: [] } };
 }

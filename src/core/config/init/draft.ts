@@ -47,6 +47,8 @@ const COMMENTS: readonly (readonly [RegExp, string])[] = [
   [/^ {2}connect: .*/m, "lockstep install changes this to in-cluster for the pod"],
   [/^ {6}path: .*/m, "manifests, a kustomization or a Helm chart"],
   [/^ {4}namespace: .*/m, "for objects that specify none"],
+  [/^ {6}folders:$/m, "a child stack for each folder"],
+  [/^ {6}from:(?=\n +- lockstep$)/m, "a child stack for each Stack document in source.path"],
   [/^ {4}mode: .*/m, "enforce applies, prunes and reverts; observe only reports"],
 ];
 
