@@ -1,11 +1,22 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
 import { findStateConflict } from "../../core/config/children/names.ts";
 import { isDenial } from "../../core/model/base/denial.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { labelOf } from "../../core/model/object/live-object.ts";
+import type { ObjectId } from "../../core/model/object/object-id.ts";
 import { CHILD_LABELS } from "../../core/plan/inventory/child-record.ts";
 import { inputsSecretId } from "../../core/plan/inventory/inputs-secret.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+
+interface NamedStack {
+  readonly config: StackConfig;
+  readonly stateId: ObjectId;
+  readonly cluster: Pick<ClusterPort, "read">;
+  readonly findStack: (name: string) => StackConfig | undefined;
+}
 
 /**
  * Keeps a child from using another stack's state, or the inputs that one has left behind. The tree
@@ -15,26 +26,37 @@ import type { StackSetup } from "../runtime/setup.ts";
  * @throws {ClusterError}
  */
 export async function checkNameOfChild(
-  setup: StackSetup,
+  { config, ports, stacks, stateId }: StackSetup,
   state: JsonObject | undefined,
 ): Promise<void> {
-  const { name, parent: parentage } = setup.config;
-  if (parentage === undefined) return;
-  const existing = state ?? (await readInputs(setup));
-  const holder = existing && labelOf(existing, CHILD_LABELS.parent);
-  if (existing === undefined || holder === parentage.name) return;
-  const stacks = setup.stacks.current;
-  const owner = holder === undefined ? "foreign" : { parent: holder };
-  // A child has its parent's `children.allow`, so it stands in where the parent is not loaded.
-  const parent = stacks.get(parentage.name) ?? setup.config;
-  const conflict = findStateConflict(name, owner, parent, (each) => stacks.get(each));
+  const conflict = await findNameConflict(
+    { config, stateId, cluster: ports.agentCluster, findStack: (name) => stacks.current.get(name) },
+    state,
+  );
   if (conflict === undefined) return;
   throw new ClusterError("not-ours", `${conflict.what}; expected ${conflict.expected}`);
 }
 
+/** Why a child may not have its name; `undefined` if it may. @throws {ClusterError} */
+export async function findNameConflict(
+  stack: NamedStack,
+  state: JsonObject | undefined,
+): Promise<Problem | undefined> {
+  const { config, findStack } = stack;
+  const { name, parent: parentage } = config;
+  if (parentage === undefined) return undefined;
+  const existing = state ?? (await readInputs(stack));
+  const holder = existing && labelOf(existing, CHILD_LABELS.parent);
+  if (existing === undefined || holder === parentage.name) return undefined;
+  const owner = holder === undefined ? "foreign" : { parent: holder };
+  // A child has its parent's `children.allow`, so it stands in where the parent is not loaded.
+  const conflict = findStateConflict(name, owner, findStack(parentage.name) ?? config, findStack);
+  return conflict && { where: parentage.file, ...conflict };
+}
+
 /** A stack that cannot read its inputs Secret cannot use it either. */
-async function readInputs({ ports, stateId }: StackSetup): Promise<JsonObject | undefined> {
-  const inputs = await ports.agentCluster.read({ id: inputsSecretId(stateId), apiVersion: "v1" });
+async function readInputs({ cluster, stateId }: NamedStack): Promise<JsonObject | undefined> {
+  const inputs = await cluster.read({ id: inputsSecretId(stateId), apiVersion: "v1" });
   if (inputs.kind !== "unreadable") return inputs.kind === "present" ? inputs.object : undefined;
   if (isDenial(inputs)) return undefined;
   throw new ClusterError("unreachable", `cannot read the inputs Secret: ${inputs.reason}`);

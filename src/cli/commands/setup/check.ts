@@ -31,6 +31,7 @@ import { shellQuote } from "../../terminal/shell-quote.ts";
 import { type StacksByRef, withStacksByRef } from "./commits.ts";
 import {
   type CommitContent,
+  findNameProblems,
   findResources,
   localConfig,
   readRemovedChildren,
@@ -145,7 +146,9 @@ async function checkStacks(
       const result = await readStackContents(stack, refs, stacksByRef, commandContext);
       if (!result.ok) return failedManifests(result.problems);
       contents.push(...result.value);
-      return reviewManifests(result.value);
+      const newest = result.value.at(-1);
+      const problems = newest ? await findNameProblems(newest, stacksByRef, commandContext) : [];
+      return problems.length > 0 ? failedManifests(problems) : reviewManifests(result.value);
     });
     checks.push(manifests);
   }

@@ -1,11 +1,12 @@
 import { findOrphans } from "../../../agent/operations/install/orphans.ts";
 import type { Resources, StackContent } from "../../../agent/operations/install/permissions.ts";
 import { liveOrThrow } from "../../../agent/runtime/errors.ts";
+import { findNameConflict } from "../../../agent/state/child-name.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
-import type { Parsed } from "../../../core/model/base/problem.ts";
+import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { textAt, valueAt } from "../../../core/model/object/json.ts";
 import { kindKey, type ObjectId } from "../../../core/model/object/object-id.ts";
 import type { ResourceNames } from "../../../core/model/object/resource-names.ts";
@@ -87,6 +88,26 @@ export async function readStackContents(
   }
   const tip = await readStackContent(stack, stacksByRef, context);
   return tip.ok ? { ok: true, value: [tip.value, ...proposed] } : tip;
+}
+
+/** The errors of a child whose name another stack's state has. @throws {ClusterError} */
+export async function findNameProblems(
+  { stack, ref }: CommitContent,
+  stacksByRef: StacksByRef,
+  context: CommandContext,
+): Promise<readonly Problem[]> {
+  if (stack.parent === undefined) return [];
+  const { cluster } = await context.inspect(stacksByRef.config);
+  const { byName } = (await stacksByRef.at(ref)).tree;
+  const stateId = stateConfigMapId(stack.name, stacksByRef.config.agent.namespace);
+  const state = await cluster.read({ id: stateId, apiVersion: "v1" });
+  // The check of the permissions reports that.
+  if (state.kind === "unreadable") return [];
+  const conflict = await findNameConflict(
+    { config: stack, stateId, cluster, findStack: (name) => byName.get(name) },
+    liveOrThrow(state),
+  );
+  return conflict === undefined ? [] : [conflict];
 }
 
 /** Rejects a ref that no stack has, which is probably misspelled. @throws {SourceError} */

@@ -37,3 +37,22 @@ test("plan shows a removed child, and sync removes it once the prune is confirme
   expect(await run(`sync --confirm-prune ${tip} --timeout 20s`)).toMatchObject({ code: 0 });
   expect(await runJson("status")).toMatchObject({ code: 0, names: ["db", "prod", "team", "web"] });
 }, 60_000);
+
+test("check fails for a child with the name of an earlier stack, until that is allowed", async () => {
+  const { configure, run } = await openFamilyWorkspace({
+    name: "web",
+    source: { url: "./repository.git", path: "apps/web" },
+    children: undefined,
+  });
+  await run("sync");
+  await configure({});
+  expect(await run("check web")).toMatchObject({
+    code: 2,
+    stdout: expect.stringMatching(/failed +manifests \(web\): apps\/web: the name web is in use/),
+  });
+  expect((await run("plan web")).stdout).toContain("no plan, because its name is in use");
+  await configure({
+    children: { folders: ["/apps/*"], from: ["lockstep"], allow: { stacks: ["web"] } },
+  });
+  expect(await run("check web")).toMatchObject({ code: 0 });
+}, 60_000);
