@@ -59,6 +59,7 @@ export class ChildStacks {
       index: () => this.#memos.call(indexTree, this.#tree),
       relayOf: (name) => this.#relays.get(name),
       stateOf: (name) => this.#states?.stateOf(name),
+      endedJobs: () => this.#states?.endedJobs,
     };
     this.#totals = new PruneTotals(this.#lookup);
   }
@@ -243,6 +244,8 @@ export class ChildStacks {
     const child = this.#running(name);
     // A pass that began before the child got its commit has not assessed it.
     const isCurrent = child !== undefined && child.status.tip === child.source.tip;
-    return childStateOf(name, isCurrent ? child.status : undefined);
+    const state = childStateOf(name, isCurrent ? child.status : undefined);
+    const hasFailedToStart = child === undefined && !this.#lookup.isInTransition(name);
+    return hasFailedToStart ? { ...state, isProgressing: false } : state;
   }
 }

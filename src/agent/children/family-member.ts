@@ -1,6 +1,11 @@
 import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
 import { parseHookState } from "../../core/manifests/hooks/state.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { setOrDelete } from "../../core/model/base/collections.ts";
+import { memoizeScan } from "../../core/model/base/memoize.ts";
+import type { JobEnd } from "../../core/model/object/job-end.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
+import { isPlainJob } from "../../core/plan/desired/job-end.ts";
 import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { FamilyPrunes } from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
@@ -22,6 +27,9 @@ interface Parts {
 /** What a stack's pass needs to know about its family: the configured stack at its top, and all stacks below that. */
 export class FamilyMember {
   readonly #parts: Parts;
+  readonly #findJobs = memoizeScan((manifests: readonly Manifest[]) =>
+    manifests.filter(isPlainJob),
+  );
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -60,6 +68,18 @@ export class FamilyMember {
       .filter(({ parent }) => (parent?.isRemoved ?? parent?.invalid) !== undefined)
       .map(({ name }) => readStoredState(lookup.stateOf(name) ?? {}).hooks);
     return texts.find((text) => keys.some((key) => parseHookState(text)?.runs.has(key))) ?? "";
+  }
+
+  /** The outcomes that other stacks have recorded for this stack's Jobs, by object key. */
+  findMovedJobs({ manifests }: DesiredState): ReadonlyMap<string, JobEnd> {
+    const { lookup, setup } = this.#parts;
+    const endedJobs = lookup.endedJobs();
+    const found = new Map<string, JobEnd>();
+    if (endedJobs === undefined) return found;
+    for (const job of this.#findJobs(manifests)) {
+      setOrDelete(found, objectKey(job.id), endedJobs.find(job, setup));
+    }
+    return found;
   }
 
   /**

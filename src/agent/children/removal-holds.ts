@@ -3,8 +3,9 @@ import { mayExchangeChildren } from "../../core/config/children/names.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
-import { StackSet } from "../../core/plan/stacks/stack-set.ts";
+import { descendsFrom, StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { CommitRelay } from "./commit-relay.ts";
+import type { EndedJobs } from "./ended-jobs.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /** Read access to the stacks of this process, for the decisions that depend on several. */
@@ -16,6 +17,7 @@ export interface StackLookup {
   readonly relayOf: (name: string) => CommitRelay | undefined;
   /** A stack's state ConfigMap, as last watched. */
   readonly stateOf: (name: string) => JsonObject | undefined;
+  readonly endedJobs: () => EndedJobs | undefined;
 }
 
 interface TreeIndex {
@@ -26,22 +28,29 @@ interface TreeIndex {
   readonly hasFormerParents: boolean;
   /** For each stack, a child or a dependent, which must be removed before it. */
   readonly dependents: ReadonlyMap<string, string>;
+  /** For each stack, a dependent that is not below it, and so depends on its children too. */
+  readonly outsideDependents: ReadonlyMap<string, string>;
 }
 
 export function indexTree({ stacks }: StackTree): TreeIndex {
   const set = new StackSet(stacks);
   const dependents = new Map<string, string>();
+  const outsideDependents = new Map<string, string>();
   for (const stack of stacks) {
     const { name, parent, dependsOn = [] } = stack;
     // Removed stacks in a cycle would wait for each other for ever.
     const targets = parent?.isRemoved === true && set.isInCycle(stack) ? [] : dependsOn;
     for (const target of [...targets, parent?.name ?? ""]) dependents.set(target, name);
+    for (const target of targets) {
+      if (!descendsFrom(stack, target)) outsideDependents.set(target, name);
+    }
   }
   return {
     byRoot: groupBy(stacks, rootNameOf),
     parents: stacks.filter((each) => declaresChildren(each) && each.parent?.isRemoved !== true),
     hasFormerParents: stacks.some(({ parent }) => parent?.hasFormerChildren),
     dependents,
+    outsideDependents,
   };
 }
 
@@ -53,7 +62,13 @@ export function ancestorsOf({ parent }: StackConfig, tree: StackTree): readonly 
 /** Why nothing of a removed child may be deleted yet; `undefined` if its removal may go on. */
 export function findRemovalHold(child: StackConfig, lookup: StackLookup): string | undefined {
   const ancestors = ancestorsOf(child, lookup.tree());
-  const dependent = lookup.index().dependents.get(child.name);
+  const { dependents, outsideDependents } = lookup.index();
+  const dependent =
+    dependents.get(child.name) ??
+    ancestors
+      .filter(({ parent }) => parent?.isRemoved === true)
+      .map(({ name }) => outsideDependents.get(name))
+      .find((name) => name !== undefined);
   return (
     explainPossibleDeclaration(child, ancestors, lookup) ??
     (isAtTip(lookup.running(child.name)) ? undefined : "waits for its parent's newest commit") ??

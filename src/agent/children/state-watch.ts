@@ -11,6 +11,7 @@ import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts"
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
+import { EndedJobs } from "./ended-jobs.ts";
 
 /** How long a parent waits for the first list before it starts its children without it. */
 const FIRST_LIST_MS = 10_000;
@@ -20,6 +21,7 @@ const FIRST_LIST_MS = 10_000;
  * It has no label selector, because a ConfigMap without labels takes a name too.
  */
 export class StateWatch {
+  readonly endedJobs: EndedJobs;
   readonly #owners = new Map<string, RecordedChild | "foreign">();
   readonly #namespace: string;
   readonly #watch: ResourceWatch;
@@ -32,6 +34,7 @@ export class StateWatch {
     { agentNamespace, ports }: Pick<StackSetup, "agentNamespace" | "ports">,
     onChange: (name: string | undefined) => void,
   ) {
+    this.endedJobs = new EndedJobs(ports.clock);
     this.#namespace = agentNamespace;
     this.#watch = ports.agentCluster.watch(
       {
@@ -86,6 +89,7 @@ export class StateWatch {
   /** @returns whether the owner has changed. If not, it keeps its identity. */
   #read(name: string): boolean {
     const state = this.stateOf(name);
+    this.endedJobs.update(name, state);
     const owner =
       state === undefined || isTerminating(state)
         ? undefined

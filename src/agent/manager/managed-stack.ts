@@ -105,7 +105,10 @@ export class ManagedStack {
       const result = await this.#tryOpen();
       if (!signal.aborted) registry.setInTransition(this.config.name, false);
       if (!(result instanceof AgentError)) return result;
-      if (!signal.aborted) onStartError(this.config, result);
+      if (!signal.aborted) {
+        onStartError(this.config, result);
+        registry.children.onStatus(this.config);
+      }
       await this.#leaveLease();
       await pause(clock, nextAttemptAtMs(START_BACKOFF, { atMs: 0, count }), signal);
     }
@@ -150,6 +153,8 @@ export class ManagedStack {
         slots: this.config.parent && registry.children.slotsOf(clock),
         onStatus(status, outcome) {
           onStatus(stack, status, outcome);
+          // A parent must stop reporting "in sync" when its child does, and not only after the pass.
+          if (outcome === undefined) registry.children.onStatus(stack.setup.config);
           previews?.onPassEnded();
         },
       });

@@ -16,6 +16,7 @@ import type { ObjectId } from "../../core/model/object/object-id.ts";
 import { applySetId } from "../../core/plan/inventory/apply-set.ts";
 import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import type { FamilyPrunes } from "../../core/plan/model/family.ts";
+import { modeRulesOf } from "../../core/plan/model/mode.ts";
 import type { DesiredState, StackRules } from "../../core/plan/model/snapshot.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { compileTemplates, type RestartRules } from "../../core/rollout/restart/rules.ts";
@@ -216,8 +217,7 @@ function compileRules(
     ...ids,
     manager: agent.name,
     renamedFrom: agent.renamedFrom,
-    mode: stack.mode,
-    modes: new Map(stack.modes.map(({ kind, mode }) => [kind, mode])),
+    ...modeRulesOf(stack),
     allowSkip: stack.allowSkip,
     skipLabels: stack.skipLabels,
     isPreflighted: stack.apply.preflight,

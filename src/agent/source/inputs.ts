@@ -156,8 +156,9 @@ export class StackInputs {
   /** The inputs of the last good revision, for use while the tip cannot be rendered. */
   async readLastGood(): Promise<InputOptions> {
     if (this.#active !== undefined) return this.#active.options;
-    const { substitute, helm, kustomize } = this.#setup.config;
+    const { substitute, helm, kustomize, parent } = this.#setup.config;
     const hasInputs =
+      parent?.invalid?.restored === "partial" ||
       substitute !== undefined ||
       kustomize !== undefined ||
       helm.chart !== undefined ||

@@ -2,7 +2,6 @@ import type { SourceConfig, StackConfig } from "../../core/config/agent-config.t
 import { followsBranch } from "../../core/config/git/ref.ts";
 import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
-import { hasVersionRange } from "../../core/manifests/render/published-chart.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
@@ -25,6 +24,7 @@ import {
   type readManifests,
 } from "./checkout.ts";
 import { type EarlierManifests, readEarlierManifests } from "./earlier-manifests.ts";
+import { findFallbackInputs } from "./fallback.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
 import { ReleaseRenderer, type Rendered } from "./release-renderer.ts";
 import { openSourceCache } from "./render/source-cache.ts";
@@ -118,13 +118,9 @@ export class SourceTracker {
     this.#renderer = new ReleaseRenderer(setup, {
       inputs: this.inputs,
       readState: async () => (await parts.state.read()).content,
+      // `#tryActivateTip` rejects each tip of an invalid declaration. The recorded revision is still enforced.
       checkOut: async (commit, inputs) =>
-        parts.checkOut(commit, {
-          ...this.#optionsOf(inputs),
-          // A child whose declaration became invalid still enforces the revision that it applied.
-          ...(setup.config.parent?.invalid?.hasLastGood === true &&
-            commit !== this.#tip && { declarationProblems: undefined }),
-        }),
+        parts.checkOut(commit, { ...this.#optionsOf(inputs), declarationProblems: undefined }),
       readManifests: async (commit, inputs) => parts.readManifests(commit, this.#optionsOf(inputs)),
     });
   }
@@ -429,6 +425,7 @@ export class SourceTracker {
     ];
     return (
       this.#tip === this.desired?.revision &&
+      this.#setup.config.parent?.invalid === undefined &&
       this.inputs.areActive &&
       !this.#areLookupsDue &&
       !doubtfulCommits.includes(this.#tip)
@@ -437,19 +434,21 @@ export class SourceTracker {
 
   async #tryActivateRecorded(): Promise<void> {
     const epoch = this.#epoch;
-    const { revision } = (await this.#parts.state.read()).content;
-    if (revision === "") return;
-    const lastGoodInputs = await this.inputs.readLastGood();
-    if (hasVersionRange(lastGoodInputs.helm.chart)) return;
-    const wasTried = revision === this.#tip && lastGoodInputs === this.inputs.current;
-    if (!wasTried && epoch === this.#epoch) {
-      await this.#tryActivateApplied(revision, lastGoodInputs);
+    const { content } = await this.#parts.state.read();
+    const inputs = await findFallbackInputs(this.#setup.config, content, this);
+    if (inputs !== undefined && epoch === this.#epoch) {
+      await this.#tryActivateApplied(content.revision, inputs);
     }
   }
 
   /** Checks out the tip. If that is slow, it continues in the background, for a later call. */
   async #tryActivateTip(commit: string, inputs: InputOptions): Promise<void> {
     const { requests } = this.#parts;
+    const { problems } = this.#setup.config.parent?.invalid ?? {};
+    if (problems !== undefined) {
+      this.#rejectedTip = { commit, problems, retryAtMs: undefined };
+      return;
+    }
     const previous = this.#tipRender;
     if (previous?.commit === commit && previous.inputs === inputs) {
       if (previous.isSettled || !requests.isEnabled) await this.#finishTipRender(previous);

@@ -1,3 +1,4 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import {
@@ -8,7 +9,6 @@ import {
   type Suspension,
   stateConfigMapId,
 } from "../../core/plan/inventory/state-config-map.ts";
-import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import { inheritSuspension } from "../../core/report/status/suspension.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -44,20 +44,21 @@ export class FamilyStateStore extends StateStore {
     const own = super.suspension;
     if (own !== undefined) return own;
     const { config, ports } = this.#setup;
-    for (const name of config.parent?.lineage ?? []) {
+    for (const name of suspendersOf(config)) {
       const suspension = activeSuspension(this.#contentOf(name), ports.clock.now());
-      if (suspension !== undefined) return inheritSuspension(suspension, name);
+      if (suspension === undefined) continue;
+      return inheritSuspension(suspension, name, name === config.parent?.formerName);
     }
     return undefined;
   }
 
   override get allowsWrites(): boolean {
-    const lineage = this.#setup.config.parent?.lineage ?? [];
-    return super.allowsWrites && lineage.every((name) => this.#contentOf(name) !== undefined);
+    const names = suspendersOf(this.#setup.config);
+    return super.allowsWrites && names.every((name) => this.#contentOf(name) !== undefined);
   }
 
   override async read(): Promise<StateConfigMap> {
-    for (const name of this.#setup.config.parent?.lineage ?? []) await this.#readAncestor(name);
+    for (const name of suspendersOf(this.#setup.config)) await this.#readAncestor(name);
     const state = await super.read();
     this.#notice(state.content);
     return state;
@@ -68,16 +69,18 @@ export class FamilyStateStore extends StateStore {
     if (this.current !== undefined) this.#notice(this.current.content);
   }
 
-  /** Requeues the stacks below this one if its suspension has changed. */
+  /** Requeues the stacks that share this one's suspension, if that has changed. */
   #notice(content: StoredState): void {
     const { config, stacks } = this.#setup;
     const previous = this.#lastSeen;
     this.#lastSeen = content;
-    if (previous === content || !declaresChildren(config)) return;
+    if (previous === content) return;
+    if (!declaresChildren(config) && config.parent?.isRemoved !== true) return;
     const [before, now] = [previous, content].map((each) => JSON.stringify(each?.suspension));
     if (previous !== undefined && before === now) return;
     for (const each of stacks.current.all) {
-      if (descendsFrom(each, config.name)) this.#running.get(each.name)?.queue.requestPass();
+      if (suspendersOf(each).includes(config.name))
+        this.#running.get(each.name)?.queue.requestPass();
     }
   }
 
@@ -99,4 +102,10 @@ export class FamilyStateStore extends StateStore {
     const live = await readStateObject(ports.agentCluster, stateConfigMapId(name, agentNamespace));
     this.#ancestors.set(name, { content: readStoredState(live ?? {}), atMs });
   }
+}
+
+/** The other stacks whose suspension counts. A rename must not end that of the former name. */
+function suspendersOf({ parent }: StackConfig): readonly string[] {
+  const { lineage = [], formerName } = parent ?? {};
+  return formerName === undefined ? lineage : [...lineage, formerName];
 }

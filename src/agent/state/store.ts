@@ -1,4 +1,4 @@
-import { chooseRecord } from "../../core/config/children/record.ts";
+import { chooseRecord, describeTarget } from "../../core/config/children/record.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
@@ -123,7 +123,11 @@ export class StateStore {
       if (current.live === undefined && this.#setup.config.parent?.isRemoved === true) return false;
       const changes = change(current.content);
       const child = chooseRecord(this.#setup.config, current.content.child);
-      const content = { ...current.content, ...changes, child };
+      const target =
+        changes.revision === undefined
+          ? current.content.target
+          : describeTarget(this.#setup.config) || undefined;
+      const content = { ...current.content, ...changes, child, target };
       if (current.live !== undefined && isSameStoredState(content, current.content)) return false;
       // Callers return no changes once they have lost the Lease.
       if (Object.keys(changes).length === 0) return false;

@@ -13,7 +13,7 @@ import type { Manifest } from "../../core/manifests/manifest.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Mode } from "../../core/model/base/mode.ts";
 import { kindKey } from "../../core/model/object/object-id.ts";
-import { modeOf } from "../../core/plan/model/mode.ts";
+import { modeOf, modeRulesOf } from "../../core/plan/model/mode.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { compileTemplates } from "../../core/rollout/restart/rules.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -158,7 +158,6 @@ function optionsOf(
 }
 
 /** The mode that the annotation, the kind or the stack gives to a manifest. */
-export function modeInStack(manifest: Manifest, { mode, modes }: StackConfig): Mode {
-  const rules = { mode, modes: new Map(modes.map((each) => [each.kind, each.mode])) };
-  return modeOf(manifest, rules).mode;
+export function modeInStack(manifest: Manifest, stack: StackConfig): Mode {
+  return modeOf(manifest, modeRulesOf(stack)).mode;
 }

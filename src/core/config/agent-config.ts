@@ -5,6 +5,7 @@ import type { FightRules } from "../drift/fights/fight.ts";
 import type { AllowRule } from "../drift/ownership/rules/allow-rules.ts";
 import { compilePattern } from "../drift/ownership/rules/field-managers.ts";
 import type { HelmSettings, RemoteHost, RemoteSettings } from "../manifests/render/settings.ts";
+import type { Mode } from "../model/base/mode.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { ChildRecord } from "../plan/inventory/child-record.ts";
 import type { Association } from "../rollout/graph/associations/association-index.ts";
@@ -91,6 +92,8 @@ export interface ChildInfo {
   readonly sharesCommit: boolean;
   /** Set for a published chart without `source.path`. Only its values files are read from Git. */
   readonly isChartOnly?: true;
+  /** The parent's mode, unless that is `enforce`. No annotation gives an object a stronger one. */
+  readonly modeMax?: Mode;
   /** What the state ConfigMap records about the child. */
   readonly record?: ChildRecord;
   /** Set once no parent declares the child. It has no manifests, and ends by deleting its state. */
@@ -102,8 +105,13 @@ export interface ChildInfo {
   /** Set while the declaration is invalid. No new commit is applied, and nothing is pruned. */
   readonly invalid?: {
     readonly problems: readonly Problem[];
-    /** Whether the other settings are those of the last valid declaration. If not, nothing is rendered. */
+    /** Whether the other settings are those of the last valid declaration. */
     readonly hasLastGood: boolean;
+    /**
+     * Set if they are those of its state instead, which suffice to enforce the recorded revision. If
+     * `partial`, the rest is in its inputs Secret. With neither kind of settings, nothing is rendered.
+     */
+    readonly restored?: "complete" | "partial";
   };
 }
 

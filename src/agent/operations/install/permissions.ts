@@ -18,7 +18,7 @@ import {
   parseKind,
 } from "../../../core/model/object/object-id.ts";
 import type { ResourceNames } from "../../../core/model/object/resource-names.ts";
-import { chooseMode, modeInManifest } from "../../../core/plan/model/mode.ts";
+import { chooseMode, modeInManifest, modeRulesOf } from "../../../core/plan/model/mode.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import { isProtectedKind } from "../../../core/plan/policy/keep.ts";
 import { USED_BY_PODS } from "../../../core/plan/prune/pod-use.ts";
@@ -181,8 +181,7 @@ function objectAccess(manifest: Manifest, stack: StackConfig): readonly AccessRu
 
 /** An object's effective mode. `own` is the mode in its annotation. */
 function modeInStack(id: ObjectId, own: Mode | undefined, stack: StackConfig): Mode {
-  const modes = new Map(stack.modes.map((each) => [each.kind, each.mode]));
-  return chooseMode(id, own, { mode: stack.mode, modes }).mode;
+  return chooseMode(id, own, modeRulesOf(stack)).mode;
 }
 
 /**

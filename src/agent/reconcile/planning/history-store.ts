@@ -93,6 +93,12 @@ export class HistoryStore {
     for (const [id, ended] of endedJobs) this.#update(id, () => ({ ended }));
   }
 
+  /** Adds outcomes from other stacks, for the Jobs that have none. */
+  mergeEndedJobs(endedJobs: StoredState["endedJobs"]): void {
+    const own = endedJobs.size === 0 ? endedJobs : this.endedJobs;
+    for (const [id, ended] of endedJobs) if (!own.has(id)) this.#update(id, () => ({ ended }));
+  }
+
   /** Merges fights and restarts that another process stored. For each object the newer record wins. */
   mergeFights(serialized: StoredFights): void {
     for (const part of ["fights", "restarts"] as const) {

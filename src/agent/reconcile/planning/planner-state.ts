@@ -248,6 +248,7 @@ export class PlannerState {
       otherStacks.invalidate();
       await otherStacks.closeOutdated();
     }
+    this.history.mergeEndedJobs(family.findMovedJobs(desired));
     const { content, live } = await state.read();
     const { changedKeys, ...clusterState } = observed;
     // A slow create of an object that has left Git may produce a member that no watch shows yet.

@@ -7,7 +7,11 @@ import {
   readDeclaration,
   resemblesDeclaration,
 } from "../../../core/config/children/declarations.ts";
-import { declareFolder, matchFolders } from "../../../core/config/children/folders.ts";
+import {
+  declareFolder,
+  matchFolders,
+  withFolderDefaults,
+} from "../../../core/config/children/folders.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import type { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
 import {
@@ -120,6 +124,7 @@ export function rejectUnexpected(
 export class DeclarationCache {
   readonly #documents = new WeakMap<ParsedManifest, Declaration>();
   #folders = new Map<string, Declaration>();
+  readonly #withDefaults = memoize(withFolderDefaults);
 
   /** Separates a file's declarations from its objects. An unchanged file gives the same arrays. */
   readonly split = memoize((objects: readonly ParsedManifest[]) => {
@@ -150,10 +155,14 @@ export class DeclarationCache {
         this.#folders.get(each) ?? declareFolder(each, mayCreateNamespace),
       ]),
     );
-    // A document replaces the default settings of the folder that it names.
-    const paths = new Set(
-      declared.flatMap((each) => declaredPathOf(each) ?? []).map(normalizeFolder),
-    );
-    return [...declared, ...[...this.#folders.values()].filter(({ file }) => !paths.has(file))];
+    // A document takes the place of the folder that it names.
+    const unnamed = new Map(this.#folders);
+    const merged = declared.map((each) => {
+      const folder = this.#folders.get(normalizeFolder(declaredPathOf(each) ?? "."));
+      if (folder === undefined) return each;
+      unnamed.delete(folder.file);
+      return this.#withDefaults(each, folder);
+    });
+    return [...merged, ...unnamed.values()];
   }
 }

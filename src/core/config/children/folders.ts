@@ -1,4 +1,5 @@
 import { normalizeFolder, type TreeEntry } from "../../manifests/files/source-tree.ts";
+import { STRING_CHECKS } from "../values/text.ts";
 import type { Declaration } from "./declarations.ts";
 
 /**
@@ -48,4 +49,10 @@ export function declareFolder(folder: string, mayCreateNamespace: boolean): Decl
   const name = folder.slice(folder.lastIndexOf("/") + 1);
   const spec = { namespace: name, createNamespace: mayCreateNamespace, source: { path: folder } };
   return { name, spec, file: folder, where: folder, problems: [] };
+}
+
+/** A document for a folder keeps the folder's namespace unless it sets one, so that adding it moves nothing. */
+export function withFolderDefaults(document: Declaration, folder: Declaration): Declaration {
+  if (!STRING_CHECKS.label(folder.name).ok) return document;
+  return { ...document, spec: { ...folder.spec, ...document.spec } };
 }

@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import { folderOf } from "../../manifests/files/source-tree.ts";
 import type { RemoteHost } from "../../manifests/render/settings.ts";
 import { uniqueBy } from "../../model/base/collections.ts";
-import type { Mode } from "../../model/base/mode.ts";
+import { type Mode, weakerOf } from "../../model/base/mode.ts";
 import { valueAt } from "../../model/object/json.ts";
 import type { ChildInfo, SourceConfig, StackConfig } from "../agent-config.ts";
 import { parseSshAddress } from "../git/address.ts";
@@ -48,6 +48,7 @@ export function inherit(parent: StackConfig, declared: DeclaredStack): ChildConf
       file: declaration.file,
       sharesCommit,
       ...(isChartOnly && { isChartOnly }),
+      ...(parent.mode !== "enforce" && { modeMax: parent.mode }),
     },
     renamedFrom: [],
     source: {
@@ -160,9 +161,6 @@ function narrowAllow(
   };
 }
 
-/** From the mode that writes least to the one that writes most. */
-const MODE_ORDER: readonly Mode[] = ["off", "observe", "create-only", "enforce"];
-
 /** No kind of a child has a stronger mode than the child, and no child a stronger one than its parent. */
 function limitModes(parent: StackConfig, wanted: Mode): Pick<StackConfig, "mode" | "modes"> {
   const mode = weakerOf(parent.mode, wanted);
@@ -170,10 +168,6 @@ function limitModes(parent: StackConfig, wanted: Mode): Pick<StackConfig, "mode"
     mode,
     modes: parent.modes.map((each) => ({ ...each, mode: weakerOf(each.mode, mode) })),
   };
-}
-
-function weakerOf(a: Mode, b: Mode): Mode {
-  return MODE_ORDER.indexOf(a) < MODE_ORDER.indexOf(b) ? a : b;
 }
 
 /** Reports go to the configured stack's repository, whose readers may not be those of another source. */

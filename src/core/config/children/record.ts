@@ -1,5 +1,5 @@
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
-import { objectAt, parseJson, textAt } from "../../model/object/json.ts";
+import { type JsonObject, objectAt, parseJson, textAt, valueAt } from "../../model/object/json.ts";
 import {
   CHILD_SETTINGS_KEY,
   type ChildRecord,
@@ -12,8 +12,12 @@ import type { ChildConfig } from "./inheritance.ts";
 /**
  * Records the rights that the child has, whether declared or inherited, so that a parent that gains
  * rights later does not lend them to the prune.
+ *
+ * @param declared The valid declaration's `spec`, if there is one.
  */
-export function recordOf(child: ChildConfig, { spec }: Pick<Declaration, "spec">): ChildRecord {
+export function recordOf(child: ChildConfig, declared: JsonObject | undefined): ChildRecord {
+  // The record of a child that never had a valid declaration must be valid too.
+  const spec = declared ?? { source: { path: "(unknown)" } };
   const { parent, serviceAccount, helm } = child;
   const settings = {
     file: parent.file,
@@ -31,9 +35,44 @@ export function recordOf(child: ChildConfig, { spec }: Pick<Declaration, "spec">
       dependsOn: spec["dependsOn"],
       associations: spec["associations"],
     },
+    ...(declared && withoutInputs(declared)),
   };
   const [root = parent.name] = parent.lineage;
   return { parent: parent.name, root, settings: JSON.stringify(settings) };
+}
+
+/**
+ * Leaves out the values, variables and patches. They may be large or private, and the child's inputs
+ * Secret has them.
+ */
+function withoutInputs(spec: JsonObject): JsonObject {
+  const { helm: _, substitute: __, kustomize, ...keys } = spec;
+  const { values, ...helm } = objectAt(spec, "helm") ?? {};
+  const { vars, ...substitute } = objectAt(spec, "substitute") ?? {};
+  // Its children inherit the variables, and would render a new commit without them.
+  if (vars !== undefined && "children" in spec) return {};
+  return {
+    declared: { ...keys, helm, ...("substitute" in spec && { substitute }) },
+    isPartial: (values ?? vars ?? kustomize) !== undefined,
+  };
+}
+
+/** The last valid declaration, as far as the record has it. It must be validated again. */
+export function restoreDeclaration(
+  recorded: RecordedChild,
+): { readonly declaration: Declaration; readonly isPartial: boolean } | undefined {
+  const json = parseJson(recorded.settings);
+  const spec = objectAt(json, "declared");
+  const isPartial = valueAt(json, "isPartial") !== false;
+  return spec && { declaration: { ...declarationOf(recorded), spec }, isPartial };
+}
+
+/**
+ * The settings that decide what a child's revision means. With other ones, the recorded revision would
+ * give objects or writes that no commit has asked for. Empty for a configured stack.
+ */
+export function describeTarget({ parent, source, namespace, mode }: StackConfig): string {
+  return parent === undefined || parent.isRemoved ? "" : `${namespace} ${mode} ${source.path}`;
 }
 
 /**

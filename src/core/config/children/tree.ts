@@ -2,13 +2,14 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
+import type { JsonObject } from "../../model/object/json.ts";
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
 import type { ChildInfo, StackConfig } from "../agent-config.ts";
 import type { Declaration, Declarations } from "./declarations.ts";
 import { type ChildConfig, inherit } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
 import { findRefusals } from "./permissions.ts";
-import { declarationOf, recordOf } from "./record.ts";
+import { declarationOf, recordOf, restoreDeclaration } from "./record.ts";
 import { indexFormerNames } from "./renames.ts";
 import { parseSpec } from "./spec.ts";
 
@@ -191,8 +192,9 @@ function resolve(
   parent: StackConfig,
   declaration: Declaration,
   duplicates: readonly Declaration[],
-  { agentNamespace, memos, previous }: TreeInput,
+  input: TreeInput,
 ): { readonly child: ChildConfig; readonly source: Declaration | undefined } {
+  const { agentNamespace, memos, previous } = input;
   const result = memos.call(configure, declaration, parent, agentNamespace);
   const problems = [
     ...(result.ok ? [] : result.problems),
@@ -207,12 +209,34 @@ function resolve(
   const hasSameParent = previous?.byName.get(declaration.name)?.parent?.name === parent.name;
   const source = hasSameParent ? previous.lastGood.get(declaration.name) : undefined;
   const kept = source && memos.call(configure, source, parent, agentNamespace);
-  const hasLastGood = kept?.ok === true;
-  const child = hasLastGood ? kept.value : placeholderOf(parent, declaration);
-  return {
-    child: { ...child, parent: { ...child.parent, invalid: { problems, hasLastGood } } },
-    source: hasLastGood ? source : undefined,
-  };
+  if (kept?.ok === true) {
+    return {
+      child: withChildInfo(kept.value, { invalid: { problems, hasLastGood: true } }),
+      source,
+    };
+  }
+  const { child = placeholderOf(parent, declaration), ...origin } =
+    restore(parent, declaration.name, input) ?? {};
+  const invalid = { problems, hasLastGood: false, ...origin };
+  return { child: withChildInfo(child, { invalid }), source: undefined };
+}
+
+/** The settings of a child's last valid declaration, from its state and under its parent's current limits. */
+function restore(
+  parent: StackConfig,
+  name: string,
+  { agentNamespace, memos, states }: TreeInput,
+): { readonly child: ChildConfig; readonly restored: "complete" | "partial" } | undefined {
+  const recorded = states?.get(name) ?? "foreign";
+  if (recorded === "foreign" || recorded.parent !== parent.name) return undefined;
+  const found = memos.call(restoreDeclaration, recorded);
+  if (found === undefined) return undefined;
+  const result = memos.call(configure, found.declaration, parent, agentNamespace);
+  if (!result.ok) return undefined;
+  // The stored record stays, because one made from these settings would not show that they are partial.
+  const { root, settings } = recorded;
+  const child = withChildInfo(result.value, { record: { parent: parent.name, root, settings } });
+  return { child, restored: found.isPartial ? "partial" : "complete" };
 }
 
 function configure(
@@ -228,7 +252,7 @@ function configure(
   const problems = findRefusals({ parent, child, declared, agentNamespace });
   return problems.length > 0
     ? { ok: false, problems }
-    : { ok: true, value: withRecord(child, declaration) };
+    : { ok: true, value: withRecord(child, declaration.spec) };
 }
 
 /**
@@ -249,8 +273,8 @@ export function configureRecorded(
   return withChildInfo(child, { invalid });
 }
 
-function withRecord(child: ChildConfig, declaration: Pick<Declaration, "spec">): ChildConfig {
-  return withChildInfo(child, { record: recordOf(child, declaration) });
+function withRecord(child: ChildConfig, spec: JsonObject | undefined): ChildConfig {
+  return withChildInfo(child, { record: recordOf(child, spec) });
 }
 
 /** A stack with only its parent's settings, which stands for an invalid declaration in the status. */
@@ -259,7 +283,7 @@ function placeholderOf(parent: StackConfig, invalid: Declaration): ChildConfig {
   const own = parseSpec(declaration, parent.source.url);
   invariant(own.ok, "an empty declaration with a valid name is valid");
   const child = inherit(parent, { declaration, own: own.value });
-  // Its record must be valid, and must not let anything be pruned with settings that nobody chose.
+  // Its record must not let anything be pruned with settings that nobody chose.
   const prune = { ...child.prune, isEnabled: false };
-  return withRecord({ ...child, prune }, { spec: { source: { path: "(unknown)" } } });
+  return withRecord({ ...child, prune }, undefined);
 }

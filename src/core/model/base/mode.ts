@@ -13,3 +13,10 @@ export type Mode = (typeof MODES)[number];
 export function isMode(text: string): text is Mode {
   return MODES.some((mode) => mode === text);
 }
+
+/** From the mode that writes least to the one that writes most. */
+const MODE_ORDER: readonly Mode[] = ["off", "observe", "create-only", "enforce"];
+
+export function weakerOf(a: Mode, b: Mode): Mode {
+  return MODE_ORDER.indexOf(a) < MODE_ORDER.indexOf(b) ? a : b;
+}

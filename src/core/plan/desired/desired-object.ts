@@ -54,7 +54,7 @@ export function buildDesiredObject(
 
 type Hashes = Pick<DesiredObject, "hash" | "createdHash">;
 
-function hashBody(
+export function hashBody(
   body: JsonObject,
   rendered: Manifest["digest"],
   rules: StackRules,

@@ -1,11 +1,12 @@
 import type { Manifest } from "../../manifests/manifest.ts";
+import type { Digest } from "../../model/base/digest.ts";
 import type { JobEnd } from "../../model/object/job-end.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { uidOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
-import type { ObjectHistory } from "../model/snapshot.ts";
-import type { DesiredObject } from "./desired-object.ts";
+import type { ObjectHistory, StackRules } from "../model/snapshot.ts";
+import { type DesiredObject, hashBody } from "./desired-object.ts";
 
 /** The length of the stored hash prefix. It is enough to distinguish the versions of one Job. */
 const HASH_LENGTH = 16;
@@ -81,6 +82,27 @@ export function recordJobEnd({
   return outcome === undefined
     ? history.ended
     : { desiredHash: wanted.createdHash.slice(0, HASH_LENGTH), outcome };
+}
+
+/** Whether the outcome of the manifest is recorded as a `JobEnd`. A hook has a record of its runs instead. */
+export function isPlainJob({ id, hook }: Manifest): boolean {
+  return kindKey(id) === JOB && hook === undefined;
+}
+
+/**
+ * Another stack's record of a Job, as a record of this stack; `undefined` if it is for another
+ * manifest. The hashes differ, because they cover the stack's labels.
+ */
+export function translateJobEnd(
+  end: JobEnd,
+  manifest: Manifest,
+  { from, to, digest }: Readonly<Record<"from" | "to", StackRules> & { digest: Digest }>,
+): JobEnd | undefined {
+  function hashFor(rules: StackRules): string {
+    const { createdHash } = hashBody(manifest.body, manifest.digest, rules, digest);
+    return createdHash.slice(0, HASH_LENGTH);
+  }
+  return end.desiredHash === hashFor(from) ? { ...end, desiredHash: hashFor(to) } : undefined;
 }
 
 function outcomeOf(job: JsonObject): JobEnd["outcome"] | undefined {

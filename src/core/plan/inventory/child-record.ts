@@ -13,7 +13,7 @@ export interface ChildRecord {
   readonly parent: string;
   /** The configured stack at the top of its lineage. */
   readonly root: string;
-  /** JSON: a declaration with only the keys that pruning needs. It never has Helm values or variables. */
+  /** JSON: the settings for a prune, and the last valid declaration. It never has Helm values or variables. */
   readonly settings: string;
 }
 

@@ -46,6 +46,8 @@ export interface StoredState {
   readonly receipts: string;
   /** Set for a child stack. */
   readonly child?: ChildRecord | undefined;
+  /** The settings of a child that `revision` was applied with (`describeTarget`). */
+  readonly target?: string | undefined;
   /** Set before a removed child is pruned, if data of it stays in the cluster. Its passwords then stay too. */
   readonly leavesData?: true | undefined;
 }
@@ -130,6 +132,7 @@ export function renderStateConfigMap(
       ...(state.queue === "" ? {} : { queue: state.queue }),
       ...(state.restarts === "" ? {} : { restarts: state.restarts }),
       ...(state.child && { [CHILD_SETTINGS_KEY]: state.child.settings }),
+      ...(state.target !== undefined && { target: state.target }),
       ...(state.leavesData && { leavesData: "true" }),
     }),
   };
@@ -156,6 +159,7 @@ export function readStoredState(live: JsonObject): StoredState {
   const child = readRecordedChild(live);
   return {
     ...(child && { child: { parent: child.parent, root: child.root, settings: child.settings } }),
+    ...(text("target") !== "" && { target: text("target") }),
     ...(text("leavesData") === "true" && { leavesData: true }),
     scope: {
       kinds: splitList(annotationOf(live, APPLY_SET_KEYS.kinds)),
@@ -329,6 +333,7 @@ export function isSameStoredState(a: StoredState, b: StoredState): boolean {
     a.revision === b.revision &&
     a.confirmedPrune === b.confirmedPrune &&
     isSameSuspension(a.suspension, b.suspension) &&
+    a.target === b.target &&
     a.leavesData === b.leavesData &&
     dequal(a.child, b.child) &&
     dequal(a.endedJobs, b.endedJobs) &&

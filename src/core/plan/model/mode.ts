@@ -3,8 +3,9 @@ import {
   findProtection,
   type ProtectionMark,
 } from "../../catalogue/protections/matching.ts";
+import type { StackConfig } from "../../config/agent-config.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
-import { isMode, type Mode } from "../../model/base/mode.ts";
+import { isMode, type Mode, weakerOf } from "../../model/base/mode.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
@@ -22,6 +23,16 @@ export interface ModeRules {
   readonly mode: Mode;
   /** By kind key (`Deployment.apps`). */
   readonly modes: ReadonlyMap<string, Mode>;
+  /** For a child, its parent's mode. No annotation gives an object a stronger one. */
+  readonly modeMax?: Mode;
+}
+
+export function modeRulesOf({ mode, modes, parent }: StackConfig): ModeRules {
+  return {
+    mode,
+    modes: new Map(modes.map((each) => [each.kind, each.mode])),
+    ...(parent?.modeMax && { modeMax: parent.modeMax }),
+  };
 }
 
 /**
@@ -49,7 +60,11 @@ export function chooseMode(
   rules: ModeRules,
 ): ChosenMode {
   if (rules.mode === "off") return { mode: "off", origin: "stack" };
-  if (objectMode !== undefined) return { mode: objectMode, origin: "object" };
+  if (objectMode !== undefined) {
+    const mode = weakerOf(objectMode, rules.modeMax ?? "enforce");
+    // A limited `create-only` stays the object's own mode, so that it is never pruned later.
+    if (mode === objectMode || objectMode !== "enforce") return { mode, origin: "object" };
+  }
   const kindMode = rules.modes.get(kindKey(id));
   if (kindMode !== undefined) return { mode: kindMode, origin: "kind" };
   return { mode: rules.mode, origin: "stack" };

@@ -9,11 +9,13 @@ export function withSuspension(
   return suspended === undefined ? otherFields : { ...otherFields, suspended };
 }
 
-/** An ancestor's suspension, as the stacks below it report it. */
+/** The suspension of an ancestor, or of a renamed child's former name, as the child reports it. */
 export function inheritSuspension(
   suspension: SuspensionStatus,
-  ancestor: string,
+  stack: string,
+  isFormerName = false,
 ): SuspensionStatus {
   const detail = suspension.reason === "" ? "" : ` (${suspension.reason})`;
-  return { ...suspension, reason: `stack ${ancestor} above it is suspended${detail}` };
+  const subject = isFormerName ? `stack ${stack}, which it replaces,` : `stack ${stack} above it`;
+  return { ...suspension, reason: `${subject} is suspended${detail}` };
 }

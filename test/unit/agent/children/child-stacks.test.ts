@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -137,6 +138,63 @@ describe("a parent", () => {
       [],
     );
     expect(agent.statusOf("prod")?.children).toMatchObject({ total: 3, inSync: 0 });
+  });
+
+  test.each([
+    ["observe", "enforce", [undefined, undefined]],
+    ["observe", "create-only", [undefined, undefined]],
+    ["create-only", "enforce", ["1", "1"]],
+    ["enforce", "enforce", ["1", "2"]],
+  ])("in mode %s limits a child's annotation %s", async (mode, annotated, values) => {
+    const annotations = `{ lockstep.dev/mode: ${annotated} }`;
+    const spec = { source: { path: "db" }, ...(mode === "enforce" && { mode: "observe" }) };
+    const agent = await runParent(
+      {
+        "clusters/prod/db.yaml": stackDocument("db", spec),
+        "db/db.yaml": configMapText("db", "1", annotations),
+      },
+      { mode },
+    );
+    const first = liveValue(agent, "shop/db");
+    await agent.push({ "db/db.yaml": configMapText("db", "2", annotations) });
+    expect([first, liveValue(agent, "shop/db")]).toEqual(values);
+  });
+
+  test("is out of sync during a child's slow revert", async () => {
+    const agent = await runParent(DB);
+    agent.cluster.onRequest = async (line) => {
+      if (!line.includes("shop/db")) return;
+      await new Promise<void>((resolve) => void agent.clock.after(20_000, resolve));
+    };
+    agent.cluster.remove("ConfigMap/shop/db");
+    await agent.clock.advance(2_000);
+    const inSync = ["db", "prod"].map((name) => agent.statusOf(name)?.inSync);
+    await agent.clock.advance(100_000);
+    expect(inSync).toEqual([false, false]);
+  });
+
+  test("does not count a child that cannot start as progressing", async () => {
+    const agent = await runParent({});
+    agent.hooks.onOpen = async () => {
+      await new Promise<void>((resolve) => void agent.clock.after(3_000, resolve));
+      throw new SourceError("unreachable", "no token");
+    };
+    await agent.push(DB);
+    const { children } = agent.statusOf("prod") ?? {};
+    await agent.clock.advance(5_000);
+    expect(children?.notInSync).toEqual([{ name: "db", isProgressing: false }]);
+  });
+
+  test.each([
+    ["keeps the folder's namespace", { dependsOn: ["b"] }, "a/a"],
+    ["may set another namespace", { namespace: "x" }, "x/a"],
+  ])("takes a document for a folder, which %s", async (_, spec, id) => {
+    const agent = await runParent(APPS);
+    await agent.push({
+      "clusters/prod/a.yaml": stackDocument("a", { source: { path: "apps/a" }, ...spec }),
+    });
+    expect(["a/a", "x/a", "shop/a"].filter((each) => liveValue(agent, each))).toEqual([id]);
+    expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 2 } });
   });
 });
 

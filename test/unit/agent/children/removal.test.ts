@@ -72,6 +72,20 @@ describe("a child that is no longer declared", () => {
     expect(agent.has("ConfigMap/shop/db")).toBe(false);
   });
 
+  test("stays while a stack depends on its removed parent, and goes after that stack", async () => {
+    const agent = await runParent({
+      ...child("team", PARENT),
+      ...child("db", { dependsOn: ["team"] }, "team"),
+      ...child("web", { dependsOn: ["team"] }),
+    });
+    await agent.push({ "clusters/prod/team.yaml": null });
+    expect(agent.deletes()).toEqual([]);
+    await agent.push({ "clusters/prod/web.yaml": null });
+    expect(agent.deletes().filter((id) => id.includes("/shop/"))).toEqual(
+      ["web", "db", "team"].map((name) => `ConfigMap/shop/${name}`),
+    );
+  });
+
   test("is removed when its parent drops `children` in Git", async () => {
     const agent = await runParent({ ...child("team", PARENT), ...child("web", {}, "team") });
     await agent.push({ ...child("team"), "team/web.yaml": null });

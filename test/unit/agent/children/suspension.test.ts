@@ -79,3 +79,15 @@ test("the children go on when the parent's suspension ends by itself", async () 
   await agent.clock.advance(30_000);
   expect(agent.values()).toEqual(["2", "2", "2"]);
 });
+
+test("a suspended child stays suspended under a new name, until the former one is resumed", async () => {
+  const agent = await runFamily();
+  await agent.suspend("db", FREEZE);
+  await agent.push({ ...CHANGES, "team/db.yaml": stackDocument("pg", { source: { path: "db" } }) });
+  expect(agent.values()).toEqual(["2", "2", "1"]);
+  expect(agent.statusOf("pg")?.suspended?.reason).toContain("stack db, which it replaces");
+  await agent.suspend("db");
+  await agent.clock.advance(10_000);
+  expect(agent.values()).toEqual(["2", "2", "2"]);
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
+});

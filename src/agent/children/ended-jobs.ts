@@ -1,0 +1,61 @@
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import type { JobEnd } from "../../core/model/object/job-end.ts";
+import { type JsonObject, textAt } from "../../core/model/object/json.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import { translateJobEnd } from "../../core/plan/desired/job-end.ts";
+import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+
+/** How long an outcome is remembered after its stack has dropped it, for the stack that gets the Job. */
+const RETENTION_MS = 3_600_000;
+
+interface Entry {
+  readonly stack: string;
+  readonly end: JobEnd;
+  readonly expiresAtMs: number;
+}
+
+/**
+ * The outcomes of finished Jobs in the states of all stacks. A Job that its TTL has deleted leaves
+ * nothing else, and must not run again when it moves to another stack or its child is renamed.
+ */
+export class EndedJobs {
+  readonly #clock: Pick<ClockPort, "now">;
+  /** By stack: the stored text that was last read. */
+  readonly #texts = new Map<string, string>();
+  /** By object key. */
+  readonly #entries = new Map<string, Entry>();
+
+  constructor(clock: Pick<ClockPort, "now">) {
+    this.#clock = clock;
+  }
+
+  /** @param state `undefined` if it was deleted. */
+  update(stack: string, state: JsonObject | undefined): void {
+    const text = textAt(state, "data", "endedJobs");
+    if (text === this.#texts.get(stack)) return;
+    if (text === undefined) this.#texts.delete(stack);
+    else this.#texts.set(stack, text);
+    const nowMs = this.#clock.now();
+    for (const [key, entry] of this.#entries) {
+      if (entry.expiresAtMs <= nowMs) this.#entries.delete(key);
+      else if (entry.stack === stack && entry.expiresAtMs === Infinity) {
+        this.#entries.set(key, { ...entry, expiresAtMs: nowMs + RETENTION_MS });
+      }
+    }
+    for (const [key, end] of readStoredState(state ?? {}).endedJobs) {
+      this.#entries.set(key, { stack, end, expiresAtMs: Infinity });
+    }
+  }
+
+  /** The outcome of the same manifest in another stack, as this stack would have recorded it. */
+  find(job: Manifest, { applySetIdOf, ports, rules }: StackSetup): JobEnd | undefined {
+    const entry = this.#entries.get(objectKey(job.id));
+    if (entry === undefined) return undefined;
+    const { stack, end, expiresAtMs } = entry;
+    if (stack === rules.name || expiresAtMs <= this.#clock.now()) return undefined;
+    const from = { ...rules, name: stack, applySetId: applySetIdOf(stack) };
+    return translateJobEnd(end, job, { from, to: rules, digest: ports.digest });
+  }
+}

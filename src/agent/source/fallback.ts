@@ -1,0 +1,27 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { describeTarget } from "../../core/config/children/record.ts";
+import { hasVersionRange } from "../../core/manifests/render/published-chart.ts";
+import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
+import type { InputOptions, StackInputs } from "./inputs.ts";
+
+/**
+ * The inputs with which a stack enforces its recorded revision while its tip cannot be used.
+ * `undefined` if the render might differ from what was applied, or has just failed as the tip's.
+ *
+ * @throws {ClusterError}
+ */
+export async function findFallbackInputs(
+  config: StackConfig,
+  { revision, target }: StoredState,
+  { inputs, tip }: { readonly inputs: StackInputs; readonly tip: string },
+): Promise<InputOptions | undefined> {
+  const { invalid } = config.parent ?? {};
+  const hasSettings = invalid?.hasLastGood !== false || invalid.restored !== undefined;
+  const hasSameTarget = target === undefined || ["", target].includes(describeTarget(config));
+  if (revision === "" || !hasSettings || !hasSameTarget) return undefined;
+  const lastGood = await inputs.readLastGood();
+  if (hasVersionRange(lastGood.helm.chart)) return undefined;
+  if (lastGood !== inputs.current) return lastGood;
+  const isUsable = invalid === undefined ? revision !== tip : invalid.restored !== "partial";
+  return isUsable ? lastGood : undefined;
+}

@@ -1,0 +1,136 @@
+import { randomUUID } from "node:crypto";
+import { describe, expect, test } from "vitest";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import type { Renderer } from "../../../../src/ports/renderer.ts";
+import { child, live, PARENT } from "../../../support/agent/child-removal.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+
+type Agent = Awaited<ReturnType<typeof runParent>>;
+
+const MISSPELLED = child("db", { sorce: {} });
+const UNPARSABLE = {
+  "clusters/prod/db.yaml": "apiVersion: lockstep.dev/v1\nkind: Stack\nmetadata: { name: db\n",
+};
+const NEW_VALUE = { "db/a.yaml": configMapText("db", "2") };
+const INVALID_FILE = "apiVersion: v1\nkind: Secret\ndata: [";
+
+/** Deletes the child's ConfigMap. @returns the value that it is created with again. */
+async function valueAfterDrift(agent: Agent, id = "ConfigMap/shop/db") {
+  agent.cluster.remove(id);
+  await agent.clock.advance(10_000);
+  return textAt(live(agent, id), "data", "x");
+}
+
+/** Renders each file as a chart's template, with the value `x` in place of `VALUE`. */
+const CHART_RENDERER: Renderer = {
+  markers: [],
+  prepare: async ({ path, entry }, { helm, source }) => ({
+    key: randomUUID(),
+    async run() {
+      const template = Buffer.from(await source.readBytes(entry.oid)).toString();
+      const text = template.replace("VALUE", textAt(helm.values, "x") ?? "default");
+      return [{ path, text, hasExternalInputs: true }];
+    },
+  }),
+};
+
+async function runWithInputs(spec: JsonObject, placeholder: string): Promise<Agent> {
+  const manager = runFakeManager();
+  if ("helm" in spec) manager.hooks.renderers = [CHART_RENDERER];
+  const files = { ...child("db", spec), "db/a.yaml": configMapText("db", placeholder) };
+  return runParent(files, {}, manager);
+}
+
+const INPUTS: readonly [string, JsonObject, string][] = [
+  ["Helm values", { helm: { values: { x: "mine" } } }, "VALUE"],
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: a variable of the manifest
+  ["variables", { substitute: { vars: { X: "mine" } } }, "${X:=default}"],
+];
+
+describe("after a restart, a child with an invalid declaration", () => {
+  test.each([
+    ["a misspelled key", MISSPELLED],
+    ["a syntax error", UNPARSABLE],
+  ])("still enforces its revision with its settings: %s", async (_, broken) => {
+    const spec = { namespace: "x", createNamespace: true };
+    const agent = await runParent(child("db", spec));
+    await agent.push({ ...broken, ...NEW_VALUE });
+    await agent.restart();
+    await agent.restart();
+    expect(await valueAfterDrift(agent, "ConfigMap/x/db")).toBe("1");
+    expect(agent.statusOf("db")).toMatchObject({ inSync: false, problems: [{}] });
+    await agent.push({ ...child("db", spec), ...NEW_VALUE });
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+    expect(await valueAfterDrift(agent, "ConfigMap/x/db")).toBe("2");
+  });
+
+  test.each(INPUTS)("takes its %s from its inputs Secret", async (_, spec, placeholder) => {
+    const agent = await runWithInputs(spec, placeholder);
+    await agent.restart(MISSPELLED);
+    expect(await valueAfterDrift(agent)).toBe("mine");
+    expect(JSON.stringify(live(agent, "ConfigMap/agents/lockstep-db"))).not.toContain("mine");
+  });
+
+  test.each(INPUTS)("writes nothing if its %s are lost", async (_, spec, placeholder) => {
+    const agent = await runWithInputs(spec, placeholder);
+    await agent.uninstall();
+    agent.cluster.remove("Secret/agents/lockstep-db-inputs");
+    await agent.restart(MISSPELLED);
+    expect(await valueAfterDrift(agent)).toBeUndefined();
+  });
+
+  test("still runs its own children", async () => {
+    const agent = await runParent({ ...child("team", PARENT), ...child("db", {}, "team") });
+    await agent.restart({ ...child("team", { sorce: {} }), ...NEW_VALUE });
+    expect(await valueAfterDrift(agent)).toBe("1");
+    expect(agent.deletes()).toEqual([]);
+  });
+
+  test("does not keep rights that its parent has lost", async () => {
+    const agent = await runParent(child("db", { allow: { namespaces: ["shop"] } }));
+    await agent.uninstall();
+    await agent.install({ prod: { ...agent.prod, allow: { namespaces: ["other"] } } });
+    expect(await valueAfterDrift(agent)).toBeUndefined();
+  });
+});
+
+test.each(["push", "restart"] as const)(
+  "a child of another repository enforces its tip after a %s with an invalid declaration",
+  async (step) => {
+    const children = { from: ["lockstep"], allow: { repositories: ["https://git.example/*/*"] } };
+    const agent = await runParent({}, { children });
+    agent.repository("other").commit({ "a.yaml": configMapText("db", "1") });
+    await agent.push(child("db", { source: { url: "https://git.example/team/other" } }));
+    await agent[step](MISSPELLED);
+    expect(await valueAfterDrift(agent)).toBe("1");
+    expect(agent.statusOf("db")).toMatchObject({ inSync: false, problems: [{}] });
+  },
+);
+
+describe("an invalid commit does not apply the previous one with", () => {
+  test.each<[string, JsonObject, JsonObject]>([
+    ["a new namespace", {}, { namespace: "x", createNamespace: true }],
+    ["a new path", {}, { source: { path: "next" } }],
+    ["a stronger mode", { mode: "observe" }, {}],
+  ])("%s, also after a restart", async (_, before, after) => {
+    const agent = await runParent({
+      ...child("db", before),
+      "next/a.yaml": configMapText("next", "1"),
+    });
+    function ids(): readonly string[] {
+      return [...agent.cluster.objects.keys()].filter((key) => !key.includes("/agents/"));
+    }
+    const expected = ids();
+    await agent.push({
+      ...child("db", after),
+      "db/b.yaml": INVALID_FILE,
+      "next/b.yaml": INVALID_FILE,
+    });
+    await agent.restart();
+    expect(ids()).toEqual(expected);
+    await agent.push({ "db/b.yaml": null, "next/b.yaml": null });
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  });
+});
