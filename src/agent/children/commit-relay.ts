@@ -142,6 +142,7 @@ export class CommitRelay {
     const previous = this.#declarations;
     const isSame =
       previous?.isComplete === declarations?.isComplete &&
+      dequal(previous?.unparsed, declarations?.unparsed) &&
       dequal(previous?.problems, declarations?.problems) &&
       previous?.children.length === declarations?.children.length &&
       declarations?.children.every((each, index) => each === previous?.children[index]) !== false;

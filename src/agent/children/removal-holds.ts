@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { mayHide } from "../../core/config/children/declarations.ts";
 import { mayExchangeChildren } from "../../core/config/children/names.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
@@ -90,11 +91,12 @@ function isAtTip(stack: RunningStack | undefined): boolean {
 
 /** Why the child may still be declared: by its parent, or by one that it may be moving to. */
 function explainPossibleDeclaration(
-  { name }: StackConfig,
+  child: StackConfig,
   ancestors: readonly StackConfig[],
   lookup: StackLookup,
 ): string | undefined {
   const [parent] = ancestors;
+  const origin = { name: child.name, file: child.parent?.file ?? "" };
   if (parent === undefined) return "its parent is unknown";
   // The removal was decided by the nearest ancestor that is still declared.
   const unread = ancestors
@@ -104,8 +106,9 @@ function explainPossibleDeclaration(
     const relay = lookup.relayOf(each.name);
     const isUndeclared =
       relay?.isAtTip === true &&
-      relay.declarations?.isComplete === true &&
-      !relay.declarations.children.some((declared) => declared.name === name);
+      relay.declarations !== undefined &&
+      !mayHide(relay.declarations, origin) &&
+      !relay.declarations.children.some((declared) => declared.name === child.name);
     return !isUndeclared && mayExchangeChildren(each, parent);
   });
   const doubtful = unread ?? otherParent;

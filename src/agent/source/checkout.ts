@@ -121,9 +121,12 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const desired = { revision: commit, manifests, graph: maskGraph(graph, secretValues), skipped };
   const unknownObjects = samples.filter(({ id }) => scopeOf(id) === undefined);
   const unreadable = findUnreadable(skippedInputs, unknownObjects);
+  const { unparsed } = content.children;
   const declarations = {
     children: options.cache.declarations.read(content.children, options, secretValues),
     isComplete: unreadable.length === 0,
+    // Each unparsed file of declarations is also one of the unreadable inputs.
+    ...(unreadable.length === unparsed.length && { unparsed }),
     unreadable: secretValues.maskMessages(unreadable),
     problems: secretValues.maskMessages(content.children.problems),
   };

@@ -1,3 +1,4 @@
+import { unreadOf } from "../../../core/config/children/declarations.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import {
   type Conventions,
@@ -25,7 +26,6 @@ import {
   findChildFolders,
   findDeclaredPaths,
   holdsOnlyDeclarations,
-  mentionsFolder,
   rejectUnexpected,
 } from "./declarations.ts";
 import { type SourceSelection, selectSource } from "./files.ts";
@@ -71,7 +71,7 @@ export const NO_CONTENT: Content = {
   skippedInputs: [],
   decryptedValues: [],
   retryAtMs: undefined,
-  children: { folders: [], documents: [], problems: [] },
+  children: { folders: [], documents: [], unparsed: [], problems: [] },
   footprint: ["."],
 };
 
@@ -98,9 +98,9 @@ export async function readContent(
   const documents = files.flatMap((each) => each.documents);
   return {
     children: {
-      // An unreadable document may replace the default settings of a folder that it names.
-      folders: folders.filter((each) => !broken.some(({ text }) => mentionsFolder(text, each))),
+      folders,
       documents,
+      unparsed: broken.map(({ path, text }) => unreadOf(path, text)),
       problems: broken.flatMap(({ problems }) => problems),
     },
     footprint: footprintOf(options, rendered, sourceSelection),

@@ -4,14 +4,17 @@ import {
   type Declarations,
   declaredPathOf,
   isDeclaration,
+  mayStandFor,
   readDeclaration,
   resemblesDeclaration,
+  type UnreadDeclaration,
 } from "../../../core/config/children/declarations.ts";
 import {
   declareFolder,
   matchFolders,
   withFolderDefaults,
 } from "../../../core/config/children/folders.ts";
+import { findRefusedKeys } from "../../../core/config/children/spec.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import type { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
 import {
@@ -21,7 +24,7 @@ import {
 } from "../../../core/manifests/manifest.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
-import { objectAt } from "../../../core/model/object/json.ts";
+import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 
 export interface ChildOptions extends Partial<Pick<StackConfig, "children" | "allow">> {
@@ -33,7 +36,8 @@ export interface ChildOptions extends Partial<Pick<StackConfig, "children" | "al
 export interface ChildContent {
   readonly folders: readonly string[];
   readonly documents: readonly ParsedManifest[];
-  /** The errors in files of declarations that cannot be parsed. */
+  /** The files of declarations that cannot be parsed, and their errors. */
+  readonly unparsed: readonly UnreadDeclaration[];
   readonly problems: readonly Problem[];
 }
 
@@ -50,13 +54,22 @@ export function findDeclaredPaths(
   documents: readonly ParsedManifest[],
   stackPath: string,
 ): readonly string[] {
-  return documents.flatMap(({ body, location }) => {
-    const written = declaredPathOf({ spec: objectAt(body, "spec") ?? {} });
-    const path = written === undefined ? stackPath : normalizeFolder(written);
-    return isWithin(path, stackPath) && !isWithin(location.file, path) && path !== stackPath
-      ? [path]
-      : [];
-  });
+  return documents.flatMap(({ body, location }) =>
+    possiblePathsOf(body)
+      .map(normalizeFolder)
+      .filter(
+        (path) => isWithin(path, stackPath) && !isWithin(location.file, path) && path !== stackPath,
+      ),
+  );
+}
+
+/** If a key of a document without a path is misspelled, any of its values may be the path. */
+function possiblePathsOf({ metadata: _, ...body }: JsonObject): readonly string[] {
+  const spec = objectAt(body, "spec");
+  const path = spec && declaredPathOf({ spec });
+  if (path !== undefined) return [path];
+  const isMisspelled = spec === undefined || findRefusedKeys(spec, "").length > 0;
+  return isMisspelled ? (JSON.stringify(body).match(/(?<=:")[^"]+/g) ?? []) : [];
 }
 
 /**
@@ -103,11 +116,6 @@ export function findUnreadable(
   ];
 }
 
-/** Whether a text has the folder's name as a word. */
-export function mentionsFolder(text: string, folder: string): boolean {
-  return text.split(/[^\w.-]+/).includes(folder.slice(folder.lastIndexOf("/") + 1));
-}
-
 export function rejectUnexpected(
   documents: readonly ParsedManifest[],
   { children }: ChildOptions,
@@ -136,7 +144,7 @@ export class DeclarationCache {
   });
 
   read(
-    { folders, documents }: ChildContent,
+    { folders, documents, unparsed }: ChildContent,
     { allow }: ChildOptions,
     secrets: SecretValues,
   ): Declarations["children"] {
@@ -163,6 +171,8 @@ export class DeclarationCache {
       unnamed.delete(folder.file);
       return this.#withDefaults(each, folder);
     });
-    return [...merged, ...unnamed.values()];
+    // So may one that cannot be parsed.
+    const plain = [...unnamed.values()].filter((each) => !mayStandFor(unparsed, each));
+    return [...merged, ...plain];
   }
 }

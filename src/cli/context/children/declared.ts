@@ -82,8 +82,8 @@ export async function findDeclared(
 }
 
 /**
- * Adds the children that have state, but no declaration. They are removed if all declarations of
- * their parent could be read, and otherwise invalid: their state lacks the settings for rendering.
+ * Adds the children that have state, but no declaration. They are removed unless a declaration that
+ * cannot be read may be theirs, and otherwise invalid: their state lacks the settings for rendering.
  * @param recorded Each after its parent.
  */
 export function withUndeclared(
@@ -99,7 +99,8 @@ export function withUndeclared(
     const isRemoved =
       declaredParent === undefined
         ? removed.has(parent.name)
-        : (tree.children.get(parent.name)?.isComplete ?? hasNoChildren(declaredParent));
+        : (tree.children.get(parent.name)?.isUndeclared({ name, file: parent.file }) ??
+          hasNoChildren(declaredParent));
     if (isRemoved || parent.sharesCommit) previews.set(name, previews.get(parent.name) ?? {});
     if (isRemoved) {
       removed.add(name);

@@ -26,6 +26,35 @@ export interface Declarations {
   readonly problems?: readonly Problem[];
   /** The files and objects that make the declarations incomplete. */
   readonly unreadable?: readonly Problem[];
+  /** Set if only these files make them incomplete. */
+  readonly unparsed?: readonly UnreadDeclaration[];
+}
+
+/** What is known about a declaration that cannot be parsed, or that is rejected. */
+export interface UnreadDeclaration {
+  readonly file: string;
+  /** In lower case. */
+  readonly words: ReadonlySet<string>;
+}
+
+/** A child's name, and the file or folder that declares it. */
+export type ChildOrigin = Pick<Declaration, "name" | "file">;
+
+export function unreadOf(file: string, text: string): UnreadDeclaration {
+  return { file, words: new Set(text.toLowerCase().match(/[a-z\d-]+/g)) };
+}
+
+/** Whether one of them may be the child's declaration: it is in the same file, or mentions the name. */
+export function mayStandFor(
+  unread: readonly UnreadDeclaration[],
+  { name, file }: ChildOrigin,
+): boolean {
+  return unread.some((each) => each.file === file || each.words.has(name));
+}
+
+/** Whether the child's declaration may be among the inputs that could not be read. */
+export function mayHide({ isComplete, unparsed }: Declarations, child: ChildOrigin): boolean {
+  return !isComplete && (unparsed === undefined || mayStandFor(unparsed, child));
 }
 
 /**

@@ -17,7 +17,7 @@ import type { ChildConfig } from "./inheritance.ts";
  */
 export function recordOf(child: ChildConfig, declared: JsonObject | undefined): ChildRecord {
   // The record of a child that never had a valid declaration must be valid too.
-  const spec = declared ?? { source: { path: "(unknown)" } };
+  const spec: JsonObject = declared ?? { source: { path: "(unknown)" } };
   const { parent, serviceAccount, helm } = child;
   const settings = {
     file: parent.file,

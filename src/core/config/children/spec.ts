@@ -66,7 +66,7 @@ export function parseSpec(
   return { ok: true, value: normaliseStack(input.data, "") };
 }
 
-function findRefusedKeys(spec: JsonObject, where: string): readonly Problem[] {
+export function findRefusedKeys(spec: JsonObject, where: string): readonly Problem[] {
   function refuse(prefix: string, key: string, allowed: readonly string[]): readonly Problem[] {
     if (allowed.includes(key)) return [];
     const what = `a child stack cannot set ${JSON.stringify(prefix + key.slice(0, 60))}`;

@@ -5,7 +5,14 @@ import type { Parsed, Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
 import type { ChildInfo, StackConfig } from "../agent-config.ts";
-import type { Declaration, Declarations } from "./declarations.ts";
+import {
+  type ChildOrigin,
+  type Declaration,
+  type Declarations,
+  mayHide,
+  mayStandFor,
+  unreadOf,
+} from "./declarations.ts";
 import { type ChildConfig, inherit } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
 import { findRefusals } from "./permissions.ts";
@@ -23,6 +30,8 @@ export interface Children {
   readonly rejected: readonly Problem[];
   /** Whether a stack that is not in `stacks` is certainly not declared. */
   readonly isComplete: boolean;
+  /** The same for one stack. A broken declaration keeps only the children that it may be about. */
+  readonly isUndeclared: (child: ChildOrigin) => boolean;
 }
 
 /** The configured stacks, and all stacks that they declare. */
@@ -106,15 +115,18 @@ class TreeBuilder {
     );
     const found: ChildConfig[] = [];
     const rejected = [...(declarations.problems ?? [])];
+    const unusable: Declaration[] = [];
     // Existing children come first, so that a limit rejects the new ones.
     const byName = [...groups.values()].toSorted(
       (a, b) => Number(names.isNew(a[0]?.name)) - Number(names.isNew(b[0]?.name)),
     );
     for (const [declaration, ...duplicates] of byName) {
       if (declaration === undefined) continue;
+      if (names.isNew(declaration.name) && isFolderOfInvalid(declaration, found)) continue;
       const problem = names.claim(parent, declaration);
       if (problem !== undefined) {
         rejected.push(problem);
+        unusable.push(declaration, ...duplicates);
         continue;
       }
       const { child, source } = resolve(parent, declaration, duplicates, this.#input);
@@ -123,11 +135,26 @@ class TreeBuilder {
       if (source !== undefined) this.#lastGood.set(child.name, source);
     }
     const isComplete = declarations.isComplete && rejected.length === 0;
-    const children = { stacks: [], rejected, isComplete };
+    const isUndeclared = this.#judgeMissing(declarations, unusable);
+    const children = { stacks: [], rejected, isComplete, isUndeclared };
     this.#children.set(parent.name, children);
     for (const child of found.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
       this.#add(child, children);
     }
+  }
+
+  #judgeMissing(
+    declarations: Declarations,
+    rejected: readonly Declaration[],
+  ): Children["isUndeclared"] {
+    // A child that fails to move here must not be removed together with its former parent.
+    if (rejected.some(({ name }) => (this.#input.states?.get(name) ?? "foreign") !== "foreign")) {
+      return () => false;
+    }
+    const unread = rejected.map(({ file, name, spec }) =>
+      unreadOf(file, JSON.stringify([name, spec])),
+    );
+    return (child) => !mayHide(declarations, child) && !mayStandFor(unread, child);
   }
 
   /** Adds the children that have state, and that no parent declares. */
@@ -136,7 +163,7 @@ class TreeBuilder {
     if (children === undefined) return;
     for (const recorded of this.#recordsOf(parent)) {
       if (!this.#names.claimUndeclared(recorded.name)) continue;
-      if (children.isComplete) {
+      if (children.isUndeclared(this.#input.memos.call(declarationOf, recorded))) {
         this.#add(asRemoved(this.#configureRecorded(recorded, parent)), children);
         continue;
       }
@@ -161,6 +188,13 @@ class TreeBuilder {
     const { agentNamespace, memos } = this.#input;
     return memos.call(configureRecorded, recorded, parent, agentNamespace);
   }
+}
+
+/** A document that loses its path to a typo still holds its folder, which must not be applied twice. */
+function isFolderOfInvalid({ file }: Declaration, siblings: readonly ChildConfig[]): boolean {
+  return siblings.some(
+    ({ parent, source }) => parent.invalid !== undefined && source.path === file,
+  );
 }
 
 function withChildInfo(child: ChildConfig, changes: Partial<ChildInfo>): ChildConfig {

@@ -61,6 +61,25 @@ describe("after a failover", () => {
     expect(standby.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 0 } });
   });
 
+  test("a confirmation of the recorded revision does not count for the removal", async () => {
+    const { leader, standby, failOver } = await runReplicas({ "db/claim.yaml": CLAIM });
+    await leader.editState("db", { confirmedPrune: leader.firstCommit });
+    await leader.stop();
+    await leader.push(WITHOUT_DB);
+    // The new leader falls back to the recorded revision, and gets the tip later than its parent.
+    const source = leader.repository("prod");
+    source.error = new SourceError("unreachable", "down");
+    await failOver();
+    source.error = undefined;
+    source.onRequest = async (line) => {
+      if (line === "tip") await new Promise<void>((done) => void leader.clock.after(3_000, done));
+    };
+    for (const poll of standby.schedules) poll();
+    await standby.clock.advance(70_000);
+    expect(leader.deletes()).toEqual([]);
+    expect(standby.statusOf("db")?.orphans[0]?.reason).toContain("holds data");
+  });
+
   test("a replica that has missed a revert deletes nothing", async () => {
     const { leader, standby, failOver } = await runReplicas();
     leader.cluster.onRequest = (line) => {

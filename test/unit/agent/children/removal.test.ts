@@ -184,6 +184,57 @@ describe("an unreadable declaration", () => {
     expect(agent.statusOf("prod")?.children?.rejected[0]?.where).toContain("clusters/prod/db.yaml");
   });
 
+  const UNREAD = [
+    ["a syntax error", { "clusters/prod/x.yaml": SYNTAX_ERROR.replace("db", "x") }],
+    ["an invalid name", { "apps/_x/x.yaml": configMapText("x", "1") }],
+    ["a name in use", { "clusters/prod/x.yaml": stackDocument("prod", {}) }],
+  ] as const;
+
+  test.each(UNREAD)("with %s does not hold the removal of another child", async (_, files) => {
+    const agent = await runParent({ "apps/web/w.yaml": configMapText("web", "1") });
+    await agent.push({ ...files, "apps/web/w.yaml": null });
+    expect(agent.deletes()).toEqual(["ConfigMap/web/web", "ConfigMap/agents/lockstep-web"]);
+  });
+
+  test.each([
+    ["that is cut off", { "clusters/prod/db.yaml": SYNTAX_ERROR.replace("db", "x") }],
+    ["in a new file", { ...WITHOUT_DB, "clusters/prod/x.yaml": SYNTAX_ERROR }],
+  ])("%s is not a removed one", async (_, changes) => {
+    const agent = await runParent(child("db"));
+    await agent.push(changes);
+    expect(agent.configOf("db")?.parent).toMatchObject({ invalid: { hasLastGood: true } });
+  });
+
+  test("that mentions a folder leaves the folder's document in its namespace", async () => {
+    const agent = await runParent({
+      "clusters/prod/db.yaml": stackDocument("db", { source: { path: "apps/db" } }),
+      "apps/db/a.yaml": configMapText("db", "1"),
+    });
+    await agent.push({ "clusters/prod/x.yaml": SYNTAX_ERROR });
+    expect(agent.configOf("db")?.namespace).toBe("db");
+  });
+
+  describe.each(["apps/files", "clusters/prod/files"])("with its files in %s", (path) => {
+    test.each(["source", "path", "spec"])(
+      "has them applied by no other stack if %s is misspelled",
+      async (key) => {
+        const document = stackDocument("db", {
+          namespace: "x",
+          createNamespace: true,
+          source: { path },
+        });
+        const agent = await runParent({
+          "clusters/prod/db.yaml": document,
+          [`${path}/a.yaml`]: configMapText("db", "1"),
+        });
+        await agent.push({ "clusters/prod/db.yaml": document.replace(`"${key}"`, `"${key}z"`) });
+        await agent.restart();
+        const ids = ["x", "files", "shop"].map((namespace) => `ConfigMap/${namespace}/db`);
+        expect(ids.filter(agent.has)).toEqual(["ConfigMap/x/db"]);
+      },
+    );
+  });
+
   test.each([["apps/db"], ["clusters/prod/files"]])(
     "does not let its files in %s be applied with other settings",
     async (path) => {
