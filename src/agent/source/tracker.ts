@@ -118,7 +118,7 @@ export class SourceTracker {
     this.#renderer = new ReleaseRenderer(setup, {
       inputs: this.inputs,
       readState: async () => (await parts.state.read()).content,
-      // `#tryActivateTip` rejects each tip of an invalid declaration. The recorded revision is still enforced.
+      // `#activate` rejects each tip of an invalid declaration. The recorded revision is still enforced.
       checkOut: async (commit, inputs) =>
         parts.checkOut(commit, { ...this.#optionsOf(inputs), declarationProblems: undefined }),
       readManifests: async (commit, inputs) => parts.readManifests(commit, this.#optionsOf(inputs)),
@@ -400,14 +400,16 @@ export class SourceTracker {
         await this.#tryActivateApplied(this.desired.revision, lastGoodInputs);
       }
     }
-    if (this.#isTipActive()) {
+    const { problems } = this.#setup.config.parent?.invalid ?? {};
+    if (problems === undefined && this.#isTipActive()) {
       // The branch may have been reset from a rejected commit.
       this.#rejectedTip = undefined;
       this.#tipRender = undefined;
       return;
     }
     if (this.#tip !== "" && !this.chart.isUnresolved) {
-      await this.#tryActivateTip(this.#tip, inputs.current);
+      if (problems === undefined) await this.#tryActivateTip(this.#tip, inputs.current);
+      else this.#rejectedTip = { commit: this.#tip, problems, retryAtMs: undefined };
     }
     if (this.#active === undefined) await this.#tryActivateRecorded();
     if (this.#active === undefined && this.#tipRender !== undefined) {
@@ -425,7 +427,6 @@ export class SourceTracker {
     ];
     return (
       this.#tip === this.desired?.revision &&
-      this.#setup.config.parent?.invalid === undefined &&
       this.inputs.areActive &&
       !this.#areLookupsDue &&
       !doubtfulCommits.includes(this.#tip)
@@ -444,11 +445,6 @@ export class SourceTracker {
   /** Checks out the tip. If that is slow, it continues in the background, for a later call. */
   async #tryActivateTip(commit: string, inputs: InputOptions): Promise<void> {
     const { requests } = this.#parts;
-    const { problems } = this.#setup.config.parent?.invalid ?? {};
-    if (problems !== undefined) {
-      this.#rejectedTip = { commit, problems, retryAtMs: undefined };
-      return;
-    }
     const previous = this.#tipRender;
     if (previous?.commit === commit && previous.inputs === inputs) {
       if (previous.isSettled || !requests.isEnabled) await this.#finishTipRender(previous);

@@ -79,8 +79,8 @@ export class FamilyStateStore extends StateStore {
     const [before, now] = [previous, content].map((each) => JSON.stringify(each?.suspension));
     if (previous !== undefined && before === now) return;
     for (const each of stacks.current.all) {
-      if (suspendersOf(each).includes(config.name))
-        this.#running.get(each.name)?.queue.requestPass();
+      if (!suspendersOf(each).includes(config.name)) continue;
+      this.#running.get(each.name)?.queue.requestPass();
     }
   }
 

@@ -64,7 +64,8 @@ export function findDeclaredPaths(
 }
 
 /** If a key of a document without a path is misspelled, any of its values may be the path. */
-function possiblePathsOf({ metadata: _, ...body }: JsonObject): readonly string[] {
+function possiblePathsOf(document: JsonObject): readonly string[] {
+  const { metadata: _, ...body } = document;
   const spec = objectAt(body, "spec");
   const path = spec && declaredPathOf({ spec });
   if (path !== undefined) return [path];

@@ -75,7 +75,15 @@ describe("after a failover", () => {
       if (line === "tip") await new Promise<void>((done) => void leader.clock.after(3_000, done));
     };
     for (const poll of standby.schedules) poll();
-    await standby.clock.advance(70_000);
+    const holds = new Set<string | undefined>();
+    for (let step = 0; step < 70; step += 1) {
+      await standby.clock.advance(1_000);
+      const { setup, source: tracker } = standby.stackOf("db") ?? {};
+      if (setup === undefined || tracker?.desired?.revision !== leader.firstCommit) continue;
+      holds.add(standby.registry.children.findRemovalHold(setup.config));
+    }
+    expect(holds).toContain("waits for its parent's newest commit");
+    expect(holds).not.toContain(undefined);
     expect(leader.deletes()).toEqual([]);
     expect(standby.statusOf("db")?.orphans[0]?.reason).toContain("holds data");
   });
