@@ -441,6 +441,8 @@ function connect(
     holder: `${hostname()}_${process.pid}_${randomBytes(4).toString("hex")}`,
     userAgent: `lockstep/${version}`,
     concurrency,
+    countNamespaces: () =>
+      new Set(registry.children.tree.stacks.map((each) => each.namespace)).size,
     log,
     clock,
   });

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { compare, getRounds, getSalt, hash as hashWithSalt } from "bcryptjs";
 import { LRUCache } from "lru-cache";
 import type { Cryptography } from "../../core/model/base/cryptography.ts";
+import { once } from "../../core/model/base/memoize.ts";
 import { isIssuedBy, issue, publicKeyOf, readCertificate } from "./certificates.ts";
 
 /** The number of results that each function remembers. */
@@ -39,11 +40,14 @@ async function hashLike(password: string, hash: string): Promise<string> {
 function cached<Args extends readonly unknown[], Result>(
   compute: (...args: Args) => Result,
 ): (...args: Args) => Result | undefined {
-  // `max` would allocate room for all entries in advance, for every stack.
-  const results = new LRUCache<string, { readonly value?: Result }>({
-    maxSize: RESULTS_MAX,
-    sizeCalculation: () => 1,
-  });
+  // Most stacks never need it. `max` would allocate room for all entries in advance.
+  const openCache = once(
+    () =>
+      new LRUCache<string, { readonly value?: Result }>({
+        maxSize: RESULTS_MAX,
+        sizeCalculation: () => 1,
+      }),
+  );
   function attempt(args: Args): { readonly value?: Result } {
     try {
       return { value: compute(...args) };
@@ -53,6 +57,7 @@ function cached<Args extends readonly unknown[], Result>(
   }
   return (...args) => {
     const key = createHash("sha256").update(JSON.stringify(args)).digest("base64");
+    const results = openCache();
     const result = results.get(key) ?? attempt(args);
     results.set(key, result);
     return result.value;

@@ -181,7 +181,7 @@ async function passLoop(
       ? clock.now() + rateLimit.requeueDelayMs
       : outcome.requeueAtMs;
     if (atMs !== undefined) timer.set(atMs - clock.now(), () => queue.requestPass());
-    await pause(clock, rateLimit.pauseMs, signal);
+    await pause(clock, Math.max(rateLimit.pauseMs, parentPauseMs(outcome.status)), signal);
   }
   timer.stop();
 }
@@ -225,6 +225,14 @@ async function flushStatus({ recorder, setup }: Reconciler): Promise<void> {
 
 /** The pause between passes, which merges a burst of events. */
 const PAUSE_MS = 20;
+
+/** The longest pause of a parent whose children are rolling out. */
+const PARENT_PAUSE_MS_MAX = 1_000;
+
+/** Each change of a child requeues its parent, whose pass looks at all children. Many changes share one. */
+function parentPauseMs({ children }: StackStatus): number {
+  return Math.min(PAUSE_MS * (children?.progressing ?? 0), PARENT_PAUSE_MS_MAX);
+}
 
 /** The pause between passes while another client keeps undoing our writes. */
 const CONTENDED_PAUSE_MS = 1_000;

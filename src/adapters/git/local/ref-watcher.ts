@@ -77,16 +77,22 @@ export class RefWatcher {
 
   async #readValue(): Promise<string | undefined> {
     try {
+      // Finding the Git folder takes most of a poll's time, and is not needed while the ref stays.
+      const [known, value] = [this.#watchedGitdir, this.#value];
+      if (known !== "" && value && (await this.#readRef(known)) === value) return value;
       const gitdir = await findGitdir(this.#options.folder);
       this.#watchFolders(gitdir);
-      return (await findRef(this.#options.ref, async (prefix) => listLocalRefs(gitdir, prefix)))
-        ?.oid;
+      return await this.#readRef(gitdir);
     } catch (error) {
       // Return the error code as the value, so that a repository that disappears or reappears
       // counts as a change.
       if (error instanceof SourceError) return error.code;
       throw error;
     }
+  }
+
+  async #readRef(gitdir: string): Promise<string | undefined> {
+    return (await findRef(this.#options.ref, async (prefix) => listLocalRefs(gitdir, prefix)))?.oid;
   }
 
   /** Watches the Git folder for `packed-refs`, and each parent folder of the ref. */

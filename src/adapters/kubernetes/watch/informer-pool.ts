@@ -28,6 +28,7 @@ interface InformerGroup {
   size: number;
   isShareable: boolean;
   watch?: SharedWatch;
+  readonly lastStored: { object?: JsonObject };
 }
 
 /**
@@ -99,6 +100,7 @@ export class InformerPool {
     const groupKey = `${by} ${keyOf(wideSelection)}`;
     const group = this.#groups.get(groupKey) ?? {
       size: 0,
+      lastStored: {},
       // Secrets that no stack uses should not reach this process.
       isShareable: wideSelection.kind !== "Secret" || wideSelection.labelSelector !== "",
     };
@@ -115,6 +117,7 @@ export class InformerPool {
           ? this.#openSharedWatch(group, kind, selection)
           : undefined,
       partition: value,
+      lastStored: group.lastStored,
       onChange(key) {
         for (const { onChange } of handlers) notify(onChange, key, log);
       },

@@ -48,6 +48,8 @@ interface InformerOptions {
   readonly findSharedWatch?: (kind: DiscoveredKind) => Promise<SharedWatch | undefined>;
   /** The informer's part of the wider watch. */
   readonly partition?: string;
+  /** Holds the object that was stored last. Similar informers share it, and so the equal parts of their objects. */
+  readonly lastStored?: { object?: JsonObject };
 }
 
 /** A selection kept up to date by list and watch. Every failure becomes a state, and is retried with a back-off. */
@@ -70,7 +72,7 @@ export class Informer implements ResourceWatch {
   /** Aborts the current list, watch or backoff. */
   #attemptController = new AbortController();
   #reconnectTimer: NodeJS.Timeout | undefined;
-  #lastStored: JsonObject | undefined;
+  readonly #lastStored: { object?: JsonObject };
   #isStopped = false;
   #backoffCount = 0;
   #consecutiveErrors = 0;
@@ -78,6 +80,7 @@ export class Informer implements ResourceWatch {
   constructor(options: InformerOptions) {
     this.#options = options;
     this.#times = options.times ?? WATCH_TIMES;
+    this.#lastStored = options.lastStored ?? {};
     this.selection = options.selection;
     this.#state = {
       kind: "syncing",
@@ -256,9 +259,10 @@ export class Informer implements ResourceWatch {
 
   #compact(item: JsonObject, key?: ObjectKey): JsonObject {
     const trimmedObject = trimForCache(item, this.selection);
-    const similar = this.#objects.get(key ?? objectKey(idOf(trimmedObject))) ?? this.#lastStored;
-    this.#lastStored = shareEqualParts(trimmedObject, similar);
-    return this.#lastStored;
+    const similar =
+      this.#objects.get(key ?? objectKey(idOf(trimmedObject))) ?? this.#lastStored.object;
+    this.#lastStored.object = shareEqualParts(trimmedObject, similar);
+    return this.#lastStored.object;
   }
 
   #rememberDeletedJob(key: ObjectKey, object: JsonObject): void {
