@@ -54,6 +54,7 @@ export async function readEarlierManifests(
     return foundManifests;
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;
+    if (!isInGit && (await lacksStackPath(setup, commit, error))) return "lost";
     // A failed render counts as `lost`. A registry that only the earlier commit uses may be gone
     // for good, and must not block the commit that replaces it.
     const result = error.retry === "after-wait" && !isInGit ? "unreachable" : "lost";
@@ -70,4 +71,15 @@ export async function readEarlierManifests(
     });
     return result;
   }
+}
+
+/** Whether the commit is from before the stack's folder moved, which calls for no warning. */
+async function lacksStackPath(
+  { ports }: StackSetup,
+  commit: string,
+  { code }: SourceError,
+): Promise<boolean> {
+  if (code !== "not-found") return false;
+  const [read] = await Promise.allSettled([ports.source.readCommit(commit)]);
+  return read.status === "fulfilled";
 }
