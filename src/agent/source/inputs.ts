@@ -11,7 +11,7 @@ import type { DesiredState } from "../../core/plan/model/snapshot.ts";
 import type { CheckOutOptions } from "./checkout.ts";
 import { InputHistory, type Inputs, type InputsSetup } from "./input-history.ts";
 import { LookupReader } from "./release/lookup-reader.ts";
-import { type ReleaseRevision, toStoredRelease } from "./release/release.ts";
+import { type ReleaseRevision, releaseIdOf, toStoredRelease } from "./release/release.ts";
 import { Revisions } from "./release/revisions.ts";
 import { VariableSources } from "./variable-sources.ts";
 
@@ -201,7 +201,7 @@ export class StackInputs {
     const [newest] = await this.#history.read();
     const usedCapabilities =
       this.#capabilities === undefined ? newest?.capabilities : await capabilities();
-    const release = this.#releaseToStore(active.release, newest, hasWrites);
+    const release = this.#releaseToStore(active, newest, hasWrites);
     try {
       await this.#history.add({
         release,
@@ -236,7 +236,7 @@ export class StackInputs {
    * another in a stack that may write. An install by an earlier version of Lockstep is never stored.
    */
   #releaseToStore(
-    release: ReleaseRevision | undefined,
+    { release, options }: ActiveInputs,
     newest: Inputs | undefined,
     hasWrites: boolean,
   ): Inputs["release"] {
@@ -245,7 +245,10 @@ export class StackInputs {
     if (isSameRelease(stored, release)) return stored;
     if (release.lookups === undefined) return stored;
     const isObserved = ["observe", "off"].includes(this.#setup.config.mode);
-    return hasWrites || (stored && !isObserved) ? toStoredRelease(release) : (stored ?? null);
+    const id = releaseIdOf(this.#setup.config.namespace, options.helm);
+    return hasWrites || (stored && !isObserved)
+      ? toStoredRelease({ ...release, id })
+      : (stored ?? null);
   }
 
   close(): void {

@@ -7,7 +7,12 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { CheckOutResult, Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import { readHelmRecord, warnOfLeftovers } from "./release/helm-records.ts";
-import { digestOutput, type ReleaseRevision, warnOfDenials } from "./release/release.ts";
+import {
+  digestOutput,
+  type ReleaseRevision,
+  releaseIdOf,
+  warnOfDenials,
+} from "./release/release.ts";
 import { type Baseline, isBaseline, isUntracked, type Revisions } from "./release/revisions.ts";
 
 interface Parts {
@@ -212,9 +217,12 @@ export class ReleaseRenderer {
   }
 
   async #readBaseline(key: string, inputs: InputOptions): Promise<Baseline> {
-    const { config, ports } = this.#setup;
+    const { config } = this.#setup;
     const { release, options = inputs } = (await this.#parts.inputs.readNewest()) ?? {};
-    if (release) return { kind: "applied", ...release };
+    if (release) {
+      const id = releaseIdOf(config.namespace, inputs.helm);
+      return (release.id ?? id) === id ? { kind: "applied", ...release } : this.#readFromHelm();
+    }
     const state = await this.#parts.readState();
     if (/^[1-9]\d{0,8}$/.test(state.release)) {
       return { kind: "inherited", revision: Number(state.release) };
@@ -226,6 +234,11 @@ export class ReleaseRenderer {
       const isFrozen = !this.#parts.inputs.isHistoryAccessible;
       if (baseline) return isFrozen ? { kind: "applied", revision: 1, key } : baseline;
     }
+    return this.#readFromHelm();
+  }
+
+  async #readFromHelm(): Promise<Baseline> {
+    const { config, ports } = this.#setup;
     return { kind: "inherited", revision: 0, ...(await readHelmRecord(config, ports.cluster)) };
   }
 

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
 import type { Lookup } from "../../../core/manifests/render/lookup.ts";
+import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import type { Digest } from "../../../core/model/base/digest.ts";
 import { takeFitting } from "../../../core/model/base/encoding.ts";
 import type { Release } from "../../../ports/renderer.ts";
@@ -12,6 +13,8 @@ const STORED_LOOKUPS_BYTES_MAX = 400_000;
 /** What is needed to render one revision of a Helm release again. */
 export interface StoredRelease {
   readonly revision: number;
+  /** See `releaseIdOf`. */
+  readonly id?: string | undefined;
   /** A digest of the charts and their values. */
   readonly key: string;
   /** A digest of the rendered objects. */
@@ -22,6 +25,7 @@ export interface StoredRelease {
 
 export const releaseSchema = z.object({
   revision: z.int().positive(),
+  id: z.string().optional(),
   key: z.string(),
   outputDigest: z.string().optional(),
   lookups: z
@@ -41,6 +45,11 @@ export const releaseSchema = z.object({
 /** A revision of a stack's Helm release, as it is kept in memory. */
 export interface ReleaseRevision extends Release, Omit<StoredRelease, "lookups"> {
   readonly lookups?: Lookups | undefined;
+}
+
+/** As in Helm, a release with another name or namespace is another release. */
+export function releaseIdOf(namespace: string, { releaseName }: HelmSettings): string {
+  return `${namespace}/${releaseName}`;
 }
 
 export function toStoredRelease({ lookups, ...release }: ReleaseRevision): StoredRelease {

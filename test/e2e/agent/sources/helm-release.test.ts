@@ -129,6 +129,19 @@ describeReal("the revision of a release", () => {
     }
   });
 
+  test("starts again under another release name", async () => {
+    const own = configMap("{{ .Release.Name }}", "{{ .Release.IsInstall | quote }}");
+    const stack = await openTestStack();
+    await stack.commit({ "Chart.yaml": CHART["Chart.yaml"], "templates/own.yaml": own });
+    await stack.sync();
+    const renamed = await openTestStack({
+      reuseFrom: stack,
+      config: ["helm: { releaseName: next }"],
+    });
+    expect(await renamed.sync()).toMatchObject({ helmRevision: 1 });
+    expect(await valueOf(stack, "next")).toBe("true");
+  });
+
   test("survives the loss of the inputs Secret, and starts again when nothing is left", async () => {
     const stack = await install();
     for (const level of ["debug", "warn"]) {
