@@ -60,7 +60,7 @@ interface ExecutorDependencies {
 }
 
 interface PlanBasis {
-  /** The kinds and namespaces in Git. */
+  /** The namespaces in Git, and its kinds that the cluster serves. */
   readonly scope: ApplySetScope;
   /** The configured stacks when planning began. */
   readonly stacks: StackSet;
@@ -153,14 +153,14 @@ export class Executor {
       onlyReverts && !isRevert(each) ? [] : (each.step ?? []),
     );
     await source.inputs.record(steps.length > 0);
-    const orphans = scopeOf(
-      plan.orphans.map(({ ref }) => ref.id),
+    const planned = scopeOf(
+      [...steps, ...plan.orphans].map(({ ref }) => ref.id),
       this.#setup.stateId.namespace,
     );
     const isRecorded = await state.writeAhead(
       {
         revision: plan.revision,
-        scope: steps.length > 0 ? unionScopes(basis.scope, orphans) : undefined,
+        scope: steps.length > 0 ? unionScopes(basis.scope, planned) : undefined,
         hooks: plan.hookState,
         release: source.inputs.storedRelease?.revision.toString(),
       },

@@ -215,7 +215,7 @@ export class ClusterCache {
     if (this.#ownedObjects.needsWatchUpdate) this.#queue.requestPass();
     if (changedKeys.size > 0 || this.#version === 0) this.#version += 1;
     return {
-      index,
+      index: this.kinds.withoutUnserved(index),
       changedKeys,
       observations: this.#observations,
       rollouts: this.#rolloutStatuses,

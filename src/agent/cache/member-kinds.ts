@@ -104,6 +104,17 @@ export class MemberKinds {
     return this.#selections();
   }
 
+  /**
+   * Leaves the kinds that are not served out of the inventory that a revision calls for. A kind that
+   * was recorded by mistake, as after a typo, holds every prune until it is known not to exist.
+   */
+  withoutUnserved(index: RevisionIndex): RevisionIndex {
+    const { listFailed } = this.findListFailures();
+    const kinds = index.scope.kinds.filter((kind) => listFailed.get(kind) !== NOT_SERVED);
+    const isSame = kinds.length === index.scope.kinds.length;
+    return isSame ? index : { ...index, scope: { ...index.scope, kinds } };
+  }
+
   /** Finds out which of the unserved kinds were removed from the cluster. */
   async detectRemovedKinds(): Promise<void> {
     for (const [kind, reason] of this.findListFailures().listFailed) {

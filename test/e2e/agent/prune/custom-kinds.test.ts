@@ -78,6 +78,25 @@ describeReal("Pruning custom kinds", () => {
     expect(await admin().find(targetIn(stack.namespace, BASE))).toBeUndefined();
   });
 
+  test("a kind that was never served holds no prune after it has left Git", async () => {
+    const stack = await openTestStack();
+    await stack.commit(manifestFiles(KEPT, BASE));
+    await stack.sync();
+    const typo = manifestFiles({
+      apiVersion: "typo.example/v1",
+      kind: "Gadget",
+      metadata: { name: "one" },
+    });
+    await stack.commit({ ...typo, ...manifestFiles({ ...KEPT, data: { changed: "yes" } }) });
+    await stack.pass();
+    expect(inventoryKinds(stack)).toEqual(["ConfigMap"]);
+
+    const removed = Object.keys({ ...typo, ...manifestFiles(BASE) });
+    await stack.commit(Object.fromEntries(removed.map((file) => [file, null])));
+    await passUntil(stack, "all is gone", ({ inSync, orphans }) => inSync && orphans.length === 0);
+    expect(await admin().find(targetIn(stack.namespace, BASE))).toBeUndefined();
+  });
+
   test("objects of an unserved kind do not count as deleted, so their dependencies stay", async () => {
     const { definition, gadget } = createGadgetManifests();
     await admin().create(definition);
