@@ -9,6 +9,8 @@ export const childrenSchema = z.object({
   inSync: z.int(),
   /** How many have rolled out their commit. Drift and pending prunes do not count against that. */
   rolledOut: z.int(),
+  /** How many still have objects to prune, or are being removed. Absent if none has. */
+  pruning: z.int().optional(),
   /** How many are not in sync, but still make progress by themselves. */
   progressing: z.int(),
   /** The children that are not in sync, those that make no progress first. Bounded. */

@@ -63,7 +63,10 @@ interface Verdict {
   readonly text: string;
 }
 
-/** A commit succeeds once all children have rolled it out, and fails once the others cannot go on. */
+/**
+ * A commit succeeds once all children have rolled it out and pruned, and fails once the others cannot
+ * go on. A prune may wait for a confirmation, so it keeps the commit pending.
+ */
 function withChildren(own: Verdict, children: NonNullable<StackStatus["children"]>): Verdict {
   const { total, inSync, rolledOut, progressing, notInSync, rejected } = children;
   const ownText = own.state === "success" ? "" : `; ${own.text}`;
@@ -75,7 +78,10 @@ function withChildren(own: Verdict, children: NonNullable<StackStatus["children"
   const text = `${total - inSync} of ${total} children not in sync: ${names}${ownText}`;
   if (own.state !== "success") return { ...own, text };
   if (progressing > 0) return { state: "pending", text };
-  return { state: rolledOut < total ? "failure" : "success", text };
+  if (rolledOut < total) return { state: "failure", text };
+  return children.pruning === undefined
+    ? { state: "success", text: `rolled out; ${text}` }
+    : { state: "pending", text: `waiting to prune; ${text}` };
 }
 
 /**

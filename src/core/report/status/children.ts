@@ -9,6 +9,7 @@ export interface ChildState {
   readonly name: string;
   readonly isInSync: boolean;
   readonly isRolledOut: boolean;
+  readonly isPruning: boolean;
   readonly isProgressing: boolean;
   /** The first stacks below it that are not in sync. */
   readonly below: readonly string[];
@@ -19,7 +20,14 @@ const NAMES_BELOW_MAX = 3;
 /** @param status `undefined` while the child is starting, or has not assessed its commit. */
 export function childStateOf(name: string, status: StackStatus | undefined): ChildState {
   if (status === undefined) {
-    return { name, isInSync: false, isRolledOut: false, isProgressing: true, below: [] };
+    return {
+      name,
+      isInSync: false,
+      isRolledOut: false,
+      isPruning: false,
+      isProgressing: true,
+      below: [],
+    };
   }
   const { inSync, revision, tip, rollout, problems, refusals } = status;
   const isAssessed = revision === tip && rollout !== undefined;
@@ -29,6 +37,7 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
     name,
     isInSync: inSync,
     isRolledOut: isAssessed && rollout !== "incomplete" && problems.length === 0,
+    isPruning: rollout === "pruning" || status.removed === true,
     isProgressing: !inSync && !isFailing && !(isAssessed && isAtRest(status)),
     // The deepest come first, because they are why the stacks above them are not in sync.
     below: (status.children?.notInSync ?? [])
@@ -42,10 +51,12 @@ export function summarizeChildren(
   rejected: readonly Problem[],
 ): ChildrenStatus {
   const notInSync = states.filter(({ isInSync }) => !isInSync);
+  const pruning = states.filter(({ isPruning }) => isPruning).length;
   return {
     total: states.length,
     inSync: states.length - notInSync.length,
     rolledOut: states.filter(({ isRolledOut }) => isRolledOut).length,
+    ...(pruning > 0 && { pruning }),
     progressing: notInSync.filter(({ isProgressing }) => isProgressing).length,
     notInSync: notInSync
       .toSorted((a, b) => Number(a.isProgressing) - Number(b.isProgressing))
@@ -69,6 +80,7 @@ export function withChildren(own: StackStatus, children: ChildrenStatus): StackS
     ...own,
     children,
     inSync: own.inSync && isValid && children.inSync === children.total,
+    ...(own.rollout === "complete" && children.pruning !== undefined && { rollout: "pruning" }),
     ...(own.rollout !== undefined && !isRolledOut && { rollout: "incomplete" }),
   };
 }

@@ -108,6 +108,30 @@ describe("a commit", () => {
     expect(agent.forge.statuses.at(-1)).toMatch(/ pending 1 of 3 children not in sync: a$/);
   });
 
+  test.each([
+    ["a child", "clusters/prod"],
+    ["a grandchild", "team"],
+  ])("that removes %s is pending until the prune is confirmed", async (_, folder) => {
+    const files = { ...child("team", PARENT), ...child("db", {}, folder), "db/claim.yaml": CLAIM };
+    const agent = await runReportingParent(files);
+    const commit = await agent.push({ [`${folder}/db.yaml`]: null });
+    await agent.clock.advance(20_000);
+    expect(agent.forge.statuses.at(-1)).toMatch(/ pending waiting to prune; 1 of .*db/);
+    expect(agent.statusOf("prod")?.rollout).toBe("pruning");
+    await agent.editState("prod", { confirmedPrune: commit });
+    await agent.clock.advance(20_000);
+    expect(agent.forge.statuses.at(-1)).toMatch(`${commit.slice(0, 7)} success in sync`);
+  });
+
+  test("is not failed by a child's report that cannot be pushed", async () => {
+    const agent = await runReportingParent(APPS);
+    agent.reportBranch.error = new SourceError("forbidden", "the token is read-only");
+    agent.edit("a/a", "edited");
+    await agent.clock.advance(10_000);
+    await agent.push({ "apps/b/x.yaml": configMapText("b", "2") });
+    expect(agent.forge.statuses.at(-1)).toMatch(/ success rolled out; 1 of 3 children not in sync/);
+  });
+
   test("with a rejected name fails, and is reported once", async () => {
     const agent = await runReportingParent(APPS);
     agent.notifications.length = 0;
