@@ -37,6 +37,7 @@ export async function runPreviewedParent(
   manager.repository("other").commit(otherFiles);
   const agent = await runParent(files, { source: SOURCE_WITH_CHARTS, children: CHILDREN }, manager);
   const source = agent.repository("prod");
+  const base = { commit: agent.firstCommit, files };
   const pulls: object[] = [];
   const comments: string[] = [];
   const statuses: string[] = [];
@@ -45,7 +46,7 @@ export async function runPreviewedParent(
     comment: async (_: number, body: string) => void comments.push(body),
     previews: {
       listOpen: async () => pulls,
-      compare: async () => ({ mergeBase: agent.firstCommit }),
+      compare: async () => ({ mergeBase: base.commit }),
       ensureStatus: async (_pull, _context, { state, description }) =>
         void statuses.push(`${state} ${description}`),
       listComments: async () => comments.map((body, id) => ({ id, body })),
@@ -91,14 +92,20 @@ export async function runPreviewedParent(
       publisher = openPublisher();
       await publish();
     },
+    /** Pushes a commit that the pull request will be based on. */
+    async advanceBase(changes: Record<string, string>): Promise<void> {
+      base.commit = await agent.push(changes);
+      base.files = { ...base.files, ...changes };
+    },
     /** Opens a pull request, in which `null` deletes a file. @returns its comment. */
     async preview(changes: Record<string, string | null>): Promise<string> {
       const { tip } = source;
-      const merged = Object.entries({ "clusters/prod/README.md": "", ...files, ...changes });
+      const merged = Object.entries({ "clusters/prod/README.md": "", ...base.files, ...changes });
       const headCommit = source.commit(
         Object.fromEntries(merged.filter(([, text]) => text !== null)),
       );
       source.tip = tip;
+      agent.cluster.requests.length = 0;
       pulls.push({ number: 1, headCommit });
       await publish();
       expect(agent.cluster.writes()).toEqual([]);

@@ -21,6 +21,7 @@ import {
   withoutMoved,
   withoutValues,
 } from "../../../core/report/previews/children.ts";
+import { explainHold, findDanglingDependencies } from "../../../core/report/previews/holds.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { ConfiguredStacks } from "../../runtime/configured-stacks.ts";
 import type { Checkout } from "../../source/checkout.ts";
@@ -141,7 +142,7 @@ export class FamilyPreview {
     const isTouched = this.#impact.touched.has(name);
     if (hasErrors(stack)) return this.#addInvalid(stack, running, change);
     const notes = describeDeclaration(change, running ?? stack, stack);
-    const isRedeclared = change !== "changed" || notes.length > 0 || hasErrors(running);
+    const isRedeclared = change !== "changed" || notes.length > 0;
     if (!isTouched && !isRedeclared) return;
     const work =
       change === "removed" || this.#entries.length < RENDERED_MAX
@@ -211,7 +212,11 @@ export class FamilyPreview {
   ): Promise<PreviewPlanner> {
     const family = this.#family;
     const setup = family.setupOf(stack, source);
-    const baseline = running && family.baselineOf(running, await this.#openSource(running));
+    // Without a valid declaration, the running settings are stand-ins, and nothing is rendered.
+    const hasSettings = running !== undefined && running.parent?.invalid?.hasLastGood !== false;
+    const baseline = hasSettings
+      ? family.baselineOf(running, await this.#openSource(running))
+      : undefined;
     const ancestors = (stack.parent?.lineage ?? []).map((name) => family.get(name));
     const trusted = baseline?.stack ?? ancestors.findLast((each) => each !== undefined);
     const inputs = await readDeclaredInputs(setup, (trusted ?? family.root).source.inputs.current);
@@ -271,9 +276,20 @@ export class FamilyPreview {
         desired.manifests.map(({ id }): [string, string] => [objectKey(id), name]),
       ),
     );
+    const failing = new Set(
+      [...previews].flatMap(([{ name }, { review }]) => (review?.failures.length ? [name] : [])),
+    );
+    const merged = {
+      tree: this.#tree,
+      isInvalid: (name: string): boolean =>
+        !this.#checkouts.has(name) && (failing.has(name) || this.#isRejecting(name)),
+    };
     const stacks = [...previews].flatMap(([entry, preview]): readonly StackReview[] => {
-      const { name, change, notes } = entry;
-      const rejected = reviewOf(this.#findRejected(name)).failures;
+      const { name, change } = entry;
+      const stack = this.#tree.byName.get(name) ?? this.#family.root.setup.config;
+      const notes = [...entry.notes, ...this.#describeRepair(entry)];
+      const dangling = findDanglingDependencies(stack, this.#tree);
+      const rejected = reviewOf([...this.#findRejected(name), ...dangling]).failures;
       const isAffected = change !== "changed" || notes.length + rejected.length > 0;
       const own = preview.review ?? (isAffected ? emptyReviewOf(change) : undefined);
       if (own === undefined) return [];
@@ -284,12 +300,25 @@ export class FamilyPreview {
         failures: [...rejected, ...own.failures],
         notes: [...notes, ...counted.notes],
       };
-      return [{ name, change, review: entry.isForeign ? withoutValues(review) : review }];
+      const hold = explainHold(stack, merged);
+      return [{ name, change, hold, review: entry.isForeign ? withoutValues(review) : review }];
     });
     const isTransient = [...previews.values()].some((each) => each.isTransient === true);
     return stacks.every(({ name }) => name === this.#family.root.setup.config.name)
       ? { review: stacks[0]?.review, isTransient }
       : { review: joinReviews(stacks, this.#merge.head), stacks, isTransient };
+  }
+
+  #isRejecting(name: string): boolean {
+    return this.#family.get(name)?.source.isTipRejected === true;
+  }
+
+  /** A note for a child that rejects the tip and would accept the merge, even if no object changes. */
+  #describeRepair({ name, change, notes }: Entry): readonly string[] {
+    const isChild = this.#tree.byName.get(name)?.parent !== undefined;
+    const isRepaired =
+      isChild && change === "changed" && this.#isRejecting(name) && this.#checkouts.has(name);
+    return isRepaired && notes.length === 0 ? ["It becomes valid again."] : [];
   }
 
   /** The declarations of a parent that the pull request makes unusable. */
@@ -346,6 +375,7 @@ function describeDeclaration(
   after: StackConfig,
 ): readonly string[] {
   if (change !== "changed") return change === "added" ? [describeAdded(after)] : [];
+  if (hasErrors(before)) return ["Its declaration becomes valid."];
   const earlier = new Map(Object.entries(before));
   const keys = Object.entries(after).flatMap(([key, value]) =>
     key === "parent" || isDeepStrictEqual(value, earlier.get(key)) ? [] : [markdownCode(key)],

@@ -133,7 +133,7 @@ export class PreviewPlanner {
     this.#activeOptions = this.#optionsOf(
       baseline?.stack.setup ?? setup,
       baseline?.source ?? source,
-      running?.inputs.current,
+      running?.inputs.current ?? inputs,
     );
     this.#options = inputs ? this.#optionsOf(setup, source, inputs) : this.#activeOptions;
   }

@@ -96,12 +96,20 @@ function listTables(review: Review): readonly Table[] {
     },
     {
       title: "Removed from Git",
-      rows: orphans.map(
-        ({ id, action, reason, confirm, dataLoss }) =>
-          `- ${markdownCode(name(id))} ${action === "keep" ? `stays: ${markdownSentence(reason)}` : "is **pruned**"}${confirm === undefined ? "" : " once confirmed"}${dataLoss === undefined ? "" : `. **This deletes data:** ${markdownSentence(dataLoss)}`}`,
-      ),
+      rows: orphans.map((each) => orphanText(each, review)),
     },
   ];
+}
+
+function orphanText(orphan: Review["orphans"][number], { name }: Review): string {
+  const { id, action, reason, confirm, dataLoss } = orphan;
+  const outcome = action === "keep" ? `stays: ${markdownSentence(reason)}` : "is **pruned**";
+  const text = `- ${markdownCode(name(id))} ${outcome}${confirm === undefined ? "" : " once confirmed"}`;
+  if (dataLoss !== undefined) {
+    return `${text}. **This deletes data:** ${markdownSentence(dataLoss)}`;
+  }
+  const leavesClaims = action !== "keep" && id.startsWith("StatefulSet.apps/");
+  return leavesClaims ? `${text}. Its claims, if any, stay.` : text;
 }
 
 /** Titles for failures that are not blockers. Those of blockers are in `REASONS`. */

@@ -14,6 +14,8 @@ export interface StackReview {
   readonly name: string;
   readonly change: "added" | "changed" | "removed";
   readonly review: Review;
+  /** Why the merge does not have this effect yet, as Markdown. */
+  readonly hold?: string | undefined;
 }
 
 const ROWS_MAX = 100;
@@ -99,8 +101,12 @@ export function renderStackReviews(
   const sorted = stacks.toSorted((a, b) => urgencyOf(b) - urgencyOf(a));
   const denials = total.failures.filter(({ message }) => isMissingPermission(message));
   const head = { ...total, changes: [], orphans: [], failures: denials };
-  const rows = sorted.map(({ name, change, review }) =>
-    markdownRow([markdownCode(name), change, summarizeReview(review)]),
+  const rows = sorted.map(({ name, change, review, hold }) =>
+    markdownRow([
+      markdownCode(name),
+      hold === undefined ? change : `${change}, but held`,
+      summarizeReview(review),
+    ]),
   );
   const table = markdownTable(
     { columns: ["Stack", "Change", "Objects"], rows },
@@ -122,9 +128,10 @@ function urgencyOf({ change, review }: StackReview): number {
 }
 
 function renderSection(stack: StackReview, lengthMax: number, isOpen: boolean): string {
-  const { name, change, review } = stack;
+  const { name, change, review, hold } = stack;
   const failures = review.failures.filter(({ message }) => !isMissingPermission(message));
-  const shown = { ...review, failures, summary: summarizeReview(review) };
+  const notes = hold === undefined ? review.notes : [`**Held:** ${hold}`, ...review.notes];
+  const shown = { ...review, failures, notes, summary: summarizeReview(review) };
   const text = renderReview(`Stack ${markdownCode(name)}: ${change}`, shown, lengthMax);
   // A stack's name is validated, so it is safe in HTML.
   return isOpen ? text : `<details><summary>${name}</summary>\n\n${text}\n</details>\n`;

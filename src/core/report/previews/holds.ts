@@ -1,0 +1,62 @@
+import type { StackConfig } from "../../config/agent-config.ts";
+import { mayExchangeChildren } from "../../config/children/names.ts";
+import { declaresChildren, type StackTree } from "../../config/children/tree.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { markdownCode } from "../messages/markdown.ts";
+
+/** The stacks after a merge. */
+interface MergedTree {
+  readonly tree: StackTree;
+  /** Whether a stack rejects the merge commit. */
+  readonly isInvalid: (name: string) => boolean;
+}
+
+/** Why the agent would not apply a merge to a child yet, as Markdown; `undefined` if it would. */
+export function explainHold(child: StackConfig, merged: MergedTree): string | undefined {
+  const ancestor = findInvalidAncestor(child, merged);
+  if (ancestor !== undefined) {
+    return `nothing is applied until stack ${markdownCode(ancestor)} above it is valid.`;
+  }
+  if (child.parent?.isRemoved !== true) return undefined;
+  const { tree, isInvalid } = merged;
+  const [dependent] = findDependents(child, tree);
+  if (dependent !== undefined) {
+    return `nothing is pruned while stack ${markdownCode(dependent.name)} depends on it.`;
+  }
+  const parent = tree.byName.get(child.parent.name) ?? child;
+  const doubtful = tree.stacks.find(
+    (each) =>
+      declaresChildren(each) &&
+      each.parent?.isRemoved !== true &&
+      (isInvalid(each.name) || tree.children.get(each.name)?.isComplete === false) &&
+      mayExchangeChildren(each, parent),
+  );
+  return (
+    doubtful &&
+    `nothing is pruned until stack ${markdownCode(doubtful.name)}, which may declare it, is valid.`
+  );
+}
+
+/** An error for each stack that keeps a removed child in its `dependsOn`. */
+export function findDanglingDependencies(child: StackConfig, tree: StackTree): readonly Problem[] {
+  if (child.parent?.isRemoved !== true) return [];
+  return findDependents(child, tree).map(({ name, parent }) => ({
+    where: parent?.file ?? "the agent's configuration",
+    what: `stack ${name} depends on stack ${child.name}, which is removed`,
+    expected: `no ${child.name} in its dependsOn`,
+  }));
+}
+
+function findDependents({ name }: StackConfig, { stacks }: StackTree): readonly StackConfig[] {
+  return stacks.filter(
+    ({ dependsOn = [], parent }) => parent?.isRemoved !== true && dependsOn.includes(name),
+  );
+}
+
+/** A child gets its commits through each ancestor that it shares them with. */
+function findInvalidAncestor({ parent }: StackConfig, merged: MergedTree): string | undefined {
+  if (parent?.sharesCommit !== true) return undefined;
+  const config = merged.tree.byName.get(parent.name);
+  const above = config && findInvalidAncestor(config, merged);
+  return above ?? (merged.isInvalid(parent.name) ? parent.name : undefined);
+}

@@ -1,0 +1,75 @@
+import { expect, test } from "vitest";
+import { child } from "../../../../support/agent/child-removal.ts";
+import { stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { FILES, runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
+
+const INVALID = "apiVersion: v1\nkind: ConfigMap\n";
+const CHANGES = {
+  "deep/deep.yaml": configMapText("deep", "new"),
+  "apps/a/a.yaml": configMapText("a", "new"),
+  "apps/b/b.yaml": null,
+};
+
+test.each([
+  ["an invalid file", { "team/bad.yaml": INVALID }],
+  ["an invalid declaration", { "clusters/prod/team.yaml": stackDocument("team", { bogus: 1 }) }],
+])(
+  "a parent with %s holds its children and every removal, but no other change",
+  async (_, files) => {
+    const agent = await runPreviewedParent();
+    const comment = await agent.preview({ ...CHANGES, ...files });
+    expect(comment).toContain("| `a` | changed | 1 to change |");
+    expect(comment).toContain("| `deep` | changed, but held | 1 to change |");
+    expect(comment).toContain("nothing is applied until stack `team` above it is valid");
+    expect(comment).toContain("| `b` | removed, but held |");
+    expect(comment).toContain(
+      "nothing is pruned until stack `team`, which may declare it, is valid",
+    );
+  },
+);
+
+test("a valid pull request holds nothing", async () => {
+  const agent = await runPreviewedParent();
+  expect(await agent.preview(CHANGES)).not.toMatch(/held/i);
+});
+
+test("the removal of a dependency fails, unless its dependent goes too", async () => {
+  const files = { ...child("db"), ...child("api", { dependsOn: ["db"] }) };
+  const [alone, both] = [await runPreviewedParent(files), await runPreviewedParent(files)];
+  const comment = await alone.preview({ "clusters/prod/db.yaml": null });
+  expect(comment).toMatch(
+    /clusters\/prod\/api.yaml.*stack api depends on stack db, which is removed/,
+  );
+  await both.preview({ "clusters/prod/db.yaml": null, "clusters/prod/api.yaml": null });
+  expect([...alone.statuses, ...both.statuses]).toEqual([
+    "failure 1 stack removed: 1 error, 1 to prune",
+    "success 2 stacks removed: 2 to prune",
+  ]);
+});
+
+test("the repair of a file is listed, although no object changes", async () => {
+  const agent = await runPreviewedParent();
+  await agent.advanceBase({ "apps/a/bad.yaml": INVALID });
+  expect(await agent.preview({ "apps/a/bad.yaml": null })).toContain("It becomes valid again.");
+});
+
+test("the repair of a declaration after a restart shows only what changes in the cluster", async () => {
+  const agent = await runPreviewedParent();
+  await agent.advanceBase({ "team/deep.yaml": stackDocument("deep", { bogus: 1 }) });
+  await agent.uninstall();
+  await agent.reconfigure();
+  const comment = await agent.preview({
+    "team/deep.yaml": FILES["team/deep.yaml"],
+    "deep/deep.yaml": configMapText("deep", "new"),
+  });
+  expect(comment).toContain("Its declaration becomes valid.");
+  expect(comment).not.toContain("settings change");
+  expect(agent.statuses).toEqual(["success 1 stack changed: 1 to change"]);
+});
+
+test("a removed StatefulSet is said to leave its claims", async () => {
+  const set = { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "db" }, spec: {} };
+  const agent = await runPreviewedParent({ ...FILES, "deep/db.yaml": JSON.stringify(set) });
+  expect(await agent.preview({ "deep/db.yaml": null })).toContain("Its claims, if any, stay");
+});
