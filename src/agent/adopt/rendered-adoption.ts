@@ -106,12 +106,16 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
   return { files: draft.editedFiles, edited, refused, hadTransientError: draft.hadTransientError };
 }
 
-/** Points to a child's declaration if its inline values may be what sets the field. */
+/** `stack-setting`: the stack's own `kustomize` settings set the field. */
+type Refusal = UnadoptedReason | "stack-setting";
+
+/** Points to a child's declaration if its settings or inline values may be what sets the field. */
 function locate(
-  reason: UnadoptedReason,
+  reason: Refusal,
   file: string,
   { config: { helm, parent } }: StackSetup,
 ): { readonly reason: UnadoptedReason; readonly file: string } {
+  if (reason === "stack-setting") return { reason: "kustomize", file: parent?.file ?? file };
   const isInline =
     ["no-value", "no-values-file"].includes(reason) && Object.keys(helm.values).length > 0;
   return isInline && parent !== undefined
@@ -135,7 +139,7 @@ interface RenderUnit<D> {
 }
 
 class EditSearch<D extends AdoptableDrift> {
-  readonly outcomes = new Map<D, SourceEdit | UnadoptedReason>();
+  readonly outcomes = new Map<D, SourceEdit | Refusal>();
   readonly #context: EditContext;
   readonly #shouldStop: () => boolean;
 
@@ -153,7 +157,7 @@ class EditSearch<D extends AdoptableDrift> {
     }
   }
 
-  async #adopt(drift: D, unit: RenderUnit<D>): Promise<SourceEdit | UnadoptedReason> {
+  async #adopt(drift: D, unit: RenderUnit<D>): Promise<SourceEdit | Refusal> {
     if (this.#shouldStop()) return "search-limit";
     const field = findRenderedField(unit.objects, drift);
     if (typeof field === "string") return field;
@@ -164,7 +168,7 @@ class EditSearch<D extends AdoptableDrift> {
     const { file } = field.object.location;
     const build = unit.builds.find(({ path }) => isWithin(file, folderOf(path))) ?? unit.builds[0];
     if (build === undefined) return "no-file";
-    if (await isSetByStack(field, drift, build, this.#context.draft)) return "kustomize";
+    if (await isSetByStack(field, drift, build, this.#context.draft)) return "stack-setting";
     const isOverlay = KUSTOMIZATION_FILE.test(file);
     const candidates = await (isOverlay ? findOverlayEdits : findValuesEdits)(
       field,

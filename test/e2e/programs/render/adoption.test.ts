@@ -42,6 +42,8 @@ interface Case {
   /** Whether another stack has the same settings. */
   readonly hasIdenticalStack?: boolean;
   readonly isCancelled?: () => boolean;
+  /** Makes it a child that this file declares. Each reason is then followed by its file. */
+  readonly declaredIn?: string;
 }
 
 /**
@@ -56,6 +58,7 @@ async function adopt(
     files,
     kustomize,
     hasIdenticalStack,
+    declaredIn,
     ...otherOptions
   }: Case,
 ): Promise<string> {
@@ -66,6 +69,7 @@ async function adopt(
   const config = {
     ...stack.setup.config,
     helm,
+    parent: declaredIn && { name: "prod", lineage: ["prod"], file: declaredIn, sharesCommit: true },
     source: { ...stack.setup.config.source, path: file.replace(/\/.*/, "") },
   };
   const adoption = await adoptRenderedDrift({
@@ -95,10 +99,8 @@ async function adopt(
       ),
     ];
   });
-  return [...adoption.refused.map(({ reason }) => reason), ...added]
-    .join(" ")
-    .replace(/\s+/g, " ")
-    .trim();
+  const refused = adoption.refused.map((each) => `${each.reason} ${declaredIn ? each.file : ""}`);
+  return [...refused, ...added].join(" ").replace(/\s+/g, " ").trim();
 }
 
 function withProd(lines: string): Files {
@@ -334,4 +336,11 @@ test.each([
   const files = { "plain/web.yaml": OVERLAYS["base/web.yaml"] };
   const kustomize = { images: [{ name: "proxy", newTag: "1.5.0" }] };
   expect(await adopt(file, { drifts, files, kustomize })).toBe(`kustomize ${edit}`);
+});
+
+test("an image that a child's declaration sets is reported with that declaration", async () => {
+  const drifts = [webDrift(`${PROXY_CONTAINER}/image`, "proxy:2.0.0")];
+  const kustomize = { images: [{ name: "proxy", newTag: "1.5.0" }] };
+  const result = await adopt(PROD_KUSTOMIZATION, { drifts, kustomize, declaredIn: "shop.yaml" });
+  expect(result).toBe("kustomize shop.yaml");
 });
