@@ -43,7 +43,7 @@ export class FolderSource implements SourcePort {
 
   async readTree(): Promise<readonly TreeEntry[]> {
     if (!existsSync(join(this.#root, this.#stackPath))) {
-      const message = `${this.#root} has no folder or file ${this.#stackPath}: check source.path of the stack`;
+      const message = `${this.#root} has no folder or file ${this.#stackPath}: check source.path of the stack, and name the root folder of its repository`;
       throw new SourceError("not-found", message);
     }
     return await this.#list(this.#stackPath, new Map());

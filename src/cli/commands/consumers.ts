@@ -45,7 +45,12 @@ export async function showConsumers(
     return showValidationErrors(command, unknownResult.problems, context);
   }
   const stacks = results.flatMap((each) => (each.kind === "known" ? [each.consumers] : []));
-  const shown = withoutQuietChildren(stacks, loaded, ({ consumers }) => consumers.length === 0);
+  const hasConsumers = !stacks.every(isUnused);
+  // "Nothing uses it" would be read as covering the parent's children.
+  const parents = new Set(hasConsumers ? loaded.stacks.map(({ parent }) => parent?.name) : []);
+  const shown = withoutQuietChildren(stacks, loaded, isUnused).filter(
+    (each) => !isUnused(each) || !parents.has(each.name),
+  );
   showDocument(command, { stacks }, context, (_, view) => renderConsumers({ stacks: shown }, view));
   const failures = results.filter((each) => each.kind === "unknown");
   const errors = failures.flatMap(({ error }) => error ?? []);
@@ -55,6 +60,10 @@ export async function showConsumers(
   if (problems.length > 0) stderr.write(renderValidationErrors(problems, stderr.palette));
   if (errors.length > 0) return EXIT_CODES.requestFailed;
   return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.success;
+}
+
+function isUnused({ consumers }: StackConsumers): boolean {
+  return consumers.length === 0;
 }
 
 /**

@@ -39,6 +39,8 @@ export async function showStatus(
     return [status, ...(await readChildStatuses(stack, children))];
   });
   const stacks = withLaggingChildren(families.flat());
-  showDocument(command, { stacks }, context, renderClusterStatus);
+  showDocument(command, { stacks }, context, (document, view) =>
+    renderClusterStatus(document, view, command.stack),
+  );
   return chooseExitCode({ stacks });
 }

@@ -1,9 +1,15 @@
 import { once } from "node:events";
 import { type WaitProgress, waitForCommit } from "../../agent/operations/wait.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
 import { countText, durationText, shortCommit } from "../../core/model/base/text.ts";
 import { haveSameCommits } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
+import {
+  DETAILED_STACKS_MAX,
+  groupStacks,
+  STACK_GROUPS,
+} from "../../core/report/messages/overview.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { CommandOf } from "../arguments/command.ts";
@@ -16,6 +22,10 @@ import { showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { renderStatus, statusAgeText } from "../status/report.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
+import { readStatusesBelow } from "./sync/children.ts";
+
+/** How long after the timeout the statuses of children may take to read. */
+const CHILDREN_READ_MS = 5_000;
 
 export async function waitForStacks(
   command: CommandOf<"wait">,
@@ -60,22 +70,50 @@ export async function waitForStacks(
   const unfinishedStacks = results
     .filter(({ isRolledOut }) => !isRolledOut)
     .map(({ status }) => status);
-  const stacks = results.map(({ status, isRolledOut }) =>
-    hasTimedOut && !isRolledOut ? { ...status, timedOut: true } : status,
-  );
+  const children = hasTimedOut
+    ? await readUnfinishedChildren(unfinishedStacks, loaded, context)
+    : [];
+  const stacks = [
+    ...results.map(({ status, isRolledOut }) =>
+      hasTimedOut && !isRolledOut ? { ...status, timedOut: true } : status,
+    ),
+    ...children,
+  ];
   const timeoutSuffix = hasTimedOut ? `; timed out after ${durationText(command.timeoutMs)}` : "";
   showDocument(command, { stacks }, context, (_, view) => {
     // `watch` (whether an agent holds the Lease) is set once the stack's status has been read.
     const observedStacks = unfinishedStacks.filter(({ watch }) => watch !== undefined);
+    const shown = [...observedStacks, ...children.slice(0, DETAILED_STACKS_MAX)];
     const lines = results.map(({ status, hasCommit, isRolledOut }): Line => {
       const result = isRolledOut
         ? describeSuccess(status, view.nowMs)
         : describeFailure(status, hasCommit) + timeoutSuffix;
       return [`${status.name}: ${shortCommit(commit)} ${result}`];
     });
-    return renderStatus({ stacks: observedStacks }, view) + paintLines(lines, view.palette);
+    return renderStatus({ stacks: shown }, view) + paintLines(lines, view.palette);
   });
   return unfinishedStacks.length === 0 ? EXIT_CODES.success : EXIT_CODES.notInSync;
+}
+
+/** The stacks below these that are not in sync, failing ones first. None if they cannot be read in time. */
+async function readUnfinishedChildren(
+  parents: readonly StackStatus[],
+  loaded: LoadedConfig,
+  context: CommandContext,
+): Promise<readonly StackStatus[]> {
+  const names = parents.flatMap(({ name, children }) => (children?.notInSync.length ? [name] : []));
+  const reads = loaded.stacks
+    .filter(({ name }) => names.includes(name))
+    .map(async (stack) => readStatusesBelow(stack, loaded, context));
+  const timeout = once(AbortSignal.timeout(CHILDREN_READ_MS), "abort").then(() => []);
+  const statuses = await Promise.race([Promise.all(reads), timeout]).catch((error: unknown) => {
+    if (error instanceof ClusterError) return [];
+    throw error;
+  });
+  const groups = groupStacks(statuses.flat().map((status) => ({ status })));
+  return STACK_GROUPS.flatMap((group) => groups[group].map(({ status }) => status)).filter(
+    ({ inSync }) => !inSync,
+  );
 }
 
 function describeSuccess(status: StackStatus, nowMs: number): string {

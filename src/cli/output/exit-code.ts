@@ -27,7 +27,8 @@ export function chooseExitCode({ stacks }: StatusDocument): ExitCode {
 
 /**
  * Whether `refusals`, the stack's API and Git errors, has one that is not about a single object.
+ * A child that its parent holds has none: the parent's status has the cause.
  */
 export function hasStackError({ refusals }: Pick<StackStatus, "refusals">): boolean {
-  return refusals.some(({ id }) => id === "");
+  return refusals.some(({ id, code }) => id === "" && code !== "held-by-parent");
 }

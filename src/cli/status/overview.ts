@@ -35,10 +35,23 @@ const NAMES_MAX = 5;
 /**
  * Renders a few stacks in full. Of many, it gives the totals and one line for each stack that is
  * not in sync.
+ *
+ * @param selected The stack that the user named. It is always rendered in full.
  */
-export function renderClusterStatus(document: StatusDocument, view: View): string {
+export function renderClusterStatus(
+  document: StatusDocument,
+  view: View,
+  selected?: string,
+): string {
   const { stacks } = document;
   if (stacks.length <= DETAILED_STACKS_MAX) return renderStatus(document, view);
+  const top = stacks.find(({ name }) => name === selected);
+  if (top === undefined) return renderOverview(stacks, view);
+  const below = stacks.filter((each) => each !== top);
+  return `${renderStatus({ stacks: [top] }, view)}\n${renderOverview(below, view)}`;
+}
+
+function renderOverview(stacks: readonly StackStatus[], view: View): string {
   const members = groupStacks(stacks.map((status) => ({ status })));
   const groups = STACK_GROUPS.filter((group) => members[group].length > 0);
   const totals: Line = groups.flatMap((group, index) => [

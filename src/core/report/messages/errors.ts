@@ -93,6 +93,7 @@ export function explainFailedRequests(refusals: readonly ErrorStatus[]): string 
   const failures = refusals
     .filter(({ id }) => id === "")
     .map(({ service, code }) => {
+      if (code === "held-by-parent") return `its parent holds it (${code})`;
       if (code === "not-ours") return `its name is in use (${code})`;
       // A status that an earlier version stored does not name the service.
       const target = service === undefined ? "" : ` to ${SERVICE_NAMES[service]}`;

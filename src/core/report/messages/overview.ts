@@ -43,7 +43,8 @@ export interface Assessment {
   readonly cause: string;
 }
 
-const CAUSE_LENGTH_MAX = 200;
+/** Long enough for a finding that ends with a command and a full commit id. */
+const CAUSE_LENGTH_MAX = 400;
 
 /** A status, and the configured mode if it is known. */
 interface ListedStack {

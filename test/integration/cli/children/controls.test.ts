@@ -56,3 +56,15 @@ test("check fails for a child with the name of an earlier stack, until that is a
   });
   expect(await run("check web")).toMatchObject({ code: 0 });
 }, 60_000);
+
+test("consumers does not say that nothing uses what a child uses", async () => {
+  const { commit, run } = await openFamilyWorkspace();
+  const containers = [
+    { name: "web", image: "web:1", envFrom: [{ configMapRef: { name: "settings" } }] },
+  ];
+  const spec = { template: { spec: { containers } } };
+  const web = { apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "web" }, spec };
+  await commit({ "apps/web/web.yaml": JSON.stringify(web) });
+  expect((await run("consumers ConfigMap/web/settings")).stdout).toMatch(/^web: 1 workload uses/);
+  expect((await run("consumers ConfigMap/web/other")).stdout).toMatch(/^prod: nothing uses/);
+}, 60_000);

@@ -65,6 +65,14 @@ test("sync and wait follow a running agent, also for a child that the commit doe
 
   const broken = await commit({ "apps/web/settings.yaml": "kind: [" });
   expect(await run(`wait web --commit ${broken} --timeout 2s`)).toMatchObject({ code: 1 });
+  await eventually("stored", async () => {
+    const { stacks } = await runJson("status");
+    return stacks["web"]?.problems.length === 1 && stacks["prod"]?.revision === broken;
+  });
+  expect(await run(`wait --commit ${broken} --timeout 2s`)).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining("apps/web/settings.yaml:1"),
+  });
   agent.signal("SIGTERM");
   await agent.exited;
 }, 60_000);

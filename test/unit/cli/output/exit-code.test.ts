@@ -26,7 +26,14 @@ const unreachable = stackStatus({
   refusals: [{ id: "", code: "unreachable", message: "no answer" }],
 });
 
+const heldByParent = stackStatus({
+  inSync: false,
+  refusals: [{ id: "", code: "held-by-parent", message: "its parent rejects the commit" }],
+});
+
 test.each([
+  { title: "a child is held by its parent", stacks: [heldByParent], code: 1 },
+  { title: "an invalid parent holds its child", stacks: [invalidTip, heldByParent], code: 2 },
   { title: "no stack", stacks: [], code: 0 },
   { title: "all in sync", stacks: [inSync, inSync], code: 0 },
   { title: "drift was reverted", stacks: [reverted], code: 0 },

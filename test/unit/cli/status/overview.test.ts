@@ -56,3 +56,9 @@ test("a long list is cut off with a count", () => {
   expect(output.filter((line) => line.includes("not enforcing"))).toHaveLength(50);
   expect(output).toContain("  and 10 more (use --output json to see all)");
 });
+
+test("a stack that is named is shown in full, above the overview of the others", () => {
+  const stacks = statuses(9);
+  const text = renderClusterStatus({ stacks }, VIEW, stacks[0].name);
+  expect(text).toContain(`${renderStatus({ stacks: stacks.slice(0, 1) }, VIEW)}\n8 stacks, `);
+});

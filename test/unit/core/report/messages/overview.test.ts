@@ -91,7 +91,7 @@ test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
   ["suspended", { objects: [stalled], suspended }, "paused", /^$/],
   ["suspended and cut off", { suspended, refusals: [outage] }, "failing", /^no route/],
   ["off", { objects: [objectStatus(WEB, { phase: "Skipped", mode: "off" })] }, "paused", /^$/],
-  ["verbose", { refusals: [{ ...outage, message: "x".repeat(999) }] }, "failing", /^x{199}…$/],
+  ["verbose", { refusals: [{ ...outage, message: "x".repeat(999) }] }, "failing", /^x{399}…$/],
 ])("the group and cause of a stack that is %s", (...[, status, group, pattern]) => {
   const assessment = assessStack({ status: stackStatus(status) });
   expect(assessment.group).toBe(group);
