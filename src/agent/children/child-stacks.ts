@@ -55,6 +55,7 @@ export class ChildStacks {
     this.#lookup = {
       running,
       isInTransition,
+      memos: this.#memos,
       tree: () => this.#tree,
       index: () => this.#memos.call(indexTree, this.#tree),
       relayOf: (name) => this.#relays.get(name),
@@ -205,7 +206,11 @@ export class ChildStacks {
    * An idle child neither fetches nor runs a pass, because its parent does both for it. It reports
    * its parent's times, so that it does not look stuck.
    */
-  healthOf(config: StackConfig, { health, isIdle }: RunningStack): StackHealth {
+  healthOf(config: StackConfig, { errors, health, isIdle }: RunningStack): StackHealth {
+    // One outage raises one alert, for the parent.
+    if (errors.get("source")?.code === "held-by-parent") {
+      return { ...health, isFetchFailing: false };
+    }
     if (!this.followsParent(config) || !isIdle || health.passEndedAtMs === undefined) return health;
     const name = config.parent?.name ?? "";
     const [parent, parentConfig] = [this.#running(name), this.#tree.byName.get(name)];

@@ -7,6 +7,7 @@ import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { countPlannedPrunes, exceedsLimit } from "../../core/plan/prune/limit.ts";
 import { findMoves } from "../../core/plan/prune/removal.ts";
 import { ancestorsOf, findRemovalHold, type StackLookup } from "./removal-holds.ts";
+import { explainUnreadyReplacement, findReplacements } from "./replacements.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /** What a stack's last complete plan adds to the prune limit of its root. */
@@ -38,6 +39,8 @@ const BRIEF_ERRORS: ReadonlySet<string> = new Set(["throttled", "conflict"]);
 export class PruneTotals {
   readonly #lookup: StackLookup;
   readonly #counts = new WeakMap<RunningStack, PruneCount>();
+  /** For each removed child, as of its last pass. */
+  readonly #replacements = new WeakMap<StackConfig, readonly string[]>();
   readonly #waiters = new Map<string, Waiter>();
 
   constructor(lookup: StackLookup) {
@@ -46,6 +49,9 @@ export class PruneTotals {
 
   /** It takes time in proportion to the root's stacks, so call it only for a stack that may prune. */
   describe(config: StackConfig): FamilyPrunes {
+    if (config.parent?.isRemoved === true) {
+      this.#replacements.set(config, findReplacements(config, this.#lookup));
+    }
     return this.#describe(config, this.#sum(rootNameOf(config)));
   }
 
@@ -128,7 +134,11 @@ export class PruneTotals {
       otherOrphans: totals.orphans - (own?.orphans ?? 0),
       otherMembers: totals.members - (own?.members ?? 0),
       unplanned: totals.unplanned.find((name) => name !== config.name),
-      removal: config.parent?.isRemoved && { hold: findRemovalHold(config, this.#lookup) },
+      removal: config.parent?.isRemoved && {
+        hold:
+          findRemovalHold(config, this.#lookup) ??
+          explainUnreadyReplacement(this.#replacements.get(config) ?? [], this.#lookup),
+      },
     };
   }
 

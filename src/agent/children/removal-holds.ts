@@ -3,6 +3,7 @@ import { mayHide } from "../../core/config/children/declarations.ts";
 import { mayExchangeChildren } from "../../core/config/children/names.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
+import type { Memos } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { descendsFrom, StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { CommitRelay } from "./commit-relay.ts";
@@ -11,6 +12,7 @@ import type { RunningStack } from "./running-stack.ts";
 
 /** Read access to the stacks of this process, for the decisions that depend on several. */
 export interface StackLookup {
+  readonly memos: Memos;
   readonly tree: () => StackTree;
   readonly index: () => TreeIndex;
   readonly running: (name: string) => RunningStack | undefined;

@@ -1,3 +1,4 @@
+import { checkDependsOn } from "../../core/config/children/dependencies.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { warnOfAutoscaledReplicas } from "../../core/drift/unmanaged/warnings.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
@@ -80,6 +81,7 @@ async function validateStacks(
   // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
   const problems = [
     ...findRejected(loaded),
+    ...checkDependsOn(stacks, config.stacks, loaded.children),
     ...checkouts.flatMap((each) =>
       each.ok ? [...each.value.desired.graph.refused.values()].flat() : each.problems,
     ),

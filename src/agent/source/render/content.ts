@@ -93,7 +93,8 @@ export async function readContent(
   const skippedInputs = validFiles.flatMap(({ value }) => value.skippedInputs);
   // A broken symlink in a chart is found by both the selection and the renderer.
   const reportedPaths = new Set(rendered.problems.map(({ where }) => where));
-  const files = parsed.map((each) => options.cache.declarations.split(objectsOf(each)));
+  const isParent = options.children?.from.includes("lockstep") === true;
+  const files = parsed.map((each) => options.cache.declarations.split(objectsOf(each), isParent));
   const objects = files.map((each) => each.objects);
   const documents = files.flatMap((each) => each.documents);
   return {
@@ -157,7 +158,7 @@ async function selectOwnFiles(
   // Builds are left out, because they may be a child's and need its values.
   const { parsed } = await parseSelection(commit, { ...selection, builds: [] }, options, variables);
   const documents = parsed.flatMap(
-    (each) => options.cache.declarations.split(objectsOf(each)).documents,
+    (each) => options.cache.declarations.split(objectsOf(each), true).documents,
   );
   const paths = findDeclaredPaths(documents, options.path);
   return paths.length === 0 ? selection : selectWithout([...childFolders, ...paths]);

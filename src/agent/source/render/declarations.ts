@@ -4,7 +4,7 @@ import {
   type Declarations,
   declaredPathOf,
   isDeclaration,
-  mayStandFor,
+  isMisspelledDeclaration,
   readDeclaration,
   resemblesDeclaration,
   type UnreadDeclaration,
@@ -136,11 +136,14 @@ export class DeclarationCache {
   readonly #withDefaults = memoize(withFolderDefaults);
 
   /** Separates a file's declarations from its objects. An unchanged file gives the same arrays. */
-  readonly split = memoize((objects: readonly ParsedManifest[]) => {
-    const documents = objects.filter(isDeclaration);
+  readonly split = memoize((objects: readonly ParsedManifest[], isParent: boolean) => {
+    function declares(each: ParsedManifest): boolean {
+      return isDeclaration(each) || (isParent && isMisspelledDeclaration(each));
+    }
+    const documents = objects.filter(declares);
     return {
       documents,
-      objects: documents.length === 0 ? objects : objects.filter((each) => !isDeclaration(each)),
+      objects: documents.length === 0 ? objects : objects.filter((each) => !declares(each)),
     };
   });
 
@@ -173,7 +176,9 @@ export class DeclarationCache {
       return this.#withDefaults(each, folder);
     });
     // So may one that cannot be parsed.
-    const plain = [...unnamed.values()].filter((each) => !mayStandFor(unparsed, each));
+    const plain = [...unnamed.values()].filter(
+      ({ file }) => !unparsed.some(({ paths }) => paths.has(file)),
+    );
     return [...merged, ...plain];
   }
 }

@@ -1,5 +1,7 @@
+import { normalizeFolder } from "../../manifests/files/source-tree.ts";
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
 import type { Problem } from "../../model/base/problem.ts";
+import { suggestKey } from "../../model/base/spelling.ts";
 import { isJsonObject, type JsonObject, textAt } from "../../model/object/json.ts";
 
 const GROUP = "lockstep.dev";
@@ -35,21 +37,24 @@ export interface UnreadDeclaration {
   readonly file: string;
   /** In lower case. */
   readonly words: ReadonlySet<string>;
+  /** Each word, read as a path. */
+  readonly paths: ReadonlySet<string>;
 }
 
 /** A child's name, and the file or folder that declares it. */
 export type ChildOrigin = Pick<Declaration, "name" | "file">;
 
 export function unreadOf(file: string, text: string): UnreadDeclaration {
-  return { file, words: new Set(text.toLowerCase().match(/[a-z\d-]+/g)) };
+  const words = new Set(text.toLowerCase().match(/[a-z\d-]+/g));
+  return { file, words, paths: new Set(text.match(/[\w./@+-]+/g)?.map(normalizeFolder)) };
 }
 
-/** Whether one of them may be the child's declaration: it is in the same file, or mentions the name. */
+/** Whether one of them may be the child's declaration: it is in the same file, or mentions its name or folder. */
 export function mayStandFor(
   unread: readonly UnreadDeclaration[],
   { name, file }: ChildOrigin,
 ): boolean {
-  return unread.some((each) => each.file === file || each.words.has(name));
+  return unread.some((each) => each.file === file || each.words.has(name) || each.paths.has(file));
 }
 
 /** Whether the child's declaration may be among the inputs that could not be read. */
@@ -63,6 +68,16 @@ export function mayHide({ isComplete, unparsed }: Declarations, child: ChildOrig
  */
 export function isDeclaration({ id }: ParsedManifest): boolean {
   return id.group === GROUP;
+}
+
+/**
+ * Whether a document in a parent is a declaration with a typo in its API group. As an object, it would
+ * leave its files to the parent, or to the default settings of its folder.
+ */
+export function isMisspelledDeclaration({ id: { group, kind } }: ParsedManifest): boolean {
+  const isNear = group.includes("lockstep") || suggestKey(group, [GROUP]) !== undefined;
+  // The group of a custom resource has a dot, and no built-in kind has this name.
+  return kind.toLowerCase() === "stack" && (isNear || !group.includes("."));
 }
 
 /** Whether an object of a kind that the cluster does not serve may be a declaration with a typo. */

@@ -61,6 +61,13 @@ export function findStateConflict(
   };
 }
 
+function checkName({ name, file, where }: Declaration): Problem | undefined {
+  const checked = STRING_CHECKS.stackName(name);
+  if (checked.ok) return undefined;
+  const hint = file === where ? "; or a Stack document or a ! pattern for the folder" : "";
+  return { where, what: `the stack's name ${checked.what}`, expected: checked.expected + hint };
+}
+
 /** Gives each name to one stack, within the limits of each configured stack. */
 export class StackNames {
   readonly #input: NameInput;
@@ -86,11 +93,10 @@ export class StackNames {
   }
 
   /** @returns why the declaration cannot have its name. */
-  claim(parent: StackConfig, { name, where }: Declaration): Problem | undefined {
-    const checked = STRING_CHECKS.stackName(name);
-    if (!checked.ok) {
-      return { where, what: `the stack's name ${checked.what}`, expected: checked.expected };
-    }
+  claim(parent: StackConfig, declaration: Declaration): Problem | undefined {
+    const invalid = checkName(declaration);
+    if (invalid !== undefined) return invalid;
+    const { name, where } = declaration;
     if (this.#used.has(name) || this.#isKeptByOther(name, parent)) {
       return {
         where,

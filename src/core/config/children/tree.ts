@@ -106,7 +106,7 @@ class TreeBuilder {
       parent.parent?.isRemoved === true ? NO_DECLARATIONS : this.#input.declarationsOf(parent);
     if (declarations === undefined) return;
     const names = this.#names;
-    const groups = groupBy(declarations.children, ({ name }) => name);
+    const groups = groupBy(this.#withoutHiddenFolders(declarations, parent), ({ name }) => name);
     const findFormerName = indexFormerNames(
       this.#recordsOf(parent).flatMap((each) =>
         groups.has(each.name) ? [] : this.#configureRecorded(each, parent),
@@ -141,6 +141,21 @@ class TreeBuilder {
     for (const child of found.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
       this.#add(child, children);
     }
+  }
+
+  /** A folder does not fall back to its default settings while its document may only be unreadable. */
+  #withoutHiddenFolders(declarations: Declarations, parent: StackConfig): readonly Declaration[] {
+    if (declarations.isComplete) return declarations.children;
+    const folders = new Set(
+      this.#recordsOf(parent)
+        .map((each) => this.#configureRecorded(each, parent))
+        .filter(
+          ({ name, source, parent: { file } }) =>
+            file !== source.path && mayHide(declarations, { name, file }),
+        )
+        .map(({ source }) => source.path),
+    );
+    return declarations.children.filter(({ file, where }) => file !== where || !folders.has(file));
   }
 
   #judgeMissing(

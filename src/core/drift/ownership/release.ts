@@ -90,7 +90,7 @@ function isLockstepEntry(raw: Json, managers: readonly string[]): boolean {
 }
 
 /** The field manager of the release marker. */
-const MARKER_MANAGER = "lockstep-released";
+export const MARKER_MANAGER = "lockstep-released";
 
 /** The marker owns this annotation, but it is never set on the object. */
 const MARKER_ANNOTATION = "lockstep.dev/released";

@@ -1,6 +1,6 @@
 /** What a stack's prunes depend on among the other stacks of its root: the configured stack and all below it. */
 export interface FamilyPrunes {
-  /** The stack to name in a confirmation: the highest that is at the same commit. */
+  /** The stack that confirms the prunes of several: the highest that is at the same commit. */
   readonly confirmer: string;
   /** The orphans of the other stacks that count towards the prune limit. */
   readonly otherOrphans: number;

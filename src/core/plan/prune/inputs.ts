@@ -13,7 +13,7 @@ import {
   withoutOrderingEdgesOf,
 } from "./dependents.ts";
 import { findUnreadySuccessor } from "./handover.ts";
-import { explainPruneLimit } from "./limit.ts";
+import { type ConfirmationRequest, explainPruneLimit } from "./limit.ts";
 import { findOtherStackUses } from "./other-stacks.ts";
 import { leavesData } from "./removal.ts";
 import { findHeldBehind, findUnfinishedRollout } from "./unfinished-rollouts.ts";
@@ -27,7 +27,7 @@ export interface PruneInputs extends OrphanGraph {
   readonly queries: readonly Query[];
   /** The reason to hold prunes for a hook that has not completed. */
   readonly hookHold: string | undefined;
-  readonly limitError: string | undefined;
+  readonly limitError: ConfirmationRequest | undefined;
   /** Whether the stack is a removed child whose data stays in the cluster. */
   readonly leavesData: boolean;
   /** The object in Git whose rollout may use the orphan. */

@@ -14,6 +14,12 @@ import { findDataHolders } from "./removal.ts";
 
 type Counted = Pick<Orphan, "ref" | "object">;
 
+export interface ConfirmationRequest {
+  readonly text: string;
+  /** The stack to confirm. It is an ancestor only if several stacks prune, because that confirms them all. */
+  readonly stack: string;
+}
+
 /**
  * Why the prune needs confirmation: Git has no objects, a child with data is removed or replaced, or the
  * prune limit is exceeded. A wrong path, a renamed folder or truncated generator output looks just like an
@@ -22,30 +28,31 @@ type Counted = Pick<Orphan, "ref" | "object">;
 export function explainPruneLimit(
   orphans: readonly Orphan[],
   snapshot: Snapshot,
-): string | undefined {
-  const { confirmedPrune, desired, family, rules } = snapshot;
+): ConfirmationRequest | undefined {
+  const { confirmedPrune, desired, family, members, rules } = snapshot;
   if (confirmedPrune === desired.revision) return undefined;
-  const cause = findCause(orphans, snapshot);
-  const trailer = `${PRUNE_TRAILER}: ${family?.confirmer ?? rules.name}`;
-  return cause && `${cause}: to confirm pruning, add the commit trailer "${trailer}"`;
-}
-
-function findCause(orphans: readonly Orphan[], snapshot: Snapshot): string | undefined {
-  const { desired, family, members, rules } = snapshot;
   const isRemoved = family?.removal !== undefined;
   const dataCause = explainDataHolder(orphans, snapshot);
-  if (dataCause !== undefined) return dataCause;
+  if (dataCause !== undefined) return requestFor(dataCause, rules.name);
   const ownCount = countPrunes(
     orphans.filter(({ keepReason }) => keepReason === undefined),
     snapshot,
   );
   if (ownCount === 0) return undefined;
-  if (desired.manifests.length === 0 && !isRemoved) return "Git contains no objects";
+  if (desired.manifests.length === 0 && !isRemoved) {
+    return requestFor("Git contains no objects", rules.name);
+  }
   const count = ownCount + (family?.otherOrphans ?? 0);
   const total = members.size + (family?.otherMembers ?? 0);
-  return exceedsLimit(count, total, rules.prune)
-    ? `prune limit exceeded (${countText(count, "object")} of ${total})`
-    : undefined;
+  if (!exceedsLimit(count, total, rules.prune)) return undefined;
+  const cause = `prune limit exceeded (${countText(count, "object")} of ${total})`;
+  const isShared = family !== undefined && family.otherOrphans > 0;
+  return requestFor(cause, isShared ? family.confirmer : rules.name);
+}
+
+function requestFor(cause: string, stack: string): ConfirmationRequest {
+  const text = `${cause}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${stack}"`;
+  return { text, stack };
 }
 
 /**

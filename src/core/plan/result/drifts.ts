@@ -3,6 +3,7 @@ import type { Drift, DriftAction } from "../../drift/drift.ts";
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { valueIn } from "../../drift/ownership/fields/resolution.ts";
+import { MARKER_MANAGER } from "../../drift/ownership/release.ts";
 import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import { maskedName } from "../../model/base/masking.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../model/object/json.ts";
@@ -35,7 +36,7 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
     decision.drift.found
       .filter((each) => !isAdopted(each, decision, item) && !isFormerEditor(each.drift))
       .filter((each) => !isLeftByClientSideApply(each.drift))
-      .filter((each) => !isOwnAnnotation(each.drift))
+      .filter((each) => !isOwnAnnotation(each.drift) && !isTakenBack(each, item))
       .map((each) => compareWithGit(each, item))
       .map((each) =>
         plannedDrift(attributeDrift(each, item), actionOf(each, decision, item), item),
@@ -73,6 +74,11 @@ function isFormerEditor({ class: kind, operation, manager }: Drift): boolean {
  */
 function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean {
   return isLastApplied(path) || (kind === "legacy" && manager === "kubectl-client-side-apply");
+}
+
+/** Whether the drift is only the marker of a released object, which Git has again. Nobody changed anything. */
+function isTakenBack({ concerns, drift }: FoundDrift, { lastApplied }: ObjectState): boolean {
+  return concerns === "lost" && drift.manager === MARKER_MANAGER && lastApplied.kind === "none";
 }
 
 /**

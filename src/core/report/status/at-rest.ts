@@ -99,7 +99,8 @@ function isStuck(
     blocker.reason === "NotServed" && blocker.to !== object.id && targetStates.isReady(blocker.to);
   if (isAboutToBeServed) return false;
   if (blocker.denied) return true;
-  if (blocker.reason === "Unreadable" && blocker.origin === STACK_ORIGIN) return true;
+  const isStackLost = blocker.reason === "Unreadable" || blocker.reason === "TargetNotFound";
+  if (isStackLost && blocker.origin === STACK_ORIGIN) return true;
   const isFinalCause = blocker.reason !== "NotServed" || blocker.to === object.id;
   return (
     (isFinalCause && reasonInfo(blocker.reason).endsBy === "user") ||

@@ -47,6 +47,17 @@ test("each broken declaration is reported with its place, and hides no other chi
   expect(await run("validate checkout --stack shop")).toMatchObject({ code: 0 });
 });
 
+test.for([
+  ["an unknown name", "nothing", "names nothing, but no stack has this name"],
+  ["a cycle", "extra", "forms a cycle"],
+] as const)("%s in dependsOn is an error", async ([, target, error]) => {
+  const spec = { namespace: "extra", source: { path: "values/db" }, dependsOn: ["web", target] };
+  const run = await openCheckout({ "clusters/prod/extra.yaml": stackDocument("extra", spec) });
+  const { code, stderr } = await run("validate checkout");
+  expect(code).toBe(2);
+  expect(stderr).toContain(`spec.dependsOn of stack extra ${error}`);
+});
+
 test("children and grandchildren stay at their parent's commit while the branch moves", async () => {
   const { commit, firstCommit, folder, repository } = await openFamilyWorkspace();
   const branch = join(repository, "refs/heads/main");

@@ -64,6 +64,16 @@ describe("a parent", () => {
     expect(health?.passEndedAtMs).toBeGreaterThanOrEqual(beforeMs);
   });
 
+  test("is the only stack whose fetch fails if it starts during an outage", async () => {
+    const agent = await runParent(APPS);
+    agent.repository("prod").onRequest = (line) => {
+      if (line === "tip") throw new SourceError("unreachable", "down");
+    };
+    await agent.restart();
+    const { health } = agent.manager;
+    expect(health.map(({ isFetchFailing }) => isFetchFailing)).toEqual([true, false, false]);
+  });
+
   test("leaves the files of its children out of its own folder", async () => {
     const agent = await runParent(
       {
@@ -261,5 +271,6 @@ describe("dependsOn of a child", () => {
     const agent = await runParent(withDependencies(db, web));
     expect(liveValue(agent, "shop/db")).toBeUndefined();
     expect(agent.statusOf("db")?.objects[0]?.blockers).toMatchObject([{ reason }]);
+    expect(agent.statusOf("prod")?.children?.progressing).toBe(0);
   });
 });

@@ -63,7 +63,9 @@ describe("removing a child", () => {
     const agent = await runChart(data);
     await agent.push(WITHOUT_DB);
     expect(agent.deletes()).toEqual([]);
-    expect(agent.statusOf("db")?.orphans[0]?.reason).toContain("/shop/db holds data");
+    expect(agent.statusOf("db")?.orphans[0]?.reason).toMatch(
+      /\/shop\/db holds data.*Prune: db".*--stack prod /,
+    );
     await agent.push({}, CONFIRMATION);
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 0 } });
   });
@@ -162,7 +164,7 @@ describe("a child that stays declared", () => {
     await agent.push(changes);
     await agent.restart();
     expect([STATEFUL_SET, "ConfigMap/shop/db"].every(agent.has)).toBe(true);
-    expect(agent.statusOf("db")?.orphans[0]?.reason).toMatch(/holds data.*Prune: prod"/);
+    expect(agent.statusOf("db")?.orphans[0]?.reason).toMatch(/holds data.*Prune: db".*--stack db /);
     await agent.push({}, CONFIRMATION);
     expect(agent.has("ConfigMap/shop/db")).toBe(false);
   });

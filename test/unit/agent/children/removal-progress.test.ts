@@ -147,11 +147,11 @@ describe("a removal", () => {
 
   test.each([
     ["an unreadable file", "{{ template"],
-    ["a misspelled group", stackDocument("x", {}).replace("lockstep.dev", "lockstep.dv")],
+    ["an unknown group", stackDocument("x", {}).replace("lockstep.dev", "example.com")],
     ["a rejected declaration", stackDocument("X", {})],
   ])("waits for %s in the parent, and names it", async (_, text) => {
     const agent = await runParent(child("db"));
-    agent.cluster.unservedKinds.add("Stack.lockstep.dv");
+    agent.cluster.unservedKinds.add("Stack.example.com");
     await agent.push({ ...WITHOUT_DB, "clusters/prod/other.yaml": text });
     expect(agent.deletes()).toEqual([]);
     expect(agent.statusOf("prod")?.children?.rejected[0]?.where).toContain(
@@ -199,6 +199,7 @@ describe("a removal", () => {
     await agent.push(child("db"), "Revert");
     const claim = live(agent, CLAIM_ID);
     expect([uidOf(claim), labelOf(claim, "lockstep.dev/stack")]).toEqual([uid, "db"]);
+    expect(agent.statusOf("db")?.drift).toEqual([]);
     expect(DB.filter(agent.has)).toEqual(DB);
     await agent.push(WITHOUT_DB, "Remove it again");
     expect(DB.filter(agent.has)).toEqual(DB);

@@ -177,7 +177,7 @@ describe("an unreadable declaration", () => {
   test("holds no sibling, and is an error of the parent", async () => {
     const agent = await runParent(APP);
     await agent.push({
-      "clusters/prod/db.yaml": SYNTAX_ERROR,
+      "clusters/prod/db.yaml": `${SYNTAX_ERROR}spec: { dependsOn: [a] }`,
       "apps/a/a.yaml": configMapText("a", "2"),
     });
     expect(live(agent, "ConfigMap/a/a")["data"]).toEqual({ x: "2" });
@@ -234,6 +234,39 @@ describe("an unreadable declaration", () => {
       },
     );
   });
+
+  describe.each(["db", "other"])("of stack %s for a folder", (name) => {
+    const DOCUMENT = stackDocument(name, { namespace: "shop", source: { path: "apps/db" } });
+
+    test.each([
+      ["a similar group", DOCUMENT.replace("lockstep.dev", "lockstep.io")],
+      ["another group", DOCUMENT.replace("lockstep.dev", "example.com")],
+      ["a template", "{{ template"],
+    ])("with %s does not give it the default settings", async (_, text) => {
+      const agent = await runParent({
+        "clusters/prod/db.yaml": DOCUMENT,
+        "apps/db/a.yaml": configMapText("db", "1"),
+      });
+      agent.cluster.unservedKinds.add("Stack.lockstep.io").add("Stack.example.com");
+      await agent.push({ "clusters/prod/db.yaml": text });
+      await agent.restart();
+      expect(["ConfigMap/shop/db", "ConfigMap/db/db"].map(agent.has)).toEqual([true, false]);
+      expect(agent.statusOf(name)?.problems).not.toEqual([]);
+    });
+  });
+
+  test.each(["lockstep.io/v1", "lokstep.dev/v1", "v1"])(
+    "with the apiVersion %s is an invalid child, also if it is new",
+    async (apiVersion) => {
+      const document = stackDocument("db", { source: { path: "apps/db" } });
+      const agent = await runParent({
+        "clusters/prod/db.yaml": document.replace("lockstep.dev/v1", apiVersion),
+        "apps/db/a.yaml": configMapText("db", "1"),
+      });
+      expect(agent.has("ConfigMap/db/db")).toBe(false);
+      expect(agent.statusOf("db")?.problems[0]?.what).toBe(`${apiVersion} has no kind Stack`);
+    },
+  );
 
   test.each([["apps/db"], ["clusters/prod/files"]])(
     "does not let its files in %s be applied with other settings",

@@ -10,10 +10,12 @@ export function checkConfirmation({
   inputs,
   context,
 }: PruneSubject): PruneCheck {
-  const trailerRequest = inputs.limitError ?? findUnconfirmed(key, inputs);
+  const trailerRequest = inputs.limitError?.text ?? findUnconfirmed(key, inputs);
   if (trailerRequest === undefined) return PASS;
   const { otherStacks, stackChecks, desired, family, rules } = context.snapshot;
-  const command = `lockstep sync --stack ${family?.confirmer ?? rules.name} --confirm-prune ${desired.revision.slice(0, 10)}`;
+  // A removed child cannot be synced by itself.
+  const stack = family?.removal ? family.confirmer : (inputs.limitError?.stack ?? rules.name);
+  const command = `lockstep sync --stack ${stack} --confirm-prune ${desired.revision.slice(0, 10)}`;
   // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
   const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);
   return holdWith(

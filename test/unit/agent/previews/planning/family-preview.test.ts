@@ -83,7 +83,7 @@ test("the removal of a child that holds data needs a confirmation", async () => 
   const claim = "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: { name: data }\nspec: {}\n";
   const agent = await runPreviewedParent({ ...FILES, "deep/claim.yaml": claim });
   const comment = await agent.preview({ "clusters/prod/team.yaml": null });
-  expect(comment).toMatch(/stack deep was removed, and \S+data holds data.*: prod" to the merge/);
+  expect(comment).toMatch(/stack deep was removed, and \S+data holds data.*: deep" to the merge/);
   expect(agent.statuses).toEqual([expect.stringMatching(/^failure 2 stacks removed/)]);
 });
 

@@ -1,0 +1,56 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { kindKey, type ObjectId, parseObjectId } from "../../core/model/object/object-id.ts";
+import { childStateOf } from "../../core/report/status/children.ts";
+import type { StackLookup } from "./removal-holds.ts";
+
+/**
+ * The stacks that are not in sync, and seem to replace a removed child under other ids, as after the
+ * rename of a folder: they have most of its objects, by kind and name.
+ */
+export function findReplacements(removed: StackConfig, lookup: StackLookup): readonly string[] {
+  const orphans = [...(lookup.running(removed.name)?.cache.orphans ?? [])];
+  const ids = orphans.flatMap((key) => parseObjectId(key) ?? []);
+  return (lookup.index().byRoot.get(rootNameOf(removed)) ?? [])
+    .filter(({ name, mode, parent }) => {
+      const stack = lookup.running(name);
+      const isCandidate = parent !== undefined && parent.isRemoved !== true && mode === "enforce";
+      const manifests = stack?.source.active?.desired.manifests;
+      if (!isCandidate || manifests === undefined || stack?.ownStatus.inSync !== false) {
+        return false;
+      }
+      const names = lookup.memos.call(indexNames, manifests, name);
+      const matches = ids.filter((id) => namesOf(id, removed.name).some((each) => names.has(each)));
+      return matches.length * 2 > ids.length;
+    })
+    .map(({ name }) => name);
+}
+
+/**
+ * Why the removal waits for one of its replacements. One that has applied objects and then stopped
+ * holds nothing, because it may need a host name or port that the removed child still has.
+ */
+export function explainUnreadyReplacement(
+  replacements: readonly string[],
+  lookup: StackLookup,
+): string | undefined {
+  const unready = replacements.find((name) => {
+    const status = lookup.running(name)?.ownStatus;
+    if (status === undefined || status.inSync) return false;
+    const hasApplied = status.objects.some(
+      ({ id, appliedRevision }) => appliedRevision !== "" && !id.startsWith("Namespace/"),
+    );
+    return !hasApplied || childStateOf(name, status).isProgressing;
+  });
+  return unready && `waits for stack ${unready}, which seems to replace it, to roll out`;
+}
+
+function indexNames(manifests: readonly Manifest[], stack: string): ReadonlySet<string> {
+  return new Set(manifests.flatMap(({ id }) => namesOf(id, stack)));
+}
+
+/** A chart prefixes its objects with the release, which is named after the stack. */
+function namesOf(id: ObjectId, stack: string): readonly string[] {
+  return [id.name, id.name.replace(`${stack}-`, "*")].map((name) => `${kindKey(id)}/${name}`);
+}
