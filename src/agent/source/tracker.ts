@@ -236,7 +236,9 @@ export class SourceTracker {
     }
     if (commit === this.#tip) return false;
     const { config, ports } = this.#setup;
-    ports.log.info("the source points to a new commit", { stack: config.name, commit });
+    // Thousands of children may start at one commit.
+    const level = config.parent !== undefined && this.#tip === "" ? "debug" : "info";
+    ports.log[level]("the source points to a new commit", { stack: config.name, commit });
     this.#tip = commit;
     this.#parts.queue.requestPass();
     return true;

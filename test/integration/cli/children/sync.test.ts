@@ -20,6 +20,7 @@ test("sync applies children and grandchildren, or one child, and status finds th
   const plan = await run("plan");
   expect(plan.stdout).toMatch(/children: 2 of 3 unchanged; see shop[^]*shop: what a sync/);
   expect(plan.stdout).not.toContain("web: what a sync");
+  expect(plan.stderr).not.toMatch(/new commit.*"web"/);
 
   await rename(repository, `${repository}.away`);
   expect(await runJson("status")).toMatchObject({ code: 0, names: ALL });
