@@ -212,8 +212,7 @@ export class FamilyPreview {
   ): Promise<PreviewPlanner> {
     const family = this.#family;
     const setup = family.setupOf(stack, source);
-    // Without a valid declaration, the running settings are stand-ins, and nothing is rendered.
-    const hasSettings = running !== undefined && running.parent?.invalid?.hasLastGood !== false;
+    const hasSettings = running !== undefined && !hasStandInSettings(running);
     const baseline = hasSettings
       ? family.baselineOf(running, await this.#openSource(running))
       : undefined;
@@ -362,6 +361,11 @@ function findChange(
 
 function emptyReviewOf(change: Entry["change"]): Review {
   return { ...reviewOf([]), ...(change === "added" && { summary: "no objects" }) };
+}
+
+/** Whether a child runs without the settings of any valid declaration, and so renders nothing. */
+function hasStandInSettings({ parent }: StackConfig): boolean {
+  return parent?.invalid?.hasLastGood === false && parent.invalid.restored === undefined;
 }
 
 function hasErrors(stack: StackConfig | undefined): boolean {

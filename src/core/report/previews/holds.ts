@@ -19,16 +19,20 @@ export function explainHold(child: StackConfig, merged: MergedTree): string | un
   }
   if (child.parent?.isRemoved !== true) return undefined;
   const { tree, isInvalid } = merged;
-  const [dependent] = findDependents(child, tree);
+  const removedAncestors = child.parent.lineage
+    .flatMap((name) => tree.byName.get(name) ?? [])
+    .filter(({ parent }) => parent?.isRemoved === true);
+  const [dependent] = [child, ...removedAncestors].flatMap((each) => findDependents(each, tree));
   if (dependent !== undefined) {
     return `nothing is pruned while stack ${markdownCode(dependent.name)} depends on it.`;
   }
   const parent = tree.byName.get(child.parent.name) ?? child;
+  const origin = { name: child.name, file: child.parent.file };
   const doubtful = tree.stacks.find(
     (each) =>
       declaresChildren(each) &&
       each.parent?.isRemoved !== true &&
-      (isInvalid(each.name) || tree.children.get(each.name)?.isComplete === false) &&
+      (isInvalid(each.name) || tree.children.get(each.name)?.isUndeclared(origin) === false) &&
       mayExchangeChildren(each, parent),
   );
   return (

@@ -29,9 +29,12 @@ test.each([
   },
 );
 
-test("a valid pull request holds nothing", async () => {
+test.each([
+  ["is valid", {}],
+  ["has a rejected declaration of another stack", { "team/x.yaml": stackDocument("prod", {}) }],
+])("a pull request that %s holds nothing", async (_, files) => {
   const agent = await runPreviewedParent();
-  expect(await agent.preview(CHANGES)).not.toMatch(/held/i);
+  expect(await agent.preview({ ...CHANGES, ...files })).not.toMatch(/held/i);
 });
 
 test("the removal of a dependency fails, unless its dependent goes too", async () => {
@@ -62,10 +65,18 @@ test("the repair of a declaration after a restart shows only what changes in the
   const comment = await agent.preview({
     "team/deep.yaml": FILES["team/deep.yaml"],
     "deep/deep.yaml": configMapText("deep", "new"),
+    "deep/moving.yaml": null,
   });
   expect(comment).toContain("Its declaration becomes valid.");
   expect(comment).not.toContain("settings change");
-  expect(agent.statuses).toEqual(["success 1 stack changed: 1 to change"]);
+  expect(agent.statuses).toEqual(["success 1 stack changed: 1 to change, 1 to prune"]);
+});
+
+test("the repair of a declaration that never was valid is not compared with other stacks' files", async () => {
+  const agent = await runPreviewedParent({ ...FILES, "new/a.yaml": configMapText("new", "1") });
+  await agent.advanceBase({ "team/new.yaml": stackDocument("new", { bogus: 1 }) });
+  await agent.preview({ "team/new.yaml": stackDocument("new", { source: { path: "new" } }) });
+  expect(agent.statuses).toEqual(["success 1 stack changed: 1 to create"]);
 });
 
 test("a removed StatefulSet is said to leave its claims", async () => {
