@@ -1,5 +1,6 @@
 import type { Mode } from "../../model/base/mode.ts";
 import { compareUtf16, countText, truncate } from "../../model/base/text.ts";
+import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
   isOpenDrift,
@@ -124,7 +125,12 @@ function findObjectFault({ objects }: StackStatus, name: ObjectNamer): string | 
   const stalled = unready.filter(({ phase }) => phase === "Stalled");
   const first = stalled.find(({ cause }) => cause !== undefined) ?? stalled[0];
   if (first !== undefined) return describeObject(first, name);
-  for (const { id, conditions } of unready) {
+  for (const { id, blockers, conditions } of unready) {
+    const invalid = blockers.find(
+      ({ origin, reason }) =>
+        origin === STACK_ORIGIN && (reason === "Cycle" || reason === "TargetNotFound"),
+    );
+    if (invalid !== undefined) return `${name(id)} ${explainHeld(invalid, name)}`;
     const action = conditions.find(({ type }) => type === "ActionRequired" || type === "Deadlock");
     if (action !== undefined) return `${name(id)}: ${action.message}`;
   }
