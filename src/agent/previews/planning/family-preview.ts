@@ -1,6 +1,6 @@
-import { isDeepStrictEqual } from "node:util";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
+import { checkDependsOn } from "../../../core/config/children/dependencies.ts";
 import {
   buildStackTree,
   declaresChildren,
@@ -13,7 +13,7 @@ import type { Problem } from "../../../core/model/base/problem.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
 import { exceedsLimit } from "../../../core/plan/prune/limit.ts";
 import type { Review } from "../../../core/report/diff/review.ts";
-import { markdownCode } from "../../../core/report/messages/markdown.ts";
+import { describeChangedSettings } from "../../../core/report/previews/changed-settings.ts";
 import {
   describeAdded,
   joinReviews,
@@ -25,6 +25,7 @@ import { explainHold, findDanglingDependencies } from "../../../core/report/prev
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { ConfiguredStacks } from "../../runtime/configured-stacks.ts";
 import type { Checkout } from "../../source/checkout.ts";
+import { findMovedObjects } from "./moved-objects.ts";
 import {
   type Merge,
   type OtherStacks,
@@ -111,13 +112,28 @@ export class FamilyPreview {
     }
   }
 
-  /** Removed stacks come last, because a parent further down may turn out to declare them. */
+  /**
+   * A child that its parent no longer declares comes last. A parent further down may turn out to
+   * declare it, or to release a name whose rejection keeps it from counting as removed.
+   */
   #findNextLevel(visited: ReadonlySet<string>): StackConfig[] {
     const next = this.#tree.stacks.filter(
       ({ name, parent }) => !visited.has(name) && visited.has(parent?.name ?? ""),
     );
-    const declared = next.filter(({ parent }) => parent?.isRemoved !== true);
+    const declared = next.filter(({ name, parent }) => {
+      if (parent?.invalid === undefined) return parent?.isRemoved !== true;
+      return this.#declarationsOf(parent.name)?.children.some((each) => each.name === name);
+    });
     return declared.length > 0 ? declared : next;
+  }
+
+  #declarationsOf(name: string): Declarations | undefined {
+    const { ports, tree } = this.#family;
+    const { children } = ports.localStacks;
+    return (
+      this.#declarations.get(name) ??
+      (tree.children.has(name) ? children.relayOf(name).declarations : undefined)
+    );
   }
 
   #buildTree(previous: StackTree): StackTree {
@@ -129,9 +145,7 @@ export class FamilyPreview {
       memos,
       previous,
       states: children.states,
-      declarationsOf: ({ name }) =>
-        this.#declarations.get(name) ??
-        (tree.children.has(name) ? children.relayOf(name).declarations : undefined),
+      declarationsOf: ({ name }) => this.#declarationsOf(name),
     });
   }
 
@@ -141,7 +155,7 @@ export class FamilyPreview {
     if (change === undefined) return;
     const isTouched = this.#impact.touched.has(name);
     if (hasErrors(stack)) return this.#addInvalid(stack, running, change);
-    const notes = describeDeclaration(change, running ?? stack, stack);
+    const notes = describeDeclaration(change, running ?? stack, stack, this.#tree);
     const isRedeclared = change !== "changed" || notes.length > 0;
     if (!isTouched && !isRedeclared) return;
     const work =
@@ -217,9 +231,14 @@ export class FamilyPreview {
       ? family.baselineOf(running, await this.#openSource(running))
       : undefined;
     const ancestors = (stack.parent?.lineage ?? []).map((name) => family.get(name));
-    const trusted = baseline?.stack ?? ancestors.findLast((each) => each !== undefined);
+    // A renamed child continues with the inputs that it had under its former name.
+    const formerName = stack.parent?.formerName;
+    const former =
+      baseline?.stack ?? (formerName === undefined ? undefined : family.get(formerName));
+    const trusted = former ?? ancestors.findLast((each) => each !== undefined);
     const inputs = await readDeclaredInputs(setup, (trusted ?? family.root).source.inputs.current);
-    return new PreviewPlanner({ setup, baseline, inputs }, family.ports, source);
+    const release = former?.source.inputs.release;
+    return new PreviewPlanner({ setup, baseline, inputs, release }, family.ports, source);
   }
 
   async #openSource(stack: StackConfig): Promise<SourcePort> {
@@ -237,7 +256,13 @@ export class FamilyPreview {
       0,
     );
     const previews = new Map<Entry, Preview>();
-    const others = this.#describeOthers();
+    const origins = this.#entries.flatMap(({ name, isForeign: isHidden, work }) =>
+      isHidden || !("planner" in work)
+        ? []
+        : { planner: work.planner, running: this.#family.get(name)?.source.desired, name },
+    );
+    const moved = await findMovedObjects(origins, this.#findOwners(), signal);
+    const others = { ...this.#describeOthers(), moved };
     const plan = async (entry: Entry, otherOrphans: number): Promise<void> => {
       const { name, work } = entry;
       if (signal.aborted) return;
@@ -269,12 +294,17 @@ export class FamilyPreview {
     return objects.length + orphans.length;
   }
 
-  #join(previews: ReadonlyMap<Entry, Preview>): FamilyResult {
-    const owners = new Map(
+  /** By object, the rendered stack that has it after the merge. */
+  #findOwners(): ReadonlyMap<string, string> {
+    return new Map(
       [...this.#checkouts].flatMap(([name, { desired }]) =>
         desired.manifests.map(({ id }): [string, string] => [objectKey(id), name]),
       ),
     );
+  }
+
+  #join(previews: ReadonlyMap<Entry, Preview>): FamilyResult {
+    const owners = this.#findOwners();
     const failing = new Set(
       [...previews].flatMap(([{ name }, { review }]) => (review?.failures.length ? [name] : [])),
     );
@@ -292,11 +322,12 @@ export class FamilyPreview {
       const isAffected = change !== "changed" || notes.length + rejected.length > 0;
       const own = preview.review ?? (isAffected ? emptyReviewOf(change) : undefined);
       if (own === undefined) return [];
+      const errors = [...rejected, ...reviewOf(this.#checkDependsOn(stack)).failures];
       const { summary, ...counted } = withoutMoved(own, (id) => owners.get(id));
       const review: Review = {
         ...counted,
-        ...(summary !== undefined && rejected.length === 0 && { summary }),
-        failures: [...rejected, ...own.failures],
+        ...(summary !== undefined && errors.length === 0 && { summary }),
+        failures: [...errors, ...own.failures],
         notes: [...notes, ...counted.notes],
       };
       const hold = explainHold(stack, merged);
@@ -306,6 +337,17 @@ export class FamilyPreview {
     return stacks.every(({ name }) => name === this.#family.root.setup.config.name)
       ? { review: stacks[0]?.review, isTransient }
       : { review: joinReviews(stacks, this.#merge.head), stacks, isTransient };
+  }
+
+  /** An error counts even if the base has it too, because it holds the stack's changes. */
+  #checkDependsOn(stack: StackConfig): readonly Problem[] {
+    if (stack.dependsOn === undefined || stack.parent?.isRemoved === true) return [];
+    const { stacks, children } = this.#tree;
+    // A child that this pull request removes reports its dependents itself.
+    const known = stacks.filter(
+      (each) => findChange(this.#family.tree.byName.get(each.name), each) !== undefined,
+    );
+    return checkDependsOn([stack], known, children);
   }
 
   #isRejecting(name: string): boolean {
@@ -329,7 +371,7 @@ export class FamilyPreview {
   }
 
   /** Serves each plan the renders of this preview, and the active revision of a child that it does not touch. */
-  #describeOthers(): OtherStacks {
+  #describeOthers(): Omit<OtherStacks, "moved"> {
     const family = this.#family;
     const { changes, touched } = this.#impact;
     const { config } = family.root.setup;
@@ -372,19 +414,21 @@ function hasErrors(stack: StackConfig | undefined): boolean {
   return stack?.parent?.invalid !== undefined;
 }
 
-/** A note on a new child, or on the settings that differ. Where a child is declared is no setting. */
+/** A note on a new child, or on the settings that differ. */
 function describeDeclaration(
   change: Entry["change"],
   before: StackConfig,
   after: StackConfig,
+  tree: StackTree,
 ): readonly string[] {
   if (change !== "changed") return change === "added" ? [describeAdded(after)] : [];
-  if (hasErrors(before)) return ["Its declaration becomes valid."];
-  const earlier = new Map(Object.entries(before));
-  const keys = Object.entries(after).flatMap(([key, value]) =>
-    key === "parent" || isDeepStrictEqual(value, earlier.get(key)) ? [] : [markdownCode(key)],
-  );
-  return keys.length === 0 ? [] : [`Its settings change: ${keys.join(", ")}.`];
+  const showsValues = !isForeign(tree.byName.get(after.parent?.name ?? ""), tree);
+  // Settings that are restored from the state may be partial.
+  const isComparable = before.parent?.invalid?.hasLastGood !== false;
+  return [
+    ...(hasErrors(before) ? ["Its declaration becomes valid."] : []),
+    ...(isComparable ? describeChangedSettings(before, after, showsValues) : []),
+  ];
 }
 
 /** The errors that the base does not have. Lines move, so locations are not compared. */

@@ -29,6 +29,7 @@ import {
   readManifests,
 } from "../../source/checkout.ts";
 import type { InputOptions } from "../../source/inputs.ts";
+import type { ReleaseRevision } from "../../source/release/release.ts";
 import { findChildFolders } from "../../source/render/declarations.ts";
 import { selectSource } from "../../source/render/files.ts";
 import { readInputKeys } from "../../source/render/outputs.ts";
@@ -92,6 +93,8 @@ interface Subject {
   readonly baseline: Baseline | undefined;
   /** Set if the pull request declares other settings than the running ones. */
   readonly inputs?: Pick<InputOptions, "helm" | "variables">;
+  /** The Helm release to continue, if there is no baseline. */
+  readonly release?: ReleaseRevision | undefined;
   /** The commit that input keys are compared with. */
   readonly tip?: string;
   /** The paths that declarations give to children. */
@@ -104,12 +107,19 @@ export interface Renders {
   readonly isInstall: boolean;
 }
 
+/** The objects that change stacks, as they were rendered before the merge. */
+export interface MovedObjects {
+  readonly manifests: ReadonlyMap<string, Manifest>;
+  readonly placeholders: readonly string[];
+}
+
 /** The other stacks after the merge. */
 export interface OtherStacks
   extends Required<Pick<StackSetup, "checkoutOf">>,
     Pick<StackSetup, "previewedPrunes"> {
   /** `undefined` if they are the running ones. */
   readonly stacks: StackSetup["stacks"] | undefined;
+  readonly moved: MovedObjects;
 }
 
 /** Plans pull requests against one state of one stack. The plans share a render cache. */
@@ -124,12 +134,12 @@ export class PreviewPlanner {
   #tipInputKey: string | undefined;
 
   constructor(subject: Subject, ports: PreviewPorts, source: SourcePort) {
-    const { setup, baseline, inputs } = subject;
+    const { setup, baseline, inputs, release } = subject;
     const running = baseline?.stack.source;
     this.#subject = subject;
     this.#ports = ports;
     this.#activeState = running?.desired;
-    this.#release = new PreviewRelease(running?.inputs.release, setup.ports.digest);
+    this.#release = new PreviewRelease(running?.inputs.release ?? release, setup.ports.digest);
     this.#activeOptions = this.#optionsOf(
       baseline?.stack.setup ?? setup,
       baseline?.source ?? source,
@@ -204,7 +214,7 @@ export class PreviewPlanner {
   /** @throws {SourceError} @throws {ClusterError} */
   async plan(merge: Merge, renders: Renders, others: OtherStacks): Promise<Preview> {
     const preview = await this.#compare(merge, renders, others);
-    if (!this.#release.hasLookups) return preview;
+    if (!this.#release.hasLookups || this.#isRemoved) return preview;
     const review = preview.review ?? {
       ...reviewOf([]),
       summary: "no change that a preview can show",
@@ -213,10 +223,14 @@ export class PreviewPlanner {
     return { ...preview, review: { ...review, notes: [...review.notes, note] } };
   }
 
-  async #renderBoth(
-    merge: Merge,
-    release: CheckOutOptions["release"],
-  ): Promise<Omit<Renders, "isInstall">> {
+  /** Renders the active revision, if there is one, even of a removed stack. @throws {AgentError} */
+  async renderActive(): Promise<RenderResult | undefined> {
+    const active = await this.#renderActive(this.#release.next);
+    const isInstall = active?.ok === false && this.#release.hasLookups;
+    return isInstall ? this.#renderActive(this.#release.install) : active;
+  }
+
+  async #renderActive(release: CheckOutOptions["release"]): Promise<RenderResult | undefined> {
     const { commit, stack } = this.#subject.baseline ?? {};
     // A pull request may repair a new version of a published chart that the active revision fails with.
     const helm = { ...this.#activeOptions.helm, chart: stack?.source.inputs.applied.helm.chart };
@@ -226,6 +240,14 @@ export class PreviewPlanner {
         ? undefined
         : await this.#render(commit, { ...this.#activeOptions, release, helm }));
     this.#activeRenders.set(release, active);
+    return active;
+  }
+
+  async #renderBoth(
+    merge: Merge,
+    release: CheckOutOptions["release"],
+  ): Promise<Omit<Renders, "isInstall">> {
+    const active = await this.#renderActive(release);
     if (active?.ok === false) return { active, merged: active };
     const source = merge.sourceAt(this.#options.path);
     return {
@@ -237,7 +259,7 @@ export class PreviewPlanner {
   async #compare(
     merge: Merge,
     { active: activeRender, merged: mergedRender }: Renders,
-    others: OtherStacks,
+    { moved, ...others }: OtherStacks,
   ): Promise<Preview> {
     if (activeRender?.ok === false) {
       const notes = [
@@ -260,12 +282,14 @@ export class PreviewPlanner {
       manifests,
       activeRender?.value.desired.manifests ?? manifests,
       mergedRender.value.desired.manifests,
+      moved.manifests,
     );
     const activePlaceholders = activeRender?.placeholders ?? [];
     if (comparison.changed.size > 0 || this.#isRemoved) {
+      const placeholders = [activePlaceholders, mergedRender.placeholders, moved.placeholders];
       return this.#plan(this.#setupFor(merge, others), mergedRender.value, {
         comparison,
-        placeholders: new SecretValues([...activePlaceholders, ...mergedRender.placeholders]),
+        placeholders: new SecretValues(placeholders.flat()),
       });
     }
     const hasSamePlaceholders = isDeepStrictEqual(
@@ -397,7 +421,7 @@ export class PreviewPlanner {
   }
 
   /** The stack's setup without anything that publishes, decrypts or sends credentials. */
-  #setupFor({ sourceAt }: Merge, { stacks, ...known }: OtherStacks): StackSetup {
+  #setupFor({ sourceAt }: Merge, { stacks, ...known }: Omit<OtherStacks, "moved">): StackSetup {
     const { openRenderers } = this.#ports;
     const own = this.#subject.setup;
     const setup =

@@ -107,9 +107,16 @@ export class RunningFamily {
         keys.push(key, await this.#describeChild(stack));
       }
     }
-    // Whether a new declaration is accepted depends on the names that are in use.
-    if (this.stacks.some((each) => touched.has(each.name) && declaresChildren(each))) {
-      keys.push(this.tree.stacks.map(({ name, parent }) => [name, parent?.isRemoved]));
+    // Whether a declaration is accepted depends on the names that are in use, and on their order.
+    const hasChecks = this.stacks.some(
+      (each) =>
+        touched.has(each.name) &&
+        (declaresChildren(each) || (each.parent !== undefined && each.dependsOn !== undefined)),
+    );
+    if (hasChecks) {
+      keys.push(
+        this.tree.stacks.map((each) => [each.name, each.parent?.isRemoved, each.dependsOn]),
+      );
     }
     return { changes, touched, inputKey: touched.size === 0 ? undefined : JSON.stringify(keys) };
   }

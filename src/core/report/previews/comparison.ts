@@ -13,6 +13,8 @@ export class Comparison {
   readonly changed: ReadonlySet<string>;
   readonly before: ReadonlyMap<string, Manifest>;
   readonly after: ReadonlyMap<string, Manifest>;
+  /** The objects that change stacks, as their former stack rendered them, with placeholders. */
+  readonly moved: ReadonlyMap<string, Manifest>;
   readonly #active: ReadonlyMap<string, Manifest>;
 
   /** @param active The same commit as `before`, with its secrets. */
@@ -20,7 +22,9 @@ export class Comparison {
     active: readonly Manifest[],
     before: readonly Manifest[],
     after: readonly Manifest[],
+    moved: ReadonlyMap<string, Manifest>,
   ) {
+    this.moved = moved;
     this.#active = byKey(active);
     this.before = byKey(before);
     this.after = byKey(after);

@@ -88,19 +88,26 @@ export function reviewPullRequest(input: PreviewInput): Review {
   const { failures, notes } = filterFailures(review, input, isPrivate);
   const before = indexStatuses(current.objects);
   const orphans = new Map(planned.orphans.map((each) => [each.id, each]));
+  const uncompared: string[] = [];
+  const changes = objects
+    .filter(({ id, action }) => {
+      // The Namespace of `createNamespace` is used as it is once it exists.
+      if (live.has(id) && comparison.after.get(id)?.isImplicit === true) return false;
+      return changed.has(id)
+        ? action !== "keep" || isPrivate(id)
+        : action === "restart" && before.get(id)?.action !== "restart";
+    })
+    .map((each) => {
+      const { id } = each;
+      if (!isPrivate(id) && each.diff?.source === "server") return each;
+      const object = withGitDiff(each, live.get(id), input);
+      if (!live.has(id) || !changed.has(id) || comparison.before.has(id)) return object;
+      if (!comparison.moved.has(id)) uncompared.push(markdownCode(review.name(id)));
+      return asTakenOver(object, comparison.moved.has(id));
+    });
   return {
     ...review,
-    changes: objects
-      .filter(({ id, action }) =>
-        changed.has(id)
-          ? action !== "keep" || isPrivate(id)
-          : action === "restart" && before.get(id)?.action !== "restart",
-      )
-      .map((each) =>
-        isPrivate(each.id) || each.diff?.source !== "server"
-          ? withGitDiff(each, live.get(each.id), input)
-          : each,
-      ),
+    changes,
     orphans: [...(input.isRemoved === true ? orphans.keys() : changed)]
       .filter((id) => !comparison.after.has(id))
       .flatMap(
@@ -110,8 +117,28 @@ export function reviewPullRequest(input: PreviewInput): Review {
       ),
     failures,
     ref: planned.revision,
-    notes: [...review.notes, ...notes],
+    notes: [...review.notes, ...notes, ...describeUncompared(uncompared)],
   };
+}
+
+/**
+ * Labels an object that exists before the stack has it. One from another stack counts as changed if
+ * its manifests differ. Otherwise the diff is the whole manifest, which would show the passwords of
+ * a Secret as new.
+ */
+function asTakenOver({ takesOver = [], ...object }: ObjectStatus, isMoved: boolean): ObjectStatus {
+  const { action, diff, id } = object;
+  if (action === "recreate" || (isMoved && diff?.fields.length !== 0)) return object;
+  const hidesFields = diff !== undefined && id.startsWith("Secret/");
+  return { ...object, takesOver, ...(hidesFields && { diff: { ...diff, fields: [] } }) };
+}
+
+function describeUncompared(names: readonly string[]): readonly string[] {
+  if (names.length === 0) return [];
+  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
+  return [
+    `**Not compared** with what is already in the cluster: ${names.slice(0, NAMES_MAX).join(", ")}${more}. Values from Git are applied, and those that a chart generates, such as passwords, stay.`,
+  ];
 }
 
 function withoutObservation({
@@ -167,7 +194,7 @@ function withGitDiff(
 ): ObjectStatus {
   const { diff: _, restartsPods, ...object } = planned;
   const [oldManifest, manifest] = [
-    comparison.before.get(object.id),
+    comparison.before.get(object.id) ?? (live && comparison.moved.get(object.id)),
     comparison.after.get(object.id),
   ];
   if (manifest === undefined) return object;

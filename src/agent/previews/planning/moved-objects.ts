@@ -1,0 +1,45 @@
+import type { Manifest } from "../../../core/manifests/manifest.ts";
+import { objectKey } from "../../../core/model/object/object-id.ts";
+import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import type { MovedObjects, PreviewPlanner } from "./planner.ts";
+
+/** The most stacks whose objects are compared after a move, because each may take a render. */
+const ORIGINS_MAX = 200;
+
+/** A stack that may lose objects to another. */
+interface Origin {
+  readonly name: string;
+  readonly planner: PreviewPlanner;
+  readonly running: DesiredState | undefined;
+}
+
+/**
+ * The objects that move to another stack, as their present stack renders them. The running manifests
+ * are not used for that, because they hold real secrets.
+ *
+ * @param owners By object, the stack that has it after the merge.
+ */
+export async function findMovedObjects(
+  origins: readonly Origin[],
+  owners: ReadonlyMap<string, string>,
+  signal: AbortSignal,
+): Promise<MovedObjects> {
+  function findMoved(name: string, manifests: readonly Manifest[] = []): readonly Manifest[] {
+    return manifests.filter(({ id }) => (owners.get(objectKey(id)) ?? name) !== name);
+  }
+  const losing = origins.filter(
+    ({ name, running }) => findMoved(name, running?.manifests).length > 0,
+  );
+  const manifests = new Map<string, Manifest>();
+  const placeholders: string[] = [];
+  for (const { name, planner } of losing.slice(0, ORIGINS_MAX)) {
+    if (signal.aborted) break;
+    const render = await planner.renderActive();
+    if (render?.ok !== true) continue;
+    placeholders.push(...render.placeholders);
+    for (const each of findMoved(name, render.value.desired.manifests)) {
+      manifests.set(objectKey(each.id), each);
+    }
+  }
+  return { manifests, placeholders };
+}

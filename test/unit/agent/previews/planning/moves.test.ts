@@ -1,0 +1,125 @@
+import { expect, test } from "vitest";
+import { CHART } from "../../../../support/agent/chart-renderer.ts";
+import { stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { FILES, runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
+
+const DEEP = { source: { path: "deep" } };
+const SECRET = "apiVersion: v1\nkind: Secret\nmetadata: { name: db }\ndata: { password: YQ== }\n";
+const CLAIM = "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: { name: data }\nspec: {}\n";
+const WITH_SECRET = { ...FILES, "deep/secret.yaml": SECRET };
+const MIDDLE = stackDocument("middle", {
+  source: { path: "middle" },
+  children: { from: ["lockstep"] },
+});
+
+test.each([
+  ["one level", FILES, "team/deep.yaml"],
+  [
+    "two levels",
+    { ...FILES, "team/deep.yaml": MIDDLE, "middle/deep.yaml": stackDocument("deep", DEEP) },
+    "middle/deep.yaml",
+  ],
+])("a child that moves up %s does not hide the removal of another", async (_, files, file) => {
+  const agent = await runPreviewedParent({
+    ...files,
+    "team/README.md": "",
+    "middle/README.md": "",
+  });
+  const comment = await agent.preview({
+    [file]: null,
+    "clusters/prod/deep.yaml": stackDocument("deep", DEEP),
+    "apps/b/b.yaml": null,
+  });
+  expect(comment).toMatch(/`ConfigMap\S+b` is \*\*pruned\*\*/);
+  expect(agent.statuses).toEqual(["success 1 stack removed: 1 to prune"]);
+});
+
+test("a child that an unreadable file may declare is still reported", async () => {
+  const agent = await runPreviewedParent();
+  const comment = await agent.preview({ "team/deep.yaml": stackDocument("Deep!", DEEP) });
+  expect(comment).toContain("the declaration of stack deep is missing or cannot be read");
+});
+
+test("a rename takes objects over, without diffs", async () => {
+  const agent = await runPreviewedParent(WITH_SECRET);
+  const comment = await agent.preview({ "team/deep.yaml": stackDocument("next", DEEP) });
+  expect(comment).toContain("| `next` | added | 3 to take over |");
+  expect(comment).not.toMatch(/```diff|Not compared/);
+});
+
+test("a renamed chart with the same release is taken over", async () => {
+  const spec = { helm: { chart: CHART, releaseName: "db" } };
+  const agent = await runPreviewedParent({ "clusters/prod/db.yaml": stackDocument("db", spec) });
+  const comment = await agent.preview({ "clusters/prod/db.yaml": stackDocument("pg", spec) });
+  expect(comment).toContain("| `pg` | added | 1 to take over |");
+});
+
+test.each([
+  [
+    "a rename",
+    {
+      "team/deep.yaml": stackDocument("next", DEEP),
+      "deep/moving.yaml": configMapText("moving", "new"),
+    },
+  ],
+  [
+    "a move to the parent",
+    { "deep/moving.yaml": null, "clusters/prod/moving.yaml": configMapText("moving", "new") },
+  ],
+])("%s with an edit shows only the edit", async (_, changes) => {
+  const agent = await runPreviewedParent();
+  const comment = await agent.preview(changes);
+  expect(comment.match(/^[+-] {2}.*/gm)).toEqual(["-   old", "+   new"]);
+  expect(comment).toContain("1 to change");
+});
+
+test("a rename shows no value from a Secret", async () => {
+  const agent = await runPreviewedParent();
+  const metadata = { name: "vars", namespace: "shop" };
+  agent.cluster.put({ apiVersion: "v1", kind: "Secret", metadata, data: { A: btoa("private") } });
+  const spec = { ...DEEP, substitute: { from: [{ kind: "Secret", name: "vars" }] } };
+  await agent.advanceBase({
+    "team/deep.yaml": stackDocument("deep", spec),
+    "deep/deep.yaml": configMapText("deep", "${A}"),
+  });
+  const comment = await agent.preview({
+    "team/deep.yaml": stackDocument("next", spec),
+    "deep/deep.yaml": configMapText("deep", "new"),
+  });
+  expect(comment).toContain("-   (secret)\n+   new");
+  expect(comment).not.toContain("private");
+});
+
+test("an object that moves from another repository shows no earlier value", async () => {
+  const other = stackDocument("other", { source: { url: "https://git.example/team/other" } });
+  const agent = await runPreviewedParent(
+    { "clusters/prod/other.yaml": other },
+    { "x.yaml": configMapText("x", "private") },
+  );
+  const comment = await agent.preview({
+    "clusters/prod/other.yaml": null,
+    "clusters/prod/x.yaml": configMapText("x", "new"),
+  });
+  expect(comment).toContain("| `prod` | changed | 1 to take over |");
+  expect(comment).not.toContain("private");
+});
+
+test("a namespace that exists is no change of an added child", async () => {
+  const agent = await runPreviewedParent();
+  const spec = { source: { path: "new" }, namespace: "a", createNamespace: true };
+  const comment = await agent.preview({
+    "team/new.yaml": stackDocument("new", spec),
+    "new/new.yaml": configMapText("new", "1"),
+  });
+  expect(comment).toContain("| `new` | added | 1 to create |");
+});
+
+test("a child that is declared again does not show its passwords as new", async () => {
+  const agent = await runPreviewedParent({ ...WITH_SECRET, "deep/claim.yaml": CLAIM });
+  await agent.advanceBase({ "team/deep.yaml": configMapText("team", "1") });
+  const comment = await agent.preview({ "team/again.yaml": stackDocument("deep", DEEP) });
+  expect(comment).toContain("| `deep` | added | 1 to take over |");
+  expect(comment).toMatch(/Not compared.*`Secret\S+db`/);
+  expect(comment).not.toContain("```diff");
+});
