@@ -38,12 +38,11 @@ export class FamilyMember {
   /** `undefined` unless the stack is a parent or a child, and may prune. */
   describe(hasOrphans: boolean): FamilyPrunes | undefined {
     const { config, previewedPrunes } = this.#parts.setup;
-    if (previewedPrunes !== undefined) return previewedPrunes;
+    const { keptSecrets = [] } = this.#parts.stack.state.current?.content ?? {};
+    if (previewedPrunes !== undefined) return { ...previewedPrunes, keptSecrets };
     const mayPrune = hasOrphans || config.parent?.isRemoved === true;
     if (!mayPrune || !this.#hasFamily) return undefined;
-    const prunes = this.#parts.totals.describe(config);
-    const leavesData = this.#parts.stack.state.current?.content.leavesData === true;
-    return { ...prunes, removal: prunes.removal && { ...prunes.removal, leavesData } };
+    return { ...this.#parts.totals.describe(config), keptSecrets, recordsSecrets: true };
   }
 
   isConfirmed(revision: string): boolean {

@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import { isDenial } from "../../core/model/base/denial.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
@@ -7,7 +8,7 @@ import { inputsSecretId, isInputsSecret } from "../../core/plan/inventory/inputs
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import { findMoves, planLeavesData } from "../../core/plan/prune/removal.ts";
+import { findMoves, updateKeptSecrets } from "../../core/plan/prune/removal.ts";
 import { releaseObject } from "../apply/release.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StackLookup } from "./removal-holds.ts";
@@ -21,9 +22,10 @@ export interface RemovalPass {
 }
 
 /**
- * Takes the next step of a child's removal. Before the prunes, it records whether data stays. After
- * them, it releases the kept objects, and then deletes the drift report, the inputs Secret and the
- * state. Each step follows from what is stored, so another replica can take over at any point.
+ * Takes the next step of a child's removal. Before the prunes, it records the Secrets that stay with
+ * its data, as it does for a child that is only replaced. After them, it releases the kept objects, and
+ * then deletes the drift report, the inputs Secret and the state. Each step follows from what is
+ * stored, so another replica can take over at any point.
  *
  * @throws {ClusterError}
  */
@@ -37,15 +39,11 @@ export async function continueRemoval(
 ): Promise<void> {
   const { family } = snapshot;
   const { source, state } = stack;
-  if (family?.removal === undefined || (family.removal.hold ?? family.unplanned) !== undefined) {
-    return;
-  }
   function mayWrite(): boolean {
     return pass.mayWrite() && state.allowsWrites && source.isCurrent(plan.revision);
   }
-  if (family.removal.leavesData === false && planLeavesData(plan, snapshot)) {
-    const isWritten = await state.write(() => (mayWrite() ? { leavesData: true } : {}));
-    if (isWritten) stack.queue.requestPass();
+  if (!(await recordKeptSecrets({ plan, snapshot, mayWrite }, stack))) return;
+  if (family?.removal === undefined || (family.removal.hold ?? family.unplanned) !== undefined) {
     return;
   }
   if (!removeReport(plan, stack, mayWrite)) return;
@@ -55,6 +53,18 @@ export async function continueRemoval(
   if (plan.orphans.length === 0 && mayDeleteState(setup, stack)) {
     await deleteState(setup, stack, mayWrite);
   }
+}
+
+/** @returns whether the state had them already. @throws {ClusterError} */
+async function recordKeptSecrets(
+  { plan, snapshot, mayWrite }: RemovalPass,
+  { queue, state }: RunningStack,
+): Promise<boolean> {
+  const recorded = state.current?.content.keptSecrets;
+  const keptSecrets = updateKeptSecrets(recorded ?? [], plan, snapshot);
+  if (dequal(keptSecrets, recorded)) return true;
+  if (await state.write(() => (mayWrite() ? { keptSecrets } : {}))) queue.requestPass();
+  return false;
 }
 
 /**

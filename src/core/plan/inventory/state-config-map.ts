@@ -48,8 +48,8 @@ export interface StoredState {
   readonly child?: ChildRecord | undefined;
   /** The settings of a child that `revision` was applied with (`describeTarget`). */
   readonly target?: string | undefined;
-  /** Set before a removed child is pruned, if data of it stays in the cluster. Its passwords then stay too. */
-  readonly leavesData?: true | undefined;
+  /** The keys of the Secrets that may have the passwords of data that a child has left in the cluster. */
+  readonly keptSecrets?: readonly string[] | undefined;
 }
 
 /** The state ConfigMap as read from the server, with its parsed content. */
@@ -133,7 +133,7 @@ export function renderStateConfigMap(
       ...(state.restarts === "" ? {} : { restarts: state.restarts }),
       ...(state.child && { [CHILD_SETTINGS_KEY]: state.child.settings }),
       ...(state.target !== undefined && { target: state.target }),
-      ...(state.leavesData && { leavesData: "true" }),
+      ...(state.keptSecrets && { keptSecrets: state.keptSecrets.join(",") }),
     }),
   };
 }
@@ -160,7 +160,7 @@ export function readStoredState(live: JsonObject): StoredState {
   return {
     ...(child && { child: { parent: child.parent, root: child.root, settings: child.settings } }),
     ...(text("target") !== "" && { target: text("target") }),
-    ...(text("leavesData") === "true" && { leavesData: true }),
+    ...(text("keptSecrets") !== "" && { keptSecrets: splitList(text("keptSecrets")) }),
     scope: {
       kinds: splitList(annotationOf(live, APPLY_SET_KEYS.kinds)),
       namespaces: splitList(annotationOf(live, APPLY_SET_KEYS.namespaces)),
@@ -334,7 +334,7 @@ export function isSameStoredState(a: StoredState, b: StoredState): boolean {
     a.confirmedPrune === b.confirmedPrune &&
     isSameSuspension(a.suspension, b.suspension) &&
     a.target === b.target &&
-    a.leavesData === b.leavesData &&
+    dequal(a.keptSecrets, b.keptSecrets) &&
     dequal(a.child, b.child) &&
     dequal(a.endedJobs, b.endedJobs) &&
     TEXT_FIELDS.every((text) => a[text] === b[text]) &&

@@ -9,11 +9,13 @@ export interface FamilyPrunes {
   readonly unplanned: string | undefined;
   /** Set for a child that its parent no longer declares. */
   readonly removal: ChildRemoval | undefined;
+  /** The Secrets that the state records as kept, because data that they may open stays in the cluster. */
+  readonly keptSecrets?: readonly string[];
+  /** Whether prunes wait until such Secrets are recorded. A preview records nothing. */
+  readonly recordsSecrets?: boolean;
 }
 
 interface ChildRemoval {
   /** Why nothing is deleted yet. */
   readonly hold: string | undefined;
-  /** Whether its state records that data stays in the cluster. Absent in a preview, which records nothing. */
-  readonly leavesData?: boolean;
 }

@@ -15,7 +15,7 @@ import {
 import { findUnreadySuccessor } from "./handover.ts";
 import { type ConfirmationRequest, explainPruneLimit } from "./limit.ts";
 import { findOtherStackUses } from "./other-stacks.ts";
-import { leavesData } from "./removal.ts";
+import { hasUnrecordedPassword } from "./removal.ts";
 import { findHeldBehind, findUnfinishedRollout } from "./unfinished-rollouts.ts";
 import { findOrphanWaits, type OrphanGraph } from "./waits.ts";
 
@@ -28,8 +28,8 @@ export interface PruneInputs extends OrphanGraph {
   /** The reason to hold prunes for a hook that has not completed. */
   readonly hookHold: string | undefined;
   readonly limitError: ConfirmationRequest | undefined;
-  /** Whether the stack is a removed child whose data stays in the cluster. */
-  readonly leavesData: boolean;
+  /** Whether a Secret is kept for data that stays in the cluster, and the state does not say so yet. */
+  readonly hasUnrecordedPassword: boolean;
   /** The object in Git whose rollout may use the orphan. */
   readonly findUsingRollout: (orphan: Orphan) => Queried<ObjectPlan | undefined>;
   /** The object in Git that replaces the orphan and cannot serve yet. */
@@ -90,7 +90,7 @@ export function buildPruneInputs(
         ? withoutQueries(undefined)
         : findUnreadySuccessor(orphan, prunable, heldBehindOrphans(), context),
     limitError: explainPruneLimit(orphans, context.snapshot),
-    leavesData: leavesData(orphans, context.snapshot),
+    hasUnrecordedPassword: hasUnrecordedPassword(orphans, context.snapshot),
   };
 }
 

@@ -2,15 +2,14 @@ import { retentionOf } from "../../manifests/hooks/retention.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { countText } from "../../model/base/text.ts";
-import type { JsonObject } from "../../model/object/json.ts";
-import { createdAt, isTerminating } from "../../model/object/live-object.ts";
+import { isTerminating } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
 import type { Plan } from "../model/plan.ts";
 import { findLive, type Snapshot, type StackRules } from "../model/snapshot.ts";
 import { findMissingConfirmation } from "../policy/confirmation.ts";
 import type { Orphan } from "./dependents.ts";
-import { findDataHolders } from "./removal.ts";
+import { findAbandonedData, isNewer } from "./removal.ts";
 
 type Counted = Pick<Orphan, "ref" | "object">;
 
@@ -55,31 +54,12 @@ function requestFor(cause: string, stack: string): ConfirmationRequest {
   return { text, stack };
 }
 
-/**
- * A child whose namespace or path changes loses its objects just as a removed one does. That shows
- * as a namespace in which everything that Git has is newer than the orphans.
- */
 function explainDataHolder(orphans: readonly Orphan[], snapshot: Snapshot): string | undefined {
-  const { desired, family, rules } = snapshot;
-  if (family === undefined) return undefined;
-  const holders = findDataHolders(orphans, snapshot);
-  if (family.removal !== undefined) {
-    return holders[0] && `stack ${rules.name} was removed, and ${holders[0].key} holds data`;
-  }
-  for (const [namespace, [holder]] of groupBy(holders, ({ ref }) => ref.id.namespace)) {
-    const dropped = orphans.filter(({ ref }) => ref.id.namespace === namespace);
-    const isReplaced =
-      dropped.some(({ keepReason }) => keepReason === undefined) &&
-      desired.manifests.every(
-        (each) =>
-          each.id.namespace !== namespace ||
-          dropped.every(({ object }) => isNewer(each, object, snapshot)),
-      );
-    if (holder !== undefined && isReplaced) {
-      return `${holder.key} holds data, and Git has none of the objects that were applied with it`;
-    }
-  }
-  return undefined;
+  const [holder] = findAbandonedData(orphans, snapshot);
+  if (holder === undefined) return undefined;
+  return snapshot.family?.removal === undefined
+    ? `${holder.key} holds data, and Git has none of the objects that were applied with it`
+    : `stack ${snapshot.rules.name} was removed, and ${holder.key} holds data`;
 }
 
 export function exceedsLimit(
@@ -152,9 +132,4 @@ function stemOf(id: ObjectId): string {
   const suffix = KUSTOMIZE_HASH.exec(id.name) ?? GENERATED_SUFFIX.exec(id.name);
   if (suffix === null || !RENAMED_KINDS.has(kindKey(id))) return "";
   return objectKey({ ...id, name: id.name.slice(0, suffix.index) });
-}
-
-function isNewer({ id }: Manifest, orphan: JsonObject, snapshot: Snapshot): boolean {
-  const live = findLive(objectKey(id), snapshot);
-  return live === undefined || createdAt(live) > createdAt(orphan);
 }

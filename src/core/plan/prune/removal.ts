@@ -1,5 +1,9 @@
 import { appliedDigestOf } from "../../manifests/inputs/render-digest.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { groupBy } from "../../model/base/group-by.ts";
 import { claimTemplatesOf } from "../../model/object/claim-templates.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { createdAt } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { Plan } from "../model/plan.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
@@ -13,7 +17,7 @@ const CONTAINER_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /** The orphans that hold data and do not move to another stack, whether they are pruned or kept. */
-export function findDataHolders(orphans: readonly Orphan[], snapshot: Snapshot): readonly Orphan[] {
+function findDataHolders(orphans: readonly Orphan[], snapshot: Snapshot): readonly Orphan[] {
   return orphans.filter(
     ({ key, ref, object, keepReason }) =>
       holdsData(object, snapshot.rules) &&
@@ -22,42 +26,87 @@ export function findDataHolders(orphans: readonly Orphan[], snapshot: Snapshot):
   );
 }
 
-/** Whether data stays in the cluster after a removed child's prune, as a StatefulSet's claims do. */
-export function leavesData(orphans: readonly Orphan[], snapshot: Snapshot): boolean {
-  if (snapshot.family?.removal === undefined) return false;
-  return findDataHolders(orphans, snapshot).some(({ ref, object, keepReason }) => {
-    if (kindKey(ref.id) === "StatefulSet.apps" && claimTemplatesOf(object).length === 0) {
-      return false;
-    }
-    return keepReason !== undefined || findDataLoss(object, snapshot.rules) === undefined;
+/**
+ * The data holders of a child that is removed, or replaced. A child whose namespace, path or release
+ * changes loses its objects just as a removed one does. That shows as a namespace in which everything
+ * that Git has is newer than the orphans.
+ */
+export function findAbandonedData(
+  orphans: readonly Orphan[],
+  snapshot: Snapshot,
+): readonly Orphan[] {
+  const { desired, family } = snapshot;
+  if (family === undefined) return [];
+  const holders = findDataHolders(orphans, snapshot);
+  if (family.removal !== undefined) return holders;
+  return [...groupBy(holders, ({ ref }) => ref.id.namespace)].flatMap(([namespace, found]) => {
+    const dropped = orphans.filter(({ ref }) => ref.id.namespace === namespace);
+    const isReplaced =
+      dropped.some(({ keepReason }) => keepReason === undefined) &&
+      desired.manifests.every(
+        (each) =>
+          each.id.namespace !== namespace ||
+          dropped.every(({ object }) => isNewer(each, object, snapshot)),
+      );
+    return isReplaced ? found : [];
   });
 }
 
-/** `leavesData` for a finished plan. */
-export function planLeavesData(plan: Plan, snapshot: Snapshot): boolean {
-  const orphans = plan.orphans.flatMap(({ ref, action, reason }) => {
-    const key = objectKey(ref.id);
-    const object = findLive(key, snapshot);
-    return object ? [{ key, ref, object, keepReason: action === "keep" ? reason : undefined }] : [];
-  });
-  return leavesData(orphans, snapshot);
+export function isNewer({ id }: Manifest, orphan: JsonObject, snapshot: Snapshot): boolean {
+  const live = findLive(objectKey(id), snapshot);
+  return live === undefined || createdAt(live) > createdAt(orphan);
 }
+
+/** Whether the holder's data stays in the cluster after the prune, as a StatefulSet's claims do. */
+function leavesData({ ref, object, keepReason }: Orphan, { rules }: Snapshot): boolean {
+  if (kindKey(ref.id) === "StatefulSet.apps" && claimTemplatesOf(object).length === 0) return false;
+  return keepReason !== undefined || findDataLoss(object, rules) === undefined;
+}
+
+const PASSWORD_REASON = "it may have the password of data that stays in the cluster";
 
 /**
- * Keeps the rendered Secrets of a removed child that leaves data behind. A generated password exists
- * only in its Secret, and a chart that is installed again would generate one that does not open the data.
+ * Keeps the rendered Secrets of a child that leaves data behind. A generated password exists only in
+ * its Secret, and a chart that is installed again would generate one that does not open the data.
  */
 export function keepPasswords(orphans: readonly Orphan[], snapshot: Snapshot): readonly Orphan[] {
-  if (snapshot.family?.removal?.leavesData !== true && !leavesData(orphans, snapshot)) {
-    return orphans;
-  }
+  const recorded = new Set(snapshot.family?.keptSecrets);
+  const isDataLeft = findAbandonedData(orphans, snapshot).some((each) =>
+    leavesData(each, snapshot),
+  );
+  if (!isDataLeft && recorded.size === 0) return orphans;
   return orphans.map((each) => {
     const isRendered =
       kindKey(each.ref.id) === "Secret" && appliedDigestOf(each.object) !== undefined;
-    const keepReason =
-      each.keepReason ?? "it may have the password of data that stays in the cluster";
-    return isRendered ? { ...each, keepReason } : each;
+    const isKept = isRendered && (isDataLeft || recorded.has(each.key));
+    return isKept ? { ...each, keepReason: each.keepReason ?? PASSWORD_REASON } : each;
   });
+}
+
+/** Whether a Secret is kept that the state lacks. Once a StatefulSet is deleted, nothing else shows why. */
+export function hasUnrecordedPassword(orphans: readonly Orphan[], { family }: Snapshot): boolean {
+  return (
+    family?.recordsSecrets === true &&
+    orphans.some(
+      ({ key, keepReason }) =>
+        keepReason === PASSWORD_REASON && family.keptSecrets?.includes(key) !== true,
+    )
+  );
+}
+
+/** The Secrets to record as kept: those of the plan, and the recorded ones unless Git has them again. */
+export function updateKeptSecrets(
+  recorded: readonly string[],
+  plan: Plan,
+  { desired }: Snapshot,
+): readonly string[] | undefined {
+  const kept = plan.orphans.filter(({ reason }) => reason === PASSWORD_REASON);
+  const inGit: ReadonlyMap<string, number> = desired.graph.tiers;
+  const keys = new Set([
+    ...recorded.filter((key) => !inGit.has(key)),
+    ...kept.map(({ ref }) => objectKey(ref.id)),
+  ]);
+  return keys.size === 0 ? undefined : [...keys];
 }
 
 /** The orphans that another stack has in Git, with the name of that stack. */

@@ -13,7 +13,7 @@ import {
   WITHOUT_DB,
 } from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
-import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { type FakeManager, runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
 /** Renders each file as a chart's template, with a new password in place of `RANDOM`. */
@@ -47,9 +47,23 @@ function statefulSet(whenDeleted: "Retain" | "Delete"): string {
   });
 }
 
+/** A manager on a cluster that sets creation times. */
+function runWithCreationTimes(): FakeManager {
+  const manager = runFakeManager();
+  const { clock, cluster } = manager;
+  const put = cluster.put.bind(cluster);
+  const createdAt = new Map<string, string>();
+  cluster.put = (object) => {
+    const creationTimestamp = createdAt.get(uidOf(object)) ?? new Date(clock.now()).toISOString();
+    createdAt.set(uidOf(object), creationTimestamp);
+    return put({ ...object, metadata: { ...objectAt(object, "metadata"), creationTimestamp } });
+  };
+  return manager;
+}
+
 /** Runs the child `db`, whose chart has a generated password and the given manifest. */
 async function runChart(data: string, files: Readonly<Record<string, string>> = child("db")) {
-  const manager = runFakeManager();
+  const manager = runWithCreationTimes();
   manager.hooks.renderers = [CHART_RENDERER];
   return runParent({ ...files, "db/secret.yaml": PASSWORD, "db/data.yaml": data }, {}, manager);
 }
@@ -103,6 +117,29 @@ describe("the generated password of a removed child", () => {
     expect(labelOf(live(agent, SECRET), "lockstep.dev/stack")).toBe("db");
   });
 
+  test.each([
+    ["path", { ...child("db", { source: { path: "x" } }), "x/x.yaml": configMapText("x", "1") }],
+    ["namespace", child("db", { namespace: "other", createNamespace: true })],
+  ])("stays with the claims if a new %s replaced the child before", async (_, changes) => {
+    const agent = await runChart(statefulSet("Retain"));
+    const password = live(agent, SECRET)["data"];
+    await agent.push(changes, CONFIRMATION);
+    expect(agent.has("StatefulSet.apps/shop/db")).toBe(false);
+    await agent.restart(WITHOUT_DB);
+    await agent.push({}, CONFIRMATION);
+    expect(STATE.filter(agent.has)).toEqual([]);
+    await agent.push(child("db"));
+    expect(live(agent, SECRET)["data"]).toEqual(password);
+  });
+
+  test("is pruned as usual after the removal was reverted", async () => {
+    const agent = await runChart(statefulSet("Retain"));
+    await agent.push(WITHOUT_DB);
+    await agent.push(child("db"), "Revert");
+    await agent.push({ "db/secret.yaml": null });
+    expect(agent.deletes()).toEqual([SECRET]);
+  });
+
   test("stays if the agent stops right after it has deleted the StatefulSet", async () => {
     const agent = await runChart(statefulSet("Retain"));
     agent.cluster.onRequest = (line) => {
@@ -142,18 +179,8 @@ describe("a child that stays declared", () => {
   const FILES = { ...child("db"), "db/data.yaml": statefulSet("Delete") };
   const STATEFUL_SET = "StatefulSet.apps/shop/db";
 
-  /** Runs `FILES` on a cluster that sets creation times, and lets them age. */
   async function runDatabase(files: Readonly<Record<string, string>> = FILES) {
-    const manager = runFakeManager();
-    const { clock, cluster } = manager;
-    const put = cluster.put.bind(cluster);
-    const createdAt = new Map<string, string>();
-    cluster.put = (object) => {
-      const creationTimestamp = createdAt.get(uidOf(object)) ?? new Date(clock.now()).toISOString();
-      createdAt.set(uidOf(object), creationTimestamp);
-      return put({ ...object, metadata: { ...objectAt(object, "metadata"), creationTimestamp } });
-    };
-    return runParent(files, {}, manager);
+    return runParent(files, {}, runWithCreationTimes());
   }
 
   test.each([

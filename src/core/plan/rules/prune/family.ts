@@ -20,11 +20,14 @@ export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject
   );
 }
 
-/** Holds the prunes of a removed child until it is certainly removed, and nothing depends on it. */
+/**
+ * Holds the prunes of a removed child until it is certainly removed, and nothing depends on it. Any
+ * child's prunes wait until the passwords that it keeps are recorded.
+ */
 export function checkRemoval({ context, inputs }: PruneSubject): PruneCheck {
   const { removal } = context.snapshot.family ?? {};
-  // Once a StatefulSet is deleted, only the state shows that its claims still need their passwords.
-  const mustRecord = inputs.leavesData && removal?.leavesData === false;
-  const recordHold = mustRecord ? "recording that its data stays in the cluster" : undefined;
+  const recordHold = inputs.hasUnrecordedPassword
+    ? "recording that its data stays in the cluster"
+    : undefined;
   return holdFor(removal?.hold ?? recordHold, "event");
 }
