@@ -1,6 +1,7 @@
 import type { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
 import type { Footprint } from "../../core/manifests/files/footprint.ts";
+import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { Digests } from "../../core/manifests/inputs/render-digest.ts";
 import { describeGenerated, withoutKindsAndNames } from "../../core/manifests/inputs/rendering.ts";
 import { SecretValues } from "../../core/manifests/inputs/secret-values.ts";
@@ -118,7 +119,13 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     ...graph.warnings,
   ]);
   const unknownKinds = kindsOf(samples).filter((kind) => scopeOf(kind) === undefined);
-  const desired = { revision: commit, manifests, graph: maskGraph(graph, secretValues), skipped };
+  const desired = {
+    revision: commit,
+    manifests,
+    graph: maskGraph(graph, secretValues),
+    skipped,
+    hasChildren: hasChildrenIn(options.path, content),
+  };
   const unknownObjects = samples.filter(({ id }) => scopeOf(id) === undefined);
   const unreadable = findUnreadable(skippedInputs, unknownObjects);
   const { unparsed } = content.children;
@@ -150,6 +157,11 @@ export async function readManifests(
   if (content.problems.length > 0) return [];
   const { assembly } = await options.cache.builder.assemble(content.objects, options);
   return assembly.ok ? withDigests(assembly.value.manifests, options) : [];
+}
+
+/** A folder elsewhere does not count, because it is found even if the path is wrong. */
+function hasChildrenIn(path: string, { children: { documents, folders } }: Content): boolean {
+  return documents.length > 0 || folders.some((each) => isWithin(each, normalizeFolder(path)));
 }
 
 function maskGraph(graph: Graph, secretValues: SecretValues): Graph {

@@ -134,6 +134,8 @@ export interface DesiredState {
   readonly graph: Graph;
   /** Objects with Argo CD's `Skip` hook, which are neither applied nor pruned. */
   readonly skipped?: ReadonlySet<ObjectKey>;
+  /** Whether the stack's path has a child's document or folder, and so is not empty. */
+  readonly hasChildren?: boolean;
 }
 
 /**

@@ -38,7 +38,7 @@ export function explainPruneLimit(
     snapshot,
   );
   if (ownCount === 0) return undefined;
-  if (desired.manifests.length === 0 && !isRemoved) {
+  if (desired.manifests.length === 0 && desired.hasChildren !== true && !isRemoved) {
     return requestFor("Git contains no objects", rules.name);
   }
   const count = ownCount + (family?.otherOrphans ?? 0);
