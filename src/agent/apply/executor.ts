@@ -154,7 +154,9 @@ export class Executor {
     );
     await source.inputs.record(steps.length > 0);
     const planned = scopeOf(
-      [...steps, ...plan.orphans].map(({ ref }) => ref.id),
+      [...steps.filter((step) => step.isOnlyIfAbsent !== true), ...plan.orphans].map(
+        ({ ref }) => ref.id,
+      ),
       this.#setup.stateId.namespace,
     );
     const isRecorded = await state.writeAhead(

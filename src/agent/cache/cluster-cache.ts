@@ -329,7 +329,7 @@ export class ClusterCache {
     );
     if (lists.length === 0 || lists.some((each) => each.state().kind !== "synced")) return true;
     if (
-      [...this.#orphans, ...this.#responses.writtenObjects.keys()].some(
+      [...this.#members, ...this.#responses.writtenObjects.keys()].some(
         (key) => scopeOfKey(key).kind === kind,
       )
     ) {

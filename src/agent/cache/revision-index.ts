@@ -78,8 +78,9 @@ function indexManifests(
   return {
     refs: new Map(manifests.map(({ id, apiVersion }) => [objectKey(id), { id, apiVersion }])),
     kinds: uniqueBy(kinds, ({ apiVersion, kind }) => `${apiVersion}/${kind}`),
+    // The Namespace of `createNamespace` never becomes a member.
     scope: scopeOf(
-      manifests.map(({ id }) => id),
+      manifests.filter(({ isImplicit }) => isImplicit !== true).map(({ id }) => id),
       stateId.namespace,
     ),
     namespaces: namespacesOf(manifests.map(({ id }) => id)),

@@ -2,7 +2,7 @@ import { mayOverlap, mayReadStack } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { once } from "../../core/model/base/memoize.ts";
-import { kindKey, type ObjectKey } from "../../core/model/object/object-id.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { keysOf, type OtherStack, type OtherStackLists } from "../../core/plan/model/snapshot.ts";
 import type { Doubt, DoubtedStack } from "../../core/plan/stacks/reach.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
@@ -231,9 +231,9 @@ export class OtherStacks {
       earlierApplySetIds,
       associations,
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
-      keys: areKeysKnown
-        ? this.#registry.memos.call(keysOf, checkout.desired.manifests)
-        : undefined,
+      ...(areKeysKnown
+        ? this.#registry.memos.call(describeKeys, checkout.desired.manifests)
+        : { keys: undefined }),
       doubt: this.#findDoubt(stack),
       rollouts,
       referring,
@@ -253,6 +253,16 @@ export class OtherStacks {
         : EMPTY_MAP,
     };
   }
+}
+
+function describeKeys(
+  manifests: OtherStack["manifests"],
+): Pick<OtherStack, "keys" | "implicitKey"> {
+  const implicit = manifests.find(({ isImplicit }) => isImplicit === true);
+  return {
+    keys: keysOf(manifests.filter((each) => each !== implicit)),
+    implicitKey: implicit && objectKey(implicit.id),
+  };
 }
 
 /**

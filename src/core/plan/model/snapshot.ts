@@ -100,8 +100,10 @@ export interface OtherStack {
   readonly applySetId: string;
   /** The ApplySet ids of its earlier names. */
   readonly earlierApplySetIds: ReadonlySet<string>;
-  /** The keys of its manifests; `undefined` until they are loaded. */
+  /** The keys of the objects that it has in Git; `undefined` until they are loaded. */
   readonly keys: ReadonlySet<ObjectKey> | undefined;
+  /** The Namespace of `createNamespace`, which it uses but never owns. */
+  readonly implicitKey?: ObjectKey | undefined;
   readonly manifests: readonly Manifest[];
   readonly associations: readonly Association[];
   /**

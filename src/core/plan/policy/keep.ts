@@ -23,22 +23,25 @@ export function findKeepReason(
   object: JsonObject,
   { desired, history, nowMs, rules, otherStacks }: Snapshot,
 ): string | undefined {
-  const id = idOf(object);
-  if (desired.skipped?.has(objectKey(id)) === true) {
+  const key = objectKey(idOf(object));
+  if (desired.skipped?.has(key) === true) {
     return "Git marks it with argocd.argoproj.io/hook: Skip";
   }
-  const otherStack = otherStacks.all().find(({ keys }) => keys?.has(objectKey(id)) === true);
+  const otherStack = otherStacks.all().find(({ keys }) => keys?.has(key) === true);
   if (otherStack !== undefined) return MOVING + otherStack.name;
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
   const protection = findPruneBan(object);
   if (protection !== undefined) return protection;
-  const unappliedMark = history.get(objectKey(id))?.unappliedMark;
+  const unappliedMark = history.get(key)?.unappliedMark;
   if (unappliedMark !== undefined) {
     return `in the last commit that had it, ${unappliedMark}; delete it by hand`;
   }
   if (!rules.prune.isEnabled) return "pruning is off (prune.enabled)";
-  return explainKeptKind(object, rules);
+  const user = otherStacks.all().find(({ implicitKey }) => implicitKey === key);
+  return (
+    explainKeptKind(object, rules) ?? (user && `stack ${user.name} needs it (createNamespace)`)
+  );
 }
 
 function explainKeptKind(object: JsonObject, rules: Snapshot["rules"]): string | undefined {

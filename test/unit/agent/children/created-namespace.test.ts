@@ -1,0 +1,57 @@
+import { expect, test } from "vitest";
+import { CONTROL_KEYS } from "../../../../src/core/model/base/control-keys.ts";
+import { labelOf } from "../../../../src/core/model/object/live-object.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const NAMESPACE = "{apiVersion: v1, kind: Namespace, metadata: {name: a}}";
+
+const FILES = {
+  "apps/a/a.yaml": configMapText("a", "1"),
+  "clusters/prod/own.yaml": configMapText("own", "1"),
+};
+
+test.each([
+  [[], "a Namespace is only pruned when prune.allowKinds lists Namespace"],
+  [["Namespace"], "stack a needs it (createNamespace)"],
+])(
+  "a Namespace that a child would only create is kept, and does not move (allowKinds: %j)",
+  async (allowKinds, reason) => {
+    const agent = await runParent({ "clusters/prod/a.yaml": NAMESPACE }, { prune: { allowKinds } });
+    await agent.push(FILES);
+    await agent.push({ "clusters/prod/a.yaml": null });
+    expect(agent.statusOf("prod")).toMatchObject({
+      inSync: true,
+      orphans: [{ id: "Namespace/a", action: "keep", reason }],
+    });
+    expect(agent.deletes()).toEqual([]);
+  },
+);
+
+test("a Namespace moves out of a child that goes on using it", async () => {
+  const agent = await runParent({ ...FILES, "apps/a/namespace.yaml": NAMESPACE });
+  await agent.push({ "apps/a/namespace.yaml": null, "clusters/prod/a.yaml": NAMESPACE });
+  const live = agent.cluster.objects.get(keyFrom("Namespace/a")) ?? {};
+  expect(labelOf(live, CONTROL_KEYS.stack)).toBe("prod");
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
+});
+
+test("a child whose Namespace leaves Git sends no requests while it is idle", async () => {
+  const agent = await runParent({ ...FILES, "apps/a/namespace.yaml": NAMESPACE });
+  await agent.push({ "apps/a/namespace.yaml": null });
+  agent.cluster.requests.length = 0;
+  agent.stackOf("a")?.queue.requestPass();
+  await agent.clock.advance(10_000);
+  expect(agent.cluster.requests).toEqual([]);
+});
+
+test("a child that has created its namespace needs no right to list Namespaces afterwards", async () => {
+  const agent = await runParent(FILES);
+  expect(agent.has("Namespace/a")).toBe(true);
+  await agent.uninstall();
+  agent.cluster.unlistableKinds.add("Namespace");
+  const spec = { source: { path: "apps/a" }, createNamespace: false };
+  await agent.restart({ "clusters/prod/a.yaml": stackDocument("a", spec) });
+  expect(agent.statusOf("a")).toMatchObject({ inSync: true, lints: [] });
+});
