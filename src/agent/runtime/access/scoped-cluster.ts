@@ -99,14 +99,15 @@ export class ScopedCluster implements ClusterPort {
   }
 
   /**
-   * Warns about kinds that cannot be listed cluster-wide, unless the configuration limits the stack
-   * to some namespaces.
+   * Warns about kinds that the stack's service account cannot list cluster-wide, unless the
+   * configuration limits it to some namespaces. The agent's own roles lack that right by default.
    */
   findWarnings(): readonly Warning[] {
+    if (!this.policy.hasServiceAccount || this.policy.namespaces.length > 0) return [];
     const partialWatches = [...this.#watches].filter(
       (watch) => watch instanceof FallbackWatch && watch.isPartial,
     );
-    if (partialWatches.length === 0 || this.policy.namespaces.length > 0) return [];
+    if (partialWatches.length === 0) return [];
     const kinds = [...new Set(partialWatches.map(({ selection }) => selection.kind))]
       .toSorted()
       .join(", ");

@@ -31,6 +31,11 @@ export class AccessPolicy {
     this.namespaces = stack.allow?.namespaces ?? [];
   }
 
+  /** Whether the stack acts as its own service account, whose roles `install` does not generate. */
+  get hasServiceAccount(): boolean {
+    return this.#stack.serviceAccount !== undefined;
+  }
+
   allowsNamespace(namespace: string): boolean {
     return this.namespaces.length === 0 || this.namespaces.includes(namespace);
   }

@@ -294,10 +294,18 @@ export function findIneffectiveKeys(body: JsonObject): readonly PathWarning[] {
   // A Pod is its own template, so its keys are not checked. In other non-workload kinds,
   // `spec.template` may not be a pod.
   if (family === "Pod") return [];
-  return (family === undefined ? OBJECT_LOCATIONS : LOCATIONS).flatMap((location) =>
+  const locations = family === undefined ? OBJECT_LOCATIONS : LOCATIONS;
+  /** kustomize copies common labels and annotations to the pod template, which does no harm. */
+  function isCopy(key: string, { field }: KeyLocation): boolean {
+    const value = valueAt(body, ...field, key);
+    return locations.some(
+      (each) => each.keys.includes(key) && valueAt(body, ...each.field, key) === value,
+    );
+  }
+  return locations.flatMap((location) =>
     Object.keys(objectAt(body, ...location.field) ?? {})
       .filter((key) => key.startsWith(PREFIX) && !location.keys.includes(key))
-      .filter((key) => !RESERVED_KEYS.includes(key))
+      .filter((key) => !RESERVED_KEYS.includes(key) && !isCopy(key, location))
       .map((key) => ({
         path: [...location.field, key],
         what: `${location.name} ${quoted(key)} has no effect here${adviceFor(key, location)}`,

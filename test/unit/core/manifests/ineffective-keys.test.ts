@@ -67,6 +67,16 @@ describe("findIneffectiveKeys", () => {
     expect(warningsOf(body)).toEqual([expected]);
   });
 
+  test("does not warn about a copy of a key that has its effect, as commonAnnotations makes", () => {
+    const metadata = {
+      annotations: { "lockstep.dev/prune": "disabled", "lockstep.dev/version": "1" },
+      labels: WATCHED,
+    };
+    expect(warningsOf({ metadata, spec: { template: { metadata } } })).toEqual([]);
+    const other = { annotations: { "lockstep.dev/prune": "other" } };
+    expect(warningsOf({ metadata: other, spec: { template: { metadata } } })).toHaveLength(2);
+  });
+
   test("does not check a Pod, or the template of a kind that is not a workload", () => {
     const template = { metadata: { labels: WATCHED } };
     const sealed = { apiVersion: "bitnami.com/v1alpha1", kind: "SealedSecret", spec: { template } };

@@ -145,3 +145,17 @@ test("a read that the policy forbids marks the blocker as denied, and is reporte
   // `refusals` are the errors from the API server, Git or the forge.
   expect(status.refusals).toMatchObject([{ code: "forbidden" }]);
 });
+
+test.each([
+  ["", []],
+  ["serviceAccount: a", ["permissions"]],
+  ["serviceAccount: a, allow: { namespaces: [shop] }", []],
+])("a stack with `%s` that may list only in its namespace warns about %j", (keys, subjects) => {
+  const [fake, allowing, denying] = [new FakeCluster(), new FakeCluster(), new FakeCluster()];
+  denying.unlistableKinds.add("ConfigMap");
+  fake.watch = (selection, onChange) =>
+    (selection.namespace === "" ? denying : allowing).watch(selection, onChange);
+  const cluster = new ScopedCluster(fake, policyOf(keys), ["shop"]);
+  expect(cluster.watch(CONFIG_MAPS, () => {}).state().kind).toBe("synced");
+  expect(cluster.findWarnings().map(({ where }) => where)).toEqual(subjects);
+});
