@@ -25,13 +25,15 @@ export async function suspendStacks(
       : { reason: command.reason, until: resolveEndTime(command.until, context.now()) };
   await printContext(loaded.config, context);
   // Children follow their parent's suspension, and keep one of their own when it is resumed.
-  await withStacks({ ...loaded, stacks: topStacks(loaded.stacks) }, context, async ({ stack }) => {
+  const top = { ...loaded, stacks: topStacks(loaded.stacks) };
+  const [inherited] = await withStacks(top, context, async ({ stack }) => {
     await requireStackInCluster([identityOfStack(stack.setup)]);
     await suspendStack(stack, suspension);
     const remaining = suspension === undefined ? stack.state.suspension : undefined;
-    if (remaining !== undefined) context.log.warn(`it stays suspended: ${remaining.reason}`);
+    return remaining && { reason: remaining.reason, until: remaining.until };
   });
-  context.stdout(renderSuspension({ stack: command.stack ?? "", suspension }, command.output));
+  const result = { stack: command.stack ?? "", suspension, inherited };
+  context.stdout(renderSuspension(result, command.output));
   return EXIT_CODES.success;
 }
 
@@ -46,15 +48,20 @@ export interface SuspensionResult {
   readonly stack: string;
   /** `undefined` after `resume`. `until` is an RFC 3339 time, or empty for no end. */
   readonly suspension: { readonly reason: string; readonly until: string } | undefined;
+  /** The suspension of an ancestor or a former name, which `resume` does not end. */
+  readonly inherited?: SuspensionResult["suspension"];
 }
 
 /** Renders the result as one line, or as a JSON document. */
 export function renderSuspension(
-  { stack, suspension }: SuspensionResult,
+  { stack, suspension, inherited }: SuspensionResult,
   output: "text" | "json",
 ): string {
-  if (output === "json") return renderJson({ name: stack, suspended: suspension ?? null });
-  if (suspension === undefined) return `${stack}: resumed\n`;
-  const until = suspension.until === "" ? "" : ` until ${suspension.until}`;
-  return `${stack}: suspended${until}\n`;
+  const active = suspension ?? inherited;
+  if (output === "json") return renderJson({ name: stack, suspended: active ?? null });
+  if (active === undefined) return `${stack}: resumed\n`;
+  const until = active.until === "" ? "" : ` until ${active.until}`;
+  return suspension === undefined
+    ? `${stack}: still suspended${until}: ${active.reason}\n`
+    : `${stack}: suspended${until}\n`;
 }

@@ -5,6 +5,10 @@ test("a parent's suspension holds a child that is synced alone, and its release 
   const { commit, configure, run, runJson } = await openFamilyWorkspace();
   expect(await run("sync --one-pass")).toMatchObject({ stdout: expect.stringContaining("web: ") });
   expect(await run("suspend prod --reason freeze")).toMatchObject({ code: 0 });
+  expect(await run("resume web")).toMatchObject({
+    code: 0,
+    stdout: "web: still suspended: stack prod above it is suspended (freeze)\n",
+  });
   await commit({ "apps/web/settings.yaml": settings("2") });
   const suspended = { reason: "stack prod above it is suspended (freeze)" };
   expect(await runJson("sync web")).toMatchObject({ code: 1, stacks: { web: { suspended } } });

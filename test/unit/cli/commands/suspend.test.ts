@@ -15,3 +15,13 @@ test.each<{ readonly suspension: SuspensionResult["suspension"]; readonly line: 
   const document: unknown = JSON.parse(renderSuspension(result, "json"));
   expect(document).toEqual({ name: "shop", suspended: suspension ?? null });
 });
+
+test("resume says so if another stack's suspension remains", () => {
+  const inherited = { reason: "stack prod above it is suspended", until: TIMED.until };
+  const result = { stack: "shop", suspension: undefined, inherited };
+  expect(renderSuspension(result, "text")).toBe(
+    `shop: still suspended until ${TIMED.until}: stack prod above it is suspended\n`,
+  );
+  const document: unknown = JSON.parse(renderSuspension(result, "json"));
+  expect(document).toEqual({ name: "shop", suspended: inherited });
+});
