@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import {
   buildStackTree,
@@ -39,8 +40,8 @@ export class ChildStacks {
   readonly #relays = new Map<string, CommitRelay>();
   readonly #memos = new Memos();
   #tree: StackTree = { stacks: [], children: new Map(), byName: new Map(), lastGood: new Map() };
-  /** Each child's state when its parent was last requeued for it. */
-  readonly #reportedStates = new Map<string, string>();
+  /** Each child's state as its parent last summarized it, or was requeued for it. */
+  readonly #reportedStates = new Map<string, ChildState>();
   #slots: Slots | undefined;
   readonly #lookup: StackLookup;
   readonly #totals: PruneTotals;
@@ -179,14 +180,13 @@ export class ChildStacks {
   summarize(parent: StackConfig): ChildrenStatus | undefined {
     if (!declaresChildren(parent) || this.onChange === undefined) return undefined;
     const { stacks = [], rejected = [] } = this.#tree.children.get(parent.name) ?? {};
-    return summarizeChildren(
-      stacks.map((each) => this.#stateOf(each)),
-      [
-        ...rejected,
-        ...this.#explainUnremoved(parent, stacks),
-        ...[this.#states?.problem].filter((each) => each !== undefined),
-      ],
-    );
+    const states = stacks.map((each) => this.#stateOf(each));
+    for (const state of states) this.#reportedStates.set(state.name, state);
+    return summarizeChildren(states, [
+      ...rejected,
+      ...this.#explainUnremoved(parent, stacks),
+      ...[this.#states?.problem].filter((each) => each !== undefined),
+    ]);
   }
 
   /** The parent's unreadable inputs, if they keep a child that has no declaration from being removed. */
@@ -223,8 +223,8 @@ export class ChildStacks {
   onStatus(child: StackConfig): void {
     this.#totals.requeueWaiters(rootNameOf(child));
     if (child.parent === undefined) return;
-    const state = JSON.stringify(this.#stateOf(child));
-    if (this.#reportedStates.get(child.name) === state) return;
+    const state = this.#stateOf(child);
+    if (dequal(this.#reportedStates.get(child.name), state)) return;
     this.#reportedStates.set(child.name, state);
     this.#running(child.parent.name)?.queue.requestPass();
   }

@@ -184,6 +184,15 @@ describe("a parent", () => {
     expect(inSync).toEqual([false, false]);
   });
 
+  test("is in sync again after a child has restarted with nothing to apply", async () => {
+    const agent = await runParent(DB);
+    agent.hooks.onOpen = async () =>
+      new Promise<void>((resolve) => void agent.clock.after(5_000, resolve));
+    const spec = { source: { path: "db" }, gates: { progressDeadline: "7m" } };
+    await agent.push({ "clusters/prod/db.yaml": stackDocument("db", spec) });
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  });
+
   test("does not count a child that cannot start as progressing", async () => {
     const agent = await runParent({});
     agent.hooks.onOpen = async () => {
