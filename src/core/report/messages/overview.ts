@@ -154,6 +154,9 @@ function describeObject(object: ObjectStatus, name: ObjectNamer): string {
   if (cause !== undefined) return `${name(id)}: ${explainCause(cause)}`;
   const [blocker] = blockers;
   if (blocker !== undefined) return `${name(id)} ${explainHeld(blocker, name)}`;
+  if (phase === "Pending" && object.mode === "observe") {
+    return `${name(id)}: differs from Git, and is only observed`;
+  }
   const detail = conditions.find(({ message }) => message !== "")?.message;
   return `${name(id)}: ${PHASE_NAMES[phase].toLowerCase()}${detail === undefined ? "" : `; ${detail}`}`;
 }

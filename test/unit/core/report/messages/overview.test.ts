@@ -88,6 +88,12 @@ test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
     "failing",
     /could not be promoted/,
   ],
+  [
+    "only observed",
+    { objects: [objectStatus(WEB, { phase: "Pending", mode: "observe" })] },
+    "failing",
+    /only observed$/,
+  ],
   ["suspended", { objects: [stalled], suspended }, "paused", /^$/],
   ["suspended and cut off", { suspended, refusals: [outage] }, "failing", /^no route/],
   ["off", { objects: [objectStatus(WEB, { phase: "Skipped", mode: "off" })] }, "paused", /^$/],
