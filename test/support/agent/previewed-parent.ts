@@ -54,7 +54,9 @@ export async function runPreviewedParent(
     },
   };
   const { log } = agent.stackOf("prod").setup.ports;
+  /** The stack of each render, and its file. */
   const rendered: string[] = [];
+  const renderedFiles: string[] = [];
   const ports = {
     localStacks: agent.registry,
     openForge: () => forge,
@@ -65,7 +67,12 @@ export async function runPreviewedParent(
         ...renderer,
         async prepare(file, context) {
           const job = await renderer.prepare(file, context);
-          return { ...job, run: async () => rendered.push(name) && job.run(undefined) };
+          async function run() {
+            rendered.push(name);
+            renderedFiles.push(file.path);
+            return job.run(undefined);
+          }
+          return { ...job, run };
         },
       })),
   };
@@ -85,6 +92,7 @@ export async function runPreviewedParent(
     comments,
     statuses,
     rendered,
+    renderedFiles,
     publish,
     /** Continues with a publisher that knows only what the comments record. */
     async reconfigure(settings: object = {}): Promise<void> {

@@ -79,6 +79,22 @@ test("the repair of a declaration that never was valid is not compared with othe
   expect(agent.statuses).toEqual(["success 1 stack changed: 1 to create"]);
 });
 
+test("the repair of a child that has lost a permission renders no files of other stacks", async () => {
+  const spec = { source: { path: "deep" }, allow: { namespaces: ["shop", "wider"] } };
+  const agent = await runPreviewedParent({
+    ...FILES,
+    "team/deep.yaml": stackDocument("deep", spec),
+  });
+  await agent.uninstall();
+  await agent.reconfigure({ allow: { namespaces: ["shop", "a", "b"] } });
+  await agent.preview({
+    "team/deep.yaml": FILES["team/deep.yaml"],
+    "deep/deep.yaml": configMapText("deep", "new"),
+  });
+  expect(agent.renderedFiles).toContain("deep/deep.yaml");
+  expect(agent.renderedFiles).not.toContain("apps/a/a.yaml");
+});
+
 test("a removed StatefulSet is said to leave its claims", async () => {
   const set = { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "db" }, spec: {} };
   const agent = await runPreviewedParent({ ...FILES, "deep/db.yaml": JSON.stringify(set) });

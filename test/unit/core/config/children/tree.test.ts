@@ -33,6 +33,17 @@ describe("a child", () => {
     expect(child.helm).toEqual({ releaseName: "db", valuesFiles: [], values: {} });
   });
 
+  test("leaves previews and promotion to its configured stack", () => {
+    const { child } = childOf(
+      {
+        previews: { enabled: true, forge: "gitea", tokenEnv: "TOKEN" },
+        promote: { branch: "live" },
+      },
+      {},
+    );
+    expect([child.previews, child.promote]).toEqual([undefined, undefined]);
+  });
+
   test("needs a path, unless it is a published chart", () => {
     const chart = { repository: "oci://registry.example/charts", name: "db", version: "1.0.0" };
     expect(childOf({}, { source: {} }).errors).toEqual(["spec.source.path is missing"]);
