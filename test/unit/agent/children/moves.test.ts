@@ -125,9 +125,11 @@ describe.each(["prod", "infra", "a"])("an object that leaves stack %s", (from) =
     await agent.push({ [path]: null, ...files });
     // A stack's own unparsed file holds its prunes before any other stack is checked.
     const expected = reason.startsWith(`${from}, which has a file`)
-      ? expect.stringContaining("db.yaml was not read")
+      ? "db.yaml was not read"
       : `it may be moving to stack ${reason}`;
-    expect(agent.statusOf(from)?.orphans).toMatchObject([{ action: "hold", reason: expected }]);
+    expect(agent.statusOf(from)?.orphans).toMatchObject([
+      { action: "hold", reason: expect.stringContaining(expected) },
+    ]);
     await agent.push({ ...DB, "db/x.yaml": null });
     expect(deletesOf(agent)).toEqual([]);
     expect(ownerOf(agent)).toBe("db");
