@@ -2,8 +2,8 @@ import { readFile } from "node:fs/promises";
 import type { LiveView } from "../agent/manager/live-view.ts";
 import type { ListenAddress } from "../core/config/agent-config.ts";
 import { isLoopback } from "../core/config/values/network.ts";
-import { Channels } from "./events/channels.ts";
 import type { HubLimits } from "./events/hub.ts";
+import { EventHubPool } from "./events/hub-pool.ts";
 import type { RunningServer } from "./http/listener.ts";
 import { type HttpResponse, textResponse } from "./http/response.ts";
 import { type Request, type StreamingResponse, startServer } from "./http/server.ts";
@@ -50,25 +50,25 @@ export async function startPageServer(
   options: PageOptions,
 ): Promise<RunningServer> {
   const { view, now, timing = {} } = options;
-  const channels = new Channels(view, now, timing);
+  const hubs = new EventHubPool(view, now, timing);
   try {
     const server = await startServer({
       listen,
       key: "agent.page",
       handle: (request) =>
         isAllowedHost(request.host, listen)
-          ? handlePage(request, channels, options)
+          ? handlePage(request, hubs, options)
           : textResponse(421, "Host name not allowed. Open this page by its IP address."),
     });
     return {
       port: server.port,
       async close() {
-        channels.close();
+        hubs.close();
         await server.close();
       },
     };
   } catch (error) {
-    channels.close();
+    hubs.close();
     throw error;
   }
 }
@@ -80,19 +80,19 @@ const NOT_FOUND = textResponse(
 
 function handlePage(
   request: Request,
-  channels: Channels,
+  hubs: EventHubPool,
   options: PageOptions,
 ): HttpResponse | StreamingResponse {
   const route = parseRoute(request.path, request.query);
   if (route !== undefined) {
     // A frame is one version of the page. Its hub sends each new one to the open browsers.
-    const frame = channels.open(route).current();
+    const frame = hubs.open(route).current();
     const html = renderDocument(frame, options.now());
     return { ...pageResponse("text/html; charset=utf-8", html), status: frame.isFound ? 200 : 404 };
   }
   switch (request.path) {
     case "/events":
-      return handleEvents(request, channels);
+      return handleEvents(request, hubs);
     case "/status.json": {
       const stacks = options.view.read().stacks.map(({ status }) => status);
       const text = `${JSON.stringify({ stacks }, undefined, 2)}\n`;
@@ -108,12 +108,12 @@ function handlePage(
 /** Streams the frames of the route whose path and query are in the parameter `page`. */
 function handleEvents(
   { query, lastEventId }: Request,
-  channels: Channels,
+  hubs: EventHubPool,
 ): HttpResponse | StreamingResponse {
   const [path = "", ...pageQuery] = (query.get("page") ?? "/").split("?");
   const route = parseRoute(path, new URLSearchParams(pageQuery.join("?")));
   if (route === undefined) return NOT_FOUND;
-  if (channels.isFull()) {
+  if (hubs.isFull()) {
     return {
       ...textResponse(503, "Too many open connections to this page. Close another tab and retry."),
       headers: { ...PAGE_HEADERS, "Retry-After": "10" },
@@ -124,7 +124,7 @@ function handleEvents(
     contentType: "text/event-stream; charset=utf-8",
     headers: PAGE_HEADERS,
     open(body) {
-      channels.open(route).attach(body, clientFrameId);
+      hubs.open(route).attach(body, clientFrameId);
     },
   };
 }

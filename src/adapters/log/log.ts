@@ -15,7 +15,7 @@ export interface LogOptions {
 
 export interface MaskingLog extends LogPort {
   /**
-   * Masks these values in all later lines, also when URL-encoded or in base64. Values under 4
+   * Masks these values in all later lines, even when URL-encoded or in base64. Values under 4
    * characters are ignored.
    */
   maskSecrets(values: readonly string[]): void;

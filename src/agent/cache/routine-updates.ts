@@ -32,7 +32,10 @@ export class RoutineUpdates {
     this.#timer = new Timer(ports.clock);
   }
 
-  /** Keeps an update for a later pass if it is routine. @returns whether it is. */
+  /**
+   * Defers a routine update to a later pass.
+   * @returns whether it was deferred.
+   */
   defer(key: ObjectKey, object: JsonObject): boolean {
     const { isInSync, memos, queue, rollouts } = this.#parts;
     const observed = rollouts.get(key);

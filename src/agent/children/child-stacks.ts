@@ -27,8 +27,8 @@ import type { RunningStack } from "./running-stack.ts";
 import { StateWatch } from "./state-watch.ts";
 
 /**
- * How many children render and plan a new commit at once. More would only fill the memory, and the
- * queue of requests until these count as slow.
+ * How many children render and plan a new commit at once. More would only use more memory, and make
+ * requests queue for so long that they count as slow.
  */
 const PASS_LIMITS = { count: 8, slowMs: 5_000, slowMax: 2_000 };
 
@@ -40,7 +40,7 @@ export class ChildStacks {
   readonly #relays = new Map<string, CommitRelay>();
   readonly #memos = new Memos();
   #tree: StackTree = { stacks: [], children: new Map(), byName: new Map(), lastGood: new Map() };
-  /** Each child's state as its parent last summarized it, or was requeued for it. */
+  /** The last state of each child that its parent has summarized or was requeued for. */
   readonly #reportedStates = new Map<string, ChildState>();
   #slots: Slots | undefined;
   readonly #lookup: StackLookup;
@@ -84,7 +84,8 @@ export class ChildStacks {
         previous,
       });
     const tree = build(this.#tree);
-    // A name's holder is looked up in the previous tree, where it may be missing or not yet removed.
+    // Name conflicts are checked against the previous tree, which may be outdated, so build again
+    // after a rejection.
     const hasRejected = [...tree.children.values()].some(({ rejected }) => rejected.length > 0);
     this.#tree = hasRejected ? build(tree) : tree;
     this.#totals.requeueWaiters(undefined);
@@ -100,14 +101,14 @@ export class ChildStacks {
     return this.#slots;
   }
 
-  /** The states of children, as the last `expand` or a later one sees them. */
+  /** The recorded owner of each stack name, at least as recent as the last `expand`. */
   get states(): StateWatch["owners"] | undefined {
     return this.#states?.owners;
   }
 
   /**
-   * Gives the children that are not in sync their scheduled pass, because no event may announce what
-   * they wait for, such as a new permission. Children have no schedule of their own.
+   * Requeues the children that are not in sync, because they may wait for something that causes no
+   * event, such as a new permission. Children have no schedule of their own.
    */
   requeueOutOfSync(root: string): void {
     for (const stack of this.#tree.stacks) {
@@ -184,20 +185,23 @@ export class ChildStacks {
     for (const state of states) this.#reportedStates.set(state.name, state);
     return summarizeChildren(states, [
       ...rejected,
-      ...this.#explainUnremoved(parent, stacks),
+      ...this.#findRemovalBlockers(parent, stacks),
       ...[this.#states?.problem].filter((each) => each !== undefined),
     ]);
   }
 
   /** The parent's unreadable inputs, if they keep a child that has no declaration from being removed. */
-  #explainUnremoved({ name }: StackConfig, children: readonly StackConfig[]): readonly Problem[] {
+  #findRemovalBlockers(
+    { name }: StackConfig,
+    children: readonly StackConfig[],
+  ): readonly Problem[] {
     const declarations = this.#running(name)?.source.active?.declarations;
     if (declarations?.isComplete !== false) return [];
     const declared = new Set(declarations.children.map((each) => each.name));
     return children.every((each) => declared.has(each.name)) ? [] : (declarations.unreadable ?? []);
   }
 
-  /** For a removed child, why its removal does not go on; `undefined` if it does. */
+  /** For a removed child, why its removal is held; `undefined` if it is not. */
   findRemovalHold(child: StackConfig): string | undefined {
     return findRemovalHold(child, this.#lookup);
   }
@@ -237,7 +241,10 @@ export class ChildStacks {
     for (const each of this.#relays.keys()) this.#running(each)?.queue.requestPass();
   }
 
-  /** Each child writes its state when it starts, which changes nothing unless it has left a parent. */
+  /**
+   * Whether a child's state only confirms the current tree, as it does when a child starts and has
+   * not changed parents.
+   */
   #isRecordedAsDeclared(name: string): boolean {
     const { parent } = this.#tree.byName.get(name) ?? {};
     const owner = this.#states?.owners.get(name) ?? "foreign";

@@ -9,7 +9,10 @@ import { receiverOf } from "../../core/plan/policy/keep.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { RunningStack } from "./running-stack.ts";
 
-/** A commit message with a trailer of Lockstep's, which may address a child that no file touches. */
+/**
+ * A commit message with a trailer of Lockstep's, which may apply to a child whose files did not
+ * change.
+ */
 const HAS_TRAILER = /^Lockstep-[\w-]+[ \t]*:/im;
 
 interface RelayParts {
@@ -24,7 +27,7 @@ interface RelayParts {
 }
 
 /** What one commit changes for the children. */
-interface Step {
+interface CommitChanges {
   readonly commit: string;
   /** `undefined` if the commits cannot be compared. */
   readonly changes: TreeChanges | undefined;
@@ -33,7 +36,8 @@ interface Step {
 
 /**
  * Passes a parent's commits on to its children, together with the declarations of the same commit.
- * A child stays at the last commit that touched it, so the others cost it no work and no write.
+ * A child stays at the last commit that touched it, so other commits cause no work and no write for
+ * it.
  */
 export class CommitRelay {
   readonly #name: string;
@@ -43,9 +47,9 @@ export class CommitRelay {
   #commit = "";
   /** The commit of each child that has asked for one. */
   readonly #tips = new Map<string, string>();
-  /** The children that were refused a commit, and are woken when there is one. */
+  /** The children that wait for the parent to have a valid tip. */
   readonly #held = new Set<string>();
-  /** The invalid tip whose children were last told about it. */
+  /** The last invalid tip that the children were notified of. */
   #rejectedTip = "";
   readonly #refreshQueue = pLimit(1);
   #queuedRefresh: Promise<void> | undefined;
@@ -55,7 +59,7 @@ export class CommitRelay {
     this.#parts = parts;
   }
 
-  /** Those of the parent's active revision. They outlast a restart of the parent. */
+  /** The declarations of the parent's active revision. They are kept when the parent restarts. */
   get declarations(): Declarations | undefined {
     return this.#declarations;
   }
@@ -78,7 +82,7 @@ export class CommitRelay {
     const isNew = tip !== "" && tip !== this.#commit && tip !== this.#rejectedTip;
     const step =
       (isValid && tip !== this.#commit) || (isTipRejected && isNew)
-        ? await this.#readStep(tip, source)
+        ? await this.#readChanges(tip, source)
         : undefined;
     if (this.#parts.running(this.#name) !== parent || parent.source.active !== active) return;
     // After a restart of the parent, the revision that it falls back to may be older than ours.
@@ -86,13 +90,13 @@ export class CommitRelay {
       if (isValid) [this.#commit, this.#rejectedTip] = [tip, ""];
       this.#declare(active.declarations);
     }
-    if (step !== undefined) this.#passOn(step, isValid);
-    if (this.isAtTip) this.#wakeHeld();
+    if (step !== undefined) this.#forwardCommit(step, isValid);
+    if (this.isAtTip) this.#requeueHeld();
   }
 
   /**
-   * The commit for a child, after the parent has fetched. A new leader relies on that to be no older
-   * than what its predecessor applied.
+   * The commit for a child, after the parent has fetched. The fetch ensures that a new leader gets
+   * no older commit than its predecessor applied.
    *
    * @throws {SourceError} while the parent has no valid tip.
    */
@@ -125,7 +129,7 @@ export class CommitRelay {
     return this.#queuedRefresh;
   }
 
-  async #readStep(commit: string, source: SourcePort): Promise<Step> {
+  async #readChanges(commit: string, source: SourcePort): Promise<CommitChanges> {
     try {
       const hasTrailer = HAS_TRAILER.test((await source.readCommit(commit)).message);
       if (this.#commit === "") return { commit, changes: undefined, hasTrailer };
@@ -152,7 +156,7 @@ export class CommitRelay {
   }
 
   /** Gives a valid commit to the children that it touches. An invalid one makes them report that they are held. */
-  #passOn(step: Step, isValid: boolean): void {
+  #forwardCommit(step: CommitChanges, isValid: boolean): void {
     if (!isValid) this.#rejectedTip = step.commit;
     const sameCommitChildren = new Map(
       this.#parts.sameCommitChildren().map((each) => [each.name, each]),
@@ -170,14 +174,15 @@ export class CommitRelay {
   }
 
   /** Whether a commit concerns a child, or a stack below it, which gets its commits through the child. */
-  #isTouched({ name, children }: StackConfig, step: Step): boolean {
+  #isTouched({ name, children }: StackConfig, step: CommitChanges): boolean {
     const child = this.#parts.running(name);
     const active = child?.source.active;
-    // Until the child has rendered its tip, it is unknown which files that reads.
+    // Until the child has rendered its tip, it is unknown which files it depends on.
     if (child === undefined || active === undefined) return true;
     if (active.desired.revision !== this.#tips.get(name)) return true;
     if (step.changes?.touches(active.footprint ?? ["."]) !== false) return true;
-    // A confirmation names the parent's tip.
+    // A child with pending prunes needs every commit, because a prune confirmation names the
+    // parent's tip.
     const { orphans, inSync } = child.status;
     if (orphans.some((each) => each.action !== "keep" || receiverOf(each) !== undefined)) {
       return true;
@@ -189,7 +194,7 @@ export class CommitRelay {
     return relay.#parts.sameCommitChildren().some((each) => relay.#isTouched(each, step));
   }
 
-  #wakeHeld(): void {
+  #requeueHeld(): void {
     for (const name of this.#held) this.#parts.running(name)?.source.fetchTrigger.fire();
     this.#held.clear();
   }

@@ -17,8 +17,9 @@ interface Entry {
 }
 
 /**
- * The outcomes of finished Jobs in the states of all stacks. A Job that its TTL has deleted leaves
- * nothing else, and must not run again when it moves to another stack or its child is renamed.
+ * The outcomes of finished Jobs in the states of all stacks. They are the only record of a Job that
+ * was deleted after its TTL, which must not run again when it moves to another stack or its child
+ * is renamed.
  */
 export class EndedJobs {
   readonly #clock: Pick<ClockPort, "now">;

@@ -33,7 +33,7 @@ interface Waiter {
 }
 
 /** API errors after which the stack soon plans again. */
-const BRIEF_ERRORS: ReadonlySet<string> = new Set(["throttled", "conflict"]);
+const TRANSIENT_ERRORS: ReadonlySet<string> = new Set(["throttled", "conflict"]);
 
 /** Adds up the prunes of each root's stacks, and requeues the stacks that wait for the result. */
 export class PruneTotals {
@@ -69,7 +69,7 @@ export class PruneTotals {
     });
   }
 
-  /** Call it with each complete plan, before that is executed. */
+  /** Call it with each complete plan, before the plan is executed. */
   onPlanned(config: StackConfig, stack: RunningStack, plan: Plan, snapshot: Snapshot): void {
     const { family, confirmedPrune, members } = snapshot;
     const { revision } = plan;
@@ -130,7 +130,7 @@ export class PruneTotals {
     const own = this.#countOf(config);
     const lineage = [config, ...ancestorsOf(config, this.#lookup.tree())];
     return {
-      confirmer: (lineage.find(({ parent }) => parent?.sharesCommit !== true) ?? config).name,
+      confirmingStack: (lineage.find(({ parent }) => parent?.sharesCommit !== true) ?? config).name,
       otherOrphans: totals.orphans - (own?.orphans ?? 0),
       otherMembers: totals.members - (own?.members ?? 0),
       unplanned: totals.unplanned.find((name) => name !== config.name),
@@ -178,6 +178,6 @@ function isBroken({ errors, source }: RunningStack): boolean {
   return (
     errors.has("source") ||
     (source.tip !== "" && source.isTipRejected) ||
-    (clusterError !== undefined && !BRIEF_ERRORS.has(clusterError.code))
+    (clusterError !== undefined && !TRANSIENT_ERRORS.has(clusterError.code))
   );
 }

@@ -1,5 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { mayHide } from "../../core/config/children/declarations.ts";
+import { mayBeUnreadable } from "../../core/config/children/declarations.ts";
 import { mayExchangeChildren } from "../../core/config/children/names.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
@@ -27,7 +27,7 @@ interface TreeIndex {
   readonly byRoot: ReadonlyMap<string, readonly StackConfig[]>;
   /** The stacks that may declare children. */
   readonly parents: readonly StackConfig[];
-  /** Whether a stack waits for the states of its former children to go. */
+  /** Whether a stack waits for the state ConfigMaps of its former children to be deleted. */
   readonly hasFormerParents: boolean;
   /** For each stack, a child or a dependent, which must be removed before it. */
   readonly dependents: ReadonlyMap<string, string>;
@@ -62,7 +62,7 @@ export function ancestorsOf({ parent }: StackConfig, tree: StackTree): readonly 
   return (parent?.lineage ?? []).toReversed().flatMap((name) => tree.byName.get(name) ?? []);
 }
 
-/** Why nothing of a removed child may be deleted yet; `undefined` if its removal may go on. */
+/** Why nothing of a removed child may be deleted yet; `undefined` if its removal may proceed. */
 export function findRemovalHold(child: StackConfig, lookup: StackLookup): string | undefined {
   const ancestors = ancestorsOf(child, lookup.tree());
   const { dependents, outsideDependents } = lookup.index();
@@ -109,12 +109,14 @@ function explainPossibleDeclaration(
     const isUndeclared =
       relay?.isAtTip === true &&
       relay.declarations !== undefined &&
-      !mayHide(relay.declarations, origin) &&
+      !mayBeUnreadable(relay.declarations, origin) &&
       !relay.declarations.children.some((declared) => declared.name === child.name);
     return !isUndeclared && mayExchangeChildren(each, parent);
   });
-  const doubtful = unread ?? otherParent;
-  return doubtful && `waits for stack ${doubtful.name}, whose newest commit may declare it`;
+  const possibleParent = unread ?? otherParent;
+  return (
+    possibleParent && `waits for stack ${possibleParent.name}, whose newest commit may declare it`
+  );
 }
 
 function explainReadOnly(
@@ -126,7 +128,7 @@ function explainReadOnly(
   const state = lookup.running(name)?.state;
   if (state?.current === undefined) return `waits for stack ${name} to start`;
   if (!state.allowsWrites) return `stack ${name} is suspended`;
-  // A child that was only ever observed leaves nothing but its state, which may go.
+  // A child that only ever ran in observe mode owns no objects, so its state may be deleted.
   const hasMembers = (lookup.running(child.name)?.cache.orphans.size ?? 1) > 0;
   const isObserving = parent?.isRemoved !== true && (mode === "observe" || mode === "off");
   return isObserving && hasMembers ? `stack ${name} has mode ${mode}` : undefined;

@@ -55,7 +55,11 @@ export async function continueRemoval(
   }
 }
 
-/** @returns whether the state had them already. @throws {ClusterError} */
+/**
+ * Records the kept Secrets in the state.
+ * @returns whether they were already recorded.
+ * @throws {ClusterError}
+ */
 async function recordKeptSecrets(
   { plan, snapshot, mayWrite }: RemovalPass,
   { queue, state }: RunningStack,
@@ -68,8 +72,9 @@ async function recordKeptSecrets(
 }
 
 /**
- * It does not wait for the stack to be in sync, which an error in pushing the report would prevent.
- * @returns whether that has ended.
+ * Deletes the drift report. It does not wait for the stack to be in sync, because a failed push of
+ * the report would prevent that.
+ * @returns whether the deletion has finished.
  */
 function removeReport(
   { orphans }: Plan,
@@ -108,7 +113,8 @@ function mayRelease(plan: Plan, snapshot: Snapshot, lookup: StackLookup): boolea
   if ([...earlierManifests.keys()].some((key) => earlierManifests.get(key) === "unreachable")) {
     throw new ClusterError("unreachable", "the modes of its objects cannot be read from Git");
   }
-  // A successor that is in sync has taken all that it will. It leaves a hook that has already run.
+  // A successor that is in sync takes over nothing more. It never takes over a hook that has
+  // already run.
   const isMoving = [...findMoves(plan, snapshot).values()].some((name) => {
     const { ownStatus, source } = lookup.running(name) ?? {};
     return ownStatus?.inSync !== true || ownStatus.revision !== source?.tip;
@@ -129,7 +135,8 @@ async function deleteState(
   }
   const { live } = await state.read();
   if (live === undefined) return;
-  // The inputs go first, so that none are left for another stack that later gets this name.
+  // Delete the inputs Secret first, so that it is not left for another stack that later gets this
+  // name.
   const inputs = await ports.agentCluster.read({ id: inputsSecretId(stateId), apiVersion: "v1" });
   if (inputs.kind === "unreadable" && !isDenial(inputs)) {
     throw new ClusterError("unreachable", `cannot read the inputs Secret: ${inputs.reason}`);

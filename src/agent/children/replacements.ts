@@ -28,8 +28,9 @@ export function findReplacements(removed: StackConfig, lookup: StackLookup): rea
 }
 
 /**
- * Why the removal waits for one of its replacements. One that has applied objects and then stopped
- * holds nothing, because it may need a host name or port that the removed child still has.
+ * Why the removal waits for one of its replacements. A replacement that has applied objects and
+ * then stalled does not hold the removal, because it may need a host name or port that the removed
+ * child still has.
  */
 export function explainUnreadyReplacement(
   replacements: readonly string[],

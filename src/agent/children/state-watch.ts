@@ -17,8 +17,8 @@ import { EndedJobs } from "./ended-jobs.ts";
 const FIRST_LIST_MS = 10_000;
 
 /**
- * Who has each stack name in the cluster, from one watch of the ConfigMaps in the agent's namespace.
- * It has no label selector, because a ConfigMap without labels takes a name too.
+ * Tracks the owner of each stack name in the cluster, from one watch of the ConfigMaps in the
+ * agent's namespace. It has no label selector, because a ConfigMap without labels takes a name too.
  */
 export class StateWatch {
   readonly endedJobs: EndedJobs;
@@ -86,7 +86,7 @@ export class StateWatch {
     if (kind !== "syncing") this.#listing.abort();
   }
 
-  /** @returns whether the owner has changed. If not, it keeps its identity. */
+  /** @returns whether the owner has changed. If not, the stored object is kept. */
   #read(name: string): boolean {
     const state = this.stateOf(name);
     this.endedJobs.update(name, state);

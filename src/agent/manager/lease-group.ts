@@ -22,7 +22,7 @@ interface LeaseGroupParts {
   readonly onInternalError: (error: unknown) => void;
 }
 
-/** A stack's claim on its Lease, which is not released while there is one. */
+/** A stack's claim on its Lease, which is not released while any claim exists. */
 export interface LeaseClaim {
   /** Makes the stack lead whenever this replica holds the Lease. It resolves after the first attempt to acquire it. */
   join(stack: Reconciler): Promise<void>;
@@ -60,7 +60,7 @@ export class LeaseGroups {
 
 /**
  * The stacks that share a Lease: a configured stack alone, or a group of children. They have one
- * renew loop, and a renewal costs the stacks no work.
+ * renew loop, and a renewal causes no work for the stacks.
  */
 class LeaseGroup {
   readonly root: string;

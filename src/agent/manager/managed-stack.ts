@@ -49,8 +49,8 @@ export class ManagedStack {
   readonly #abortController = new AbortController();
   #reconciler: Reconciler | undefined;
   /**
-   * Made at once, so that a predecessor that is stopping leaves the Lease to this stack, and no
-   * replica with the old settings takes it in between.
+   * Claimed in the constructor, so that a predecessor that is stopping leaves the Lease to this
+   * stack, and no replica with the old settings takes it in between.
    */
   #claim: LeaseClaim | undefined;
 

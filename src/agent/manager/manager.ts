@@ -42,7 +42,7 @@ interface StackChanges {
   readonly removed: readonly StackConfig[];
 }
 
-/** Starts, restarts and stops stacks, while the other stacks and everything that they share go on. */
+/** Starts, restarts and stops stacks, without interrupting the other stacks or what they share. */
 export class StackManager {
   readonly webhooks = new WebhookRouter();
   readonly #options: ManagerOptions;
@@ -57,7 +57,7 @@ export class StackManager {
   readonly #lastWrites = new Map<string, Promise<unknown>>();
   readonly #failure = new AbortController();
   readonly #signal: AbortSignal;
-  /** The stacks that read a repository themselves. The others can read theirs if their parent can. */
+  /** The stacks that read a repository themselves. The others get their commits from a parent. */
   #fetchers: readonly string[] = [];
   #wasReady = false;
   #declared: { readonly configs: readonly StackConfig[]; readonly selected: ReadonlySet<string> } =
@@ -128,8 +128,9 @@ export class StackManager {
   }
 
   /**
-   * Whether each configured stack has read its source, has an active revision, or failed to start. It stays
-   * true, because an unready pod gets no webhooks, and a new stack must not cost the others theirs.
+   * Whether each configured stack has read its source, has an active revision, or failed to start.
+   * It stays true, because an unready pod gets no webhooks, so a new stack would block the webhooks
+   * of all others.
    */
   get isReady(): boolean {
     if (this.#wasReady) return true;

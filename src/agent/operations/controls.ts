@@ -19,8 +19,7 @@ export async function suspendStack(
 }
 
 /**
- * Records in the state ConfigMap that the user confirmed the deletes that the prune limit blocks at
- * the branch tip.
+ * Records in the state ConfigMap that the user allows the branch tip to exceed the prune limit.
  * @param revision The tip's SHA, or a prefix of it.
  * @returns false if `revision` is not the tip.
  * @throws {ClusterError}

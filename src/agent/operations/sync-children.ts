@@ -48,7 +48,7 @@ export class ManagedSync {
       clusterName: "",
       lease: withoutHeartbeats(options.lease),
       signal: AbortSignal.any([options.signal, this.#stop.signal]),
-      // Previews and promotion need an agent that stays.
+      // Previews and promotion need a long-running agent.
       open: async (config, stacks) => ({
         stack: (await options.open({ ...config, promote: undefined }, stacks)).stack,
       }),
@@ -89,7 +89,8 @@ export class ManagedSync {
   async finish(): Promise<readonly StackStatus[]> {
     const { clock, deadlineMs } = this.#options;
     const signal = AbortSignal.any([this.#options.signal, this.#stop.signal]);
-    // One check could fall between a child's pass and the pass of its parent that it requests.
+    // Check twice, because one check could fall between a child's pass and the parent's pass that
+    // follows it.
     let finishedChecks = this.#selected.length === 0 ? 2 : 0;
     while (finishedChecks < 2 && clock.now() < deadlineMs && !signal.aborted) {
       await pause(clock, POLL_MS, signal);
@@ -127,7 +128,7 @@ export class ManagedSync {
   }
 }
 
-/** A one-off sync is no replica, so that no agent hands stacks over to it. */
+/** A one-off sync does not register as a replica, so that no agent hands stacks over to it. */
 function withoutHeartbeats(lease: LeasePort): LeasePort {
   return {
     replicaId: lease.replicaId,

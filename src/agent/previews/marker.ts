@@ -5,7 +5,9 @@ import type { PostedStatus } from "../../ports/forge-port.ts";
 export interface Marker {
   /** A digest of the inputs of the preview. Absent if it must be retried. */
   readonly fingerprint?: string | undefined;
-  /** What the stacks that the pull request adds or redeclares read. The fingerprint covers it. */
+  /**
+   * The paths read by stacks that the pull request adds or redeclares. The fingerprint covers them.
+   */
   readonly footprint?: Footprint | undefined;
   /** The commit status, if a later pipeline may lack it. */
   readonly watchedStatus?: PostedStatus | undefined;

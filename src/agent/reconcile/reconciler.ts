@@ -27,7 +27,7 @@ import { SourceTracker } from "../source/tracker.ts";
 import { StackDependencies } from "../stacks/dependencies.ts";
 import { OtherStacks } from "../stacks/other-stacks.ts";
 import { StackRegistry, type StackWaits } from "../stacks/registry.ts";
-import { FamilyStateStore } from "../state/family-store.ts";
+import { InheritingStateStore } from "../state/inheriting-store.ts";
 import { LeaderElector } from "../state/leader-elector.ts";
 import { type PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import { Recorder } from "./recorder.ts";
@@ -87,7 +87,7 @@ export class Reconciler {
   readonly watchdog: Watchdog;
   readonly requests: SlowRequests;
   readonly elector: LeaderElector;
-  readonly state: FamilyStateStore;
+  readonly state: InheritingStateStore;
   readonly source: SourceTracker;
   readonly cache: ClusterCache;
   readonly otherStacks: OtherStacks;
@@ -114,7 +114,7 @@ export class Reconciler {
     this.errors = new StackErrors(setup);
     this.watchdog = new Watchdog(setup.ports.clock);
     this.requests = new SlowRequests(setup, queue, this.watchdog);
-    this.state = new FamilyStateStore(setup, registry, () => this.cache.relist());
+    this.state = new InheritingStateStore(setup, registry, () => this.cache.relist());
     this.source = new SourceTracker(setup, {
       requests: this.requests,
       state: this.state,

@@ -5,7 +5,7 @@ import { StackSet } from "../../core/plan/stacks/stack-set.ts";
 
 /**
  * The stacks of the configuration, which can be replaced while they run. The stacks of a process
- * share one instance, and read it at each use, so a change costs the others no work.
+ * share one instance, and read it at each use, so a change causes no work for the others.
  */
 export class ConfiguredStacks {
   /**

@@ -56,7 +56,7 @@ export async function readEarlierManifests(
     if (!(error instanceof SourceError)) throw error;
     if (!isInGit && (await lacksStackPath(setup, commit, error))) return "lost";
     // A failed render counts as `lost`. A registry that only the earlier commit uses may be gone
-    // for good, and must not block the commit that replaces it.
+    // permanently, and must not block the commit that replaces it.
     const result = error.retry === "after-wait" && !isInGit ? "unreachable" : "lost";
     const cause = isInGit
       ? `cannot render the previously applied commit ${shortCommit(commit)}: ${error.message}`

@@ -4,7 +4,7 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { keysOf, type OtherStack, type OtherStackLists } from "../../core/plan/model/snapshot.ts";
-import type { Doubt, DoubtedStack } from "../../core/plan/stacks/reach.ts";
+import type { LoadProblem, StackWithLoadProblem } from "../../core/plan/stacks/reach.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -14,7 +14,7 @@ import { scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
-import { findLoadFailure, UNKNOWN_CHILDREN } from "./doubts.ts";
+import { findLoadFailure, UNKNOWN_CHILDREN } from "./load-failures.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
 import { StackReader } from "./stack-reader.ts";
 
@@ -177,13 +177,13 @@ export class OtherStacks {
     await this.#reader.close();
   }
 
-  #describeAll(orphans: ReadonlySet<ObjectKey>): readonly DoubtedStack[] {
+  #describeAll(orphans: ReadonlySet<ObjectKey>): readonly StackWithLoadProblem[] {
     const { config } = this.#setup;
     const others = this.#reader.list().map((other) => this.#describe(other, orphans));
-    const doubt = this.#findOwnDoubt();
-    if (doubt === undefined) return others;
+    const loadProblem = this.#findOwnLoadProblem();
+    if (loadProblem === undefined) return others;
     const { applySetId, earlierApplySetIds } = this.#setup.idsOf(config);
-    const children = { keys: undefined, manifests: NO_MANIFESTS, associations: [], doubt };
+    const children = { keys: undefined, manifests: NO_MANIFESTS, associations: [], loadProblem };
     return [
       ...others,
       { name: config.name, applySetId, earlierApplySetIds, ...children, ...NOT_OBSERVED },
@@ -191,14 +191,14 @@ export class OtherStacks {
   }
 
   /** This stack's orphans may be moving to a child of its own that is not a stack yet. */
-  #findOwnDoubt(): Doubt | undefined {
+  #findOwnLoadProblem(): LoadProblem | undefined {
     const { config } = this.#setup;
     if (!declaresChildren(config)) return undefined;
     const { isAtTip } = this.#reader.read(config);
-    return this.#findDoubt(config) ?? (isAtTip ? undefined : { reason: UNKNOWN_CHILDREN });
+    return this.#findLoadProblem(config) ?? (isAtTip ? undefined : { reason: UNKNOWN_CHILDREN });
   }
 
-  #findDoubt(stack: StackConfig): Doubt | undefined {
+  #findLoadProblem(stack: StackConfig): LoadProblem | undefined {
     const failure = findLoadFailure(stack, this.#reader);
     if (failure === undefined) return undefined;
     const { reason, search } = failure;
@@ -214,7 +214,7 @@ export class OtherStacks {
     );
   }
 
-  #describe(stack: StackConfig, orphans: ReadonlySet<ObjectKey>): DoubtedStack {
+  #describe(stack: StackConfig, orphans: ReadonlySet<ObjectKey>): StackWithLoadProblem {
     const { name, associations } = stack;
     const { applySetId, earlierApplySetIds } = this.#setup.idsOf(stack);
     const localStack = this.#reader.localOf(stack);
@@ -234,7 +234,7 @@ export class OtherStacks {
       ...(areKeysKnown
         ? this.#registry.memos.call(describeKeys, checkout.desired.manifests)
         : { keys: undefined }),
-      doubt: this.#findDoubt(stack),
+      loadProblem: this.#findLoadProblem(stack),
       rollouts,
       referring,
       waiting,

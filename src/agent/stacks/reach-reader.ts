@@ -11,7 +11,7 @@ import { SourceError } from "../../core/model/base/errors.ts";
 import { namespacesIn, type Reach, wordsOf } from "../../core/plan/stacks/reach.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 
-/** A stack with more files or bytes than this is taken to reach everything. */
+/** A stack with more files or bytes than this is assumed to refer to every object. */
 const FILES_MAX = 2_000;
 const BYTES_MAX = 16 * 1024 * 1024;
 
@@ -36,7 +36,10 @@ interface Search {
   reach?: Reach | undefined;
 }
 
-/** Finds the reach of broken stacks, once for all stacks of the process. */
+/**
+ * Finds the namespaces and names that broken stacks mention (`Reach`), once for all stacks of the
+ * process.
+ */
 export class ReachReader {
   readonly #searches = new WeakMap<StackConfig, Search>();
 

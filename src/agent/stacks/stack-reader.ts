@@ -12,7 +12,7 @@ import type { RegisteredStack, StackRegistry } from "./registry.ts";
 import { FAULTS, StackCheckout } from "./stack-checkout.ts";
 
 /** What is known about a stack's source, without a request. */
-export interface StackReading {
+export interface SourceView {
   /** Empty if unknown. */
   readonly tip: string;
   /** The last valid checkout. */
@@ -23,11 +23,11 @@ export interface StackReading {
   readonly fault: string | undefined;
 }
 
-const LOADING: StackReading = { tip: "", checkout: undefined, isAtTip: false, fault: undefined };
+const LOADING: SourceView = { tip: "", checkout: undefined, isAtTip: false, fault: undefined };
 
 /** The children of the parents that no manager in this process runs. */
 interface Discovery {
-  /** Those that the set of stacks lacks, or has with other settings. */
+  /** The children that are missing from the set of stacks, or have other settings there. */
   readonly stacks: ReadonlyMap<string, StackConfig>;
   readonly children: ReadonlyMap<string, Children>;
   /** By parent: what it declared at the time. */
@@ -43,7 +43,7 @@ type Refresh = (stack: StackConfig) => Promise<void>;
 export class StackReader {
   readonly #setup: StackSetup;
   readonly #registry: StackRegistry;
-  /** Keyed by settings, so that nothing outlives a change of them. */
+  /** Keyed by settings, so that nothing is reused after the settings change. */
   readonly #sources = new Map<StackConfig, SourcePort>();
   readonly #checkouts = new Map<StackConfig, StackCheckout>();
   #discovery: Discovery | undefined;
@@ -89,7 +89,7 @@ export class StackReader {
     return isCurrent ? this.#discovery?.children.get(name) : undefined;
   }
 
-  read(stack: StackConfig): StackReading {
+  read(stack: StackConfig): SourceView {
     const localStack = this.localOf(stack);
     if (localStack === undefined) {
       const remote = this.#checkouts.get(stack);
@@ -98,7 +98,7 @@ export class StackReader {
       return { tip, checkout, isAtTip: checkout !== undefined, fault };
     }
     const { tip, active: checkout } = localStack.source;
-    if (!this.#isPassedOn(stack, localStack)) return { ...LOADING, checkout };
+    if (!this.#hasParentCommit(stack, localStack)) return { ...LOADING, checkout };
     return { tip, checkout, isAtTip: isAtTip(localStack), fault: faultOf(localStack) };
   }
 
@@ -106,7 +106,7 @@ export class StackReader {
   async refresh(isWanted: (stack: StackConfig) => boolean = () => true): Promise<void> {
     const started = new Map<StackConfig, Promise<void>>();
     const refresh: Refresh = async (stack) => {
-      // This stack has passed its commit on before it planned it.
+      // This stack needs no refresh: it forwards a commit to its children before planning.
       if (stack.name === this.#setup.config.name) return;
       const parent = this.parentOf(stack);
       const done =
@@ -206,8 +206,8 @@ export class StackReader {
     this.#discovery = { stacks: found, children: tree.children, declarations };
   }
 
-  /** False for a child that lacks the commit that its parent's tip calls for. */
-  #isPassedOn(stack: StackConfig, { source }: RegisteredStack): boolean {
+  /** False for a child that has not yet received its commit from the parent's tip. */
+  #hasParentCommit(stack: StackConfig, { source }: RegisteredStack): boolean {
     const { children } = this.#registry;
     if (stack.parent === undefined || !children.followsParent(stack)) return true;
     const relay = children.relayOf(stack.parent.name);
@@ -230,13 +230,16 @@ export class StackReader {
     await this.#registry.waitForFirstObservation(name, ports.clock);
   }
 
-  /** A child that has its commit is left alone: a fetch would make an error of its parent its own. */
+  /**
+   * A child that already has its commit is not fetched, because it would then report its parent's
+   * errors as its own.
+   */
   async #fetch(stack: StackConfig, localStack: RegisteredStack): Promise<void> {
     const { children } = this.#registry;
     const { source } = localStack;
     if (stack.parent !== undefined && children.followsParent(stack)) {
       if (!children.relayOf(stack.parent.name).isAtTip) return;
-      if (!this.#isPassedOn(stack, localStack)) await source.fetch();
+      if (!this.#hasParentCommit(stack, localStack)) await source.fetch();
       else if (isAtTip(localStack) && !declaresChildren(stack)) return;
     } else if (declaresChildren(stack)) {
       await children.relayOf(stack.name).refresh();

@@ -4,8 +4,8 @@ import type { StackRegistry } from "./registry.ts";
 export type LocalStacks = Pick<StackRegistry, "get" | "isInTransition" | "children">;
 
 /**
- * Whether a stack's active revision is its tip. One that is `behind` gets there by itself, and a
- * `broken` one may not, so nothing should wait for it.
+ * Whether a stack's active revision is its tip. A stack that is `behind` will catch up. A `broken`
+ * one may not, so nothing should wait for it.
  */
 export function findTipState(
   name: string,

@@ -49,7 +49,8 @@ export async function findNameConflict(
   const holder = existing && labelOf(existing, CHILD_LABELS.parent);
   if (existing === undefined || holder === parentage.name) return undefined;
   const owner = holder === undefined ? "foreign" : { parent: holder };
-  // A child has its parent's `children.allow`, so it stands in where the parent is not loaded.
+  // A child has its parent's `children.allow`, so its settings are used if the parent is not
+  // loaded.
   const conflict = findStateConflict(name, owner, findStack(parentage.name) ?? config, findStack);
   return conflict && { where: parentage.file, ...conflict };
 }

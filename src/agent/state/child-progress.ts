@@ -6,7 +6,7 @@ import { readStoredStatus } from "./stored-status.ts";
 /**
  * The commits that a stack's stored status is known to describe: its revision, and those of its
  * ancestors. A child stays at the last commit that touched it, so only its parent can tell that a
- * newer one has nothing more for it.
+ * newer commit does not affect it.
  *
  * @throws {ClusterError}
  */
@@ -24,13 +24,17 @@ export async function readCoveredCommits(
     : [status.revision];
 }
 
-/** Whether the parent has seen the child come to rest, in the state that the child has stored. */
+/**
+ * Whether the parent's status shows that the child has stopped progressing, and agrees with the
+ * child's stored status.
+ */
 function confirmsChild({ children, rollout }: StackStatus, child: StackStatus): boolean {
   if (children === undefined || rollout === undefined) return false;
   const { total, inSync, rolledOut, progressing, notInSync } = children;
   const listed = notInSync.find(({ name }) => name === child.name);
   if (listed === undefined && notInSync.length === total - inSync) return child.inSync;
-  // The list is cut off, or has the child. An outdated "in sync" or "rolled out" must not count.
+  // The list is truncated, or includes the child. An outdated "in sync" or "rolled out" must not
+  // count.
   const isAtRest = listed === undefined ? progressing === 0 : !listed.isProgressing;
   if (!isAtRest || child.inSync) return false;
   return child.rollout === "incomplete" || rolledOut > inSync;

@@ -57,15 +57,15 @@ export class StateStore {
   /** Whether the ConfigMap was there when it was last seen. */
   #exists = false;
   #writeAheadCount = 0;
-  readonly #onVanished: () => void;
+  readonly #onConfigMapMissing: () => void;
 
   /**
-   * @param onVanished Called when a read finds the ConfigMap missing although no watch reported its
+   * @param onConfigMapMissing Called when a read finds the ConfigMap missing although no watch reported its
    * deletion, as after a cluster restore.
    */
-  constructor(setup: StackSetup, onVanished: () => void) {
+  constructor(setup: StackSetup, onConfigMapMissing: () => void) {
     this.#setup = setup;
-    this.#onVanished = onVanished;
+    this.#onConfigMapMissing = onConfigMapMissing;
     this.ref = { id: setup.stateId, apiVersion: "v1" };
     this.#hasEarlierNames = setup.earlierStateIds.length > 0;
   }
@@ -255,7 +255,7 @@ export class StateStore {
     );
     const hasVanished = this.#exists && live === undefined;
     this.#exists = live !== undefined;
-    if (hasVanished) this.#onVanished();
+    if (hasVanished) this.#onConfigMapMissing();
     await checkNameOfChild(this.#setup, live);
     if (live === undefined) return { live, content: await this.#rebuildContent() };
     if (isForeignApplySet(live, this.#setup.rules.applySetId)) {

@@ -64,12 +64,15 @@ export async function checkOutOffline(
     findScopes: async () => () => undefined,
   });
   return withTip(source, async (tip) =>
-    checkOutOwnFolder(stack, async () => checkOut(tip, options)),
+    reportMissingFolder(stack, async () => checkOut(tip, options)),
   );
 }
 
-/** A missing folder is an error in the child's declaration, which must not hide the other children. */
-async function checkOutOwnFolder(
+/**
+ * Reports a child's missing folder as a validation error, so that the other children are still
+ * checked.
+ */
+async function reportMissingFolder(
   { parent }: StackConfig,
   run: () => Promise<CheckOutResult>,
 ): Promise<CheckOutResult> {
@@ -107,7 +110,7 @@ export async function checkOutForCluster(
   const cluster = new ScopedCluster(inspector.cluster, new AccessPolicy(config, stack), []);
   return withTip(options.source, async (tip) =>
     checkOutAllRevisions(stack, cluster, async (release) =>
-      checkOutOwnFolder(stack, async () => checkOut(tip, { ...options, release })),
+      reportMissingFolder(stack, async () => checkOut(tip, { ...options, release })),
     ),
   );
 }

@@ -3,7 +3,7 @@ import { isTipRejected } from "../../core/report/documents/status-predicates.ts"
 
 /** The exit codes, for scripts. */
 export const EXIT_CODES = {
-  /** Success, also when drift was found and reverted. */
+  /** Success, even when drift was found and reverted. */
   success: 0,
   /** Unresolved drift, or an object that is held, stalled, rejected or not rolled out. */
   notInSync: 1,

@@ -50,7 +50,7 @@ interface NormalisedStackKeys {
   /** `source.allowHosts` and `source.credentials`. */
   readonly remotes: RemoteSettings;
   readonly helm: HelmSettings;
-  /** `helm.takeOverCrds`. It is not in `helm`, because it is no input of the render. */
+  /** `helm.takeOverCrds`. It is not in `helm`, because it is not a render input. */
   readonly takesOverCrds?: boolean | undefined;
   readonly promote?: PromoteConfig | undefined;
   /** The service account to impersonate in every request for the stack's objects. */

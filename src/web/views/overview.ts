@@ -13,7 +13,7 @@ import { icon } from "../html/icon.ts";
 import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { linkUrl } from "./forge-links.ts";
 import { groupPath, stackPath } from "./route.ts";
-import { GROUP_LOOKS, renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";
+import { GROUP_STYLES, renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";
 
 /** The most stacks of each group on one page. */
 const PAGE_SIZES: Readonly<Record<StackGroup, number>> = {
@@ -64,7 +64,7 @@ function renderTotals(
       STACK_GROUPS.map((group) => {
         const count = groups[group].length;
         if (group === "waiting" && count === 0) return undefined;
-        const { tone, icon: iconName } = GROUP_LOOKS[group];
+        const { tone, icon: iconName } = GROUP_STYLES[group];
         return element(
           "li",
           { "data-tone": count === 0 ? "quiet" : tone },

@@ -1,6 +1,6 @@
 import { STACK_GROUPS, type StackGroup } from "../../core/report/messages/overview.ts";
 
-/** What a browser looks at. */
+/** The page that a browser shows. */
 export type Route =
   | { readonly kind: "home" }
   | { readonly kind: "stack"; readonly name: string }

@@ -8,7 +8,7 @@ import { stackPath } from "./route.ts";
 import { stackState } from "./stack.ts";
 
 /** The icon and colour of each group of stacks. */
-export const GROUP_LOOKS: Readonly<
+export const GROUP_STYLES: Readonly<
   Record<StackGroup, { readonly icon: IconName; readonly tone: string }>
 > = {
   failing: { icon: "alert", tone: "bad" },
@@ -31,11 +31,11 @@ function renderRow(stack: PageStack): PageNode {
   const { name, revision, tip } = stack.status;
   const { group, cause } = assessStack(stack);
   const state = stackState(stack).text;
-  const isTipOther = tip !== revision && tip !== "";
+  const hasNewerTip = tip !== revision && tip !== "";
   return element(
     "li",
-    { id: elementId("row", name), "data-tone": GROUP_LOOKS[group].tone },
-    icon(GROUP_LOOKS[group].icon),
+    { id: elementId("row", name), "data-tone": GROUP_STYLES[group].tone },
+    icon(GROUP_STYLES[group].icon),
     element("p", { class: "row-name" }, element("a", { href: stackPath(name) }, name)),
     element(
       "div",
@@ -48,7 +48,7 @@ function renderRow(stack: PageStack): PageNode {
       { class: "row-facts" },
       joinWithSpaces(
         revision === "" ? undefined : commitLink(stack, revision),
-        isTipOther ? element("span", {}, "latest ", commitLink(stack, tip)) : undefined,
+        hasNewerTip ? element("span", {}, "latest ", commitLink(stack, tip)) : undefined,
       ),
     ),
   );

@@ -55,7 +55,7 @@ describeReal("A configuration that changes while the agent runs", () => {
     expect((await agent.exited).code).toBe(0);
   });
 
-  test("adds and removes a stack while the other stack and the servers go on", async () => {
+  test("adds and removes a stack while the other stack and the servers keep running", async () => {
     const own = await openWorkspace();
     onTestFinished(async () => own.close());
     const { namespace, probesUrl } = own;

@@ -15,7 +15,7 @@ describe("a source over HTTPS", () => {
     await fixture.close();
   });
 
-  test("an unchanged tip costs two small requests and no pack, also after a restart", async () => {
+  test("an unchanged tip costs two small requests and no pack, even after a restart", async () => {
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const workDir = join(fixture.root, "restarted");

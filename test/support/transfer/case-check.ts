@@ -46,7 +46,7 @@ export function findLeftovers(fuzzCase: FuzzCase, objects: CheckedObjects): read
   const { before, after, fresh } = objects;
   const { kind, lastManifest } = fuzzCase;
   const allowedPaths = pathsOfAllowedManager(before);
-  const dropped = kind.parts.filter(
+  const dropped = kind.droppable.filter(
     (part) => findMissingFields(part.fields, lastManifest).length > 0,
   );
   return dropped

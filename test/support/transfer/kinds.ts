@@ -15,7 +15,7 @@ export interface FuzzKind {
   readonly otherVersion?: string;
   /** The fields that every object of the kind keeps. */
   readonly base: JsonObject;
-  readonly parts: readonly DroppableFields[];
+  readonly droppable: readonly DroppableFields[];
   /** Foreign additions. Each has `zz` in a name or value. */
   readonly additions: readonly JsonObject[];
   /** An allowed manager's addition, which contains `tuned`. */
@@ -24,7 +24,7 @@ export interface FuzzKind {
   readonly status?: JsonObject;
 }
 
-const META_PARTS: readonly DroppableFields[] = [
+const DROPPABLE_METADATA: readonly DroppableFields[] = [
   { fields: { metadata: { labels: { part: "one" } } }, ownedPath: "metadata.labels.part" },
   {
     fields: { metadata: { annotations: { "parts.example/a": "äöü" } } },
@@ -62,8 +62,8 @@ const DEPLOYMENT: FuzzKind = {
       },
     },
   },
-  parts: [
-    ...META_PARTS,
+  droppable: [
+    ...DROPPABLE_METADATA,
     { fields: { spec: { replicas: 2 } }, ownedPath: "spec.replicas" },
     { fields: { spec: { minReadySeconds: 5 } }, ownedPath: "spec.minReadySeconds" },
     {
@@ -117,8 +117,8 @@ const SERVICE: FuzzKind = {
   apiVersion: "v1",
   kind: "Service",
   base: { spec: { selector: { app: "web" }, ports: [{ name: "http", port: 80 }] } },
-  parts: [
-    ...META_PARTS,
+  droppable: [
+    ...DROPPABLE_METADATA,
     {
       fields: { spec: { ports: [{ name: "admin", port: 81, protocol: "TCP" }] } },
       ownedPath: 'spec.ports[{"port":81,"protocol":"TCP"}].name',
@@ -141,8 +141,8 @@ const CONFIG_MAP: FuzzKind = {
   apiVersion: "v1",
   kind: "ConfigMap",
   base: { data: { keep: "1" } },
-  parts: [
-    ...META_PARTS,
+  droppable: [
+    ...DROPPABLE_METADATA,
     { fields: { data: { a: "1" } }, ownedPath: "data.a" },
     { fields: { data: { "b.c": "x\ny" } }, ownedPath: "data.b.c" },
     { fields: { binaryData: { blob: "AAEC" } }, ownedPath: "binaryData.blob" },
@@ -160,8 +160,8 @@ const GADGET: FuzzKind = {
   otherVersion: "transfer.example.com/v1",
   kind: "Gadget",
   base: { spec: { size: 1 } },
-  parts: [
-    ...META_PARTS,
+  droppable: [
+    ...DROPPABLE_METADATA,
     { fields: { spec: { settings: { a: "1" } } }, ownedPath: "spec.settings.a" },
     { fields: { spec: { settings: { "": "empty" } } }, ownedPath: "spec.settings." },
     {
@@ -184,12 +184,12 @@ const GADGET: FuzzKind = {
 };
 
 /** A custom kind with no schema below `spec`. */
-const LOOSE: FuzzKind = {
+const SCHEMALESS: FuzzKind = {
   apiVersion: "transfer.example.com/v1",
   kind: "Loose",
   base: { spec: { size: 1 } },
-  parts: [
-    ...META_PARTS,
+  droppable: [
+    ...DROPPABLE_METADATA,
     { fields: { spec: { free: { a: "1" } } }, ownedPath: "spec.free.a" },
     {
       fields: { spec: { free: { "schlüssel 🔑/~": { deep: 1 } } } },
@@ -213,7 +213,10 @@ const AUTOSCALER: FuzzKind = {
       scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "none" },
     },
   },
-  parts: [...META_PARTS, { fields: { spec: { minReplicas: 3 } }, ownedPath: "spec.minReplicas" }],
+  droppable: [
+    ...DROPPABLE_METADATA,
+    { fields: { spec: { minReplicas: 3 } }, ownedPath: "spec.minReplicas" },
+  ],
   additions: META_ADDITIONS,
   allowedAddition: ALLOWED_ADDITION,
 };
@@ -225,7 +228,7 @@ export const FUZZ_KINDS: readonly [FuzzKind, ...FuzzKind[]] = [
   GADGET,
   SERVICE,
   DEPLOYMENT,
-  LOOSE,
+  SCHEMALESS,
   GADGET,
   AUTOSCALER,
 ];

@@ -80,7 +80,7 @@ export function generateCase(seed: number): FuzzCase {
   const random = seededRandom(seed);
   const kind = FUZZ_KINDS[seed % FUZZ_KINDS.length] ?? FUZZ_KINDS[0];
   const name = `o-${seed}`;
-  const before = kind.parts.filter(() => random.chance(0.8));
+  const before = kind.droppable.filter(() => random.chance(0.8));
   const first = before.filter(() => random.chance(0.9));
   const last = first.filter(() => random.chance(0.4));
   const creation = random.pick(CREATIONS);

@@ -55,7 +55,7 @@ describe("compareValues", () => {
       expected: "~.whole",
     },
     {
-      what: "another order is no change",
+      what: "reordering a set is not a change",
       live: { tags: ["a", "b"] },
       next: { tags: ["b", "a"] },
       expected: "",

@@ -14,10 +14,10 @@ const VALUE_FILE_PREFIX = "tmp_lockstep_";
 const VALUE_FILE_NAME = new RegExp(`^${VALUE_FILE_PREFIX}[0-9a-f-]{36}$`);
 
 /**
- * Git's lock on one ref, `<ref>.lock`, in a form that can be recovered after `kill -9`. The new value
- * waits in a file of its own, and the lock names that file. So Lockstep can tell its locks from
- * Git's, and can delete the value of a holder that was only paused. The lock is handled
- * synchronously, so that the stacks of one process cannot interleave.
+ * Git's lock on one ref, `<ref>.lock`, in a form that can be recovered after `kill -9`. The new
+ * value is written to a separate file, whose name is the content of the lock. So Lockstep can tell
+ * its locks from Git's, and can delete the value of a holder that was only paused. The lock is
+ * handled synchronously, so that the stacks of one process cannot interleave.
  *
  * @see https://git-scm.com/docs/api-lockfile
  */

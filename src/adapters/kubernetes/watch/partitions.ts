@@ -3,14 +3,17 @@ import { type JsonObject, textAt } from "../../../core/model/object/json.ts";
 import { labelOf } from "../../../core/model/object/live-object.ts";
 import type { Selection } from "../../../ports/cluster-port.ts";
 
-/** A selection as one part of a wider one, whose other parts are the selections of other stacks. */
+/** One stack's part of a wider selection that several stacks can share. */
 export interface Partition {
   readonly by: "applySet" | "name" | "namespace";
   readonly value: string;
   readonly wideSelection: Selection;
 }
 
-/** Drops the one part in which the selections of different stacks differ. */
+/**
+ * Widens a selection by dropping the filter that differs between stacks: ApplySet, name or
+ * namespace.
+ */
 export function partitionOf(selection: Selection): Partition {
   const { labelSelector, name, namespace } = selection;
   const [, label, applySet = ""] = /^([^=]+)=([\w.-]+)$/.exec(labelSelector) ?? [];
@@ -27,8 +30,9 @@ export function partitionOf(selection: Selection): Partition {
 }
 
 /**
- * Whether the objects that no stack selects are worth listing with those that stacks do. Of those
- * that are watched by name, only state ConfigMaps and Namespaces are usually the majority.
+ * Whether one wide list is worthwhile, although it also returns objects that no stack selects. For
+ * watches by name, it is only for state ConfigMaps and Namespaces, where stacks usually select most
+ * objects.
  */
 export function isWorthListing(by: Partition["by"], { kind }: Selection): boolean {
   return by !== "name" || kind === "ConfigMap" || kind === "Namespace";

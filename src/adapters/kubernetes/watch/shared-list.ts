@@ -6,8 +6,8 @@ import { shareEqualParts, trimForCache } from "./cached-object.ts";
 import { type Partition, partitionValueOf } from "./partitions.ts";
 
 /**
- * How long the objects that no informer has taken are kept after the last one took its own. Most
- * belong to stacks that are still starting; the rest are of no use.
+ * How long the remaining objects are kept after the last `take`. Most belong to stacks that are
+ * still starting; the rest are of no use.
  */
 const KEEP_MS = 60_000;
 

@@ -1,5 +1,6 @@
-// kustomize gets kustomizations and plugin configurations as Lockstep writes them again, so it reads
-// exactly the paths that were checked, even where two YAML parsers would read the original differently.
+// Lockstep serializes kustomizations and plugin configurations again before kustomize gets them. So
+// kustomize reads exactly the paths that were checked, even where two YAML parsers would read the
+// original differently.
 
 import { type Document, isAlias, isMap, isScalar, isSeq, type Scalar } from "yaml";
 import { RenderError } from "../../../core/manifests/render/error.ts";
@@ -48,7 +49,7 @@ export function writeInline(documents: readonly Json[]): string {
   return writeCanonical(documents).padEnd(INLINE_LENGTH_MIN);
 }
 
-interface Reading {
+interface ReadContext {
   readonly document: Document;
   readonly path: string;
   readonly depth: number;
@@ -56,7 +57,7 @@ interface Reading {
 
 const DEPTH_MAX = 200;
 
-function valueOf(node: unknown, outer: Reading): Json {
+function valueOf(node: unknown, outer: ReadContext): Json {
   const reading = { ...outer, depth: outer.depth + 1 };
   if (reading.depth > DEPTH_MAX) {
     const what = `the YAML is nested more than ${DEPTH_MAX} levels deep`;
@@ -83,7 +84,7 @@ function valueOf(node: unknown, outer: Reading): Json {
   );
 }
 
-function scalarOf({ value, source = "", type, tag }: Scalar, { path }: Reading): Json {
+function scalarOf({ value, source = "", type, tag }: Scalar, { path }: ReadContext): Json {
   if (tag === BINARY_TAG) {
     throw new RenderError({ where: path, what: "!!binary is not supported", expected: "text" });
   }

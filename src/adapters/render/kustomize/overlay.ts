@@ -12,7 +12,7 @@ import { stringsAt, valuesAt, withField } from "./references.ts";
 /**
  * The kustomization for a folder that has none. A component in the folder is not also a resource.
  *
- * @param where The path that it stands at.
+ * @param where The path of the generated kustomization.
  */
 export async function generateKustomization(
   { settings, resources = [] }: StackOverlay,

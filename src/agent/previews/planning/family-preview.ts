@@ -45,7 +45,7 @@ const FOOTPRINT_LENGTH_MAX = 1_000;
 export interface FamilyResult extends Preview {
   /** Set if a child is affected. `review` is then the total. */
   readonly stacks?: readonly StackReview[];
-  /** What the added and redeclared stacks read, which only a render can tell. */
+  /** The paths that added and redeclared stacks read. They are known only after a render. */
   readonly footprint?: Footprint;
 }
 
@@ -107,14 +107,15 @@ export class FamilyPreview {
         if (signal.aborted) return;
         await this.#visit(stack, stack === config ? config : tree.byName.get(stack.name));
       }
-      // Twice, because a name's holder is looked up in the previous tree.
+      // Build twice, because name conflicts are checked against the previous tree.
       if (this.#declarations.size > knownCount) this.#tree = this.#buildTree(this.#buildTree(tree));
     }
   }
 
   /**
    * A child that its parent no longer declares comes last. A parent further down may turn out to
-   * declare it, or to release a name whose rejection keeps it from counting as removed.
+   * declare it, or to free a name. Until then, the name conflict keeps the child from counting as
+   * removed.
    */
   #findNextLevel(visited: ReadonlySet<string>): StackConfig[] {
     const next = this.#tree.stacks.filter(
@@ -212,7 +213,7 @@ export class FamilyPreview {
       }
       return { planner, merge, renders };
     } catch (error) {
-      // What a declaration points to may be missing, which must not hide the other stacks.
+      // A declaration may name a missing source. The other stacks must still be previewed.
       if (!(error instanceof SourceError) || stack.parent === undefined) throw error;
       const problem = { where: stack.parent.file, what: error.message, expected: "" };
       return { review: reviewOf([problem]), isTransient: true };
@@ -226,7 +227,7 @@ export class FamilyPreview {
   ): Promise<PreviewPlanner> {
     const family = this.#family;
     const setup = family.setupOf(stack, source);
-    const hasSettings = running !== undefined && !hasStandInSettings(running);
+    const hasSettings = running !== undefined && !hasPlaceholderSettings(running);
     const baseline = hasSettings
       ? family.baselineOf(running, await this.#openSource(running))
       : undefined;
@@ -267,7 +268,7 @@ export class FamilyPreview {
       const { name, work } = entry;
       if (signal.aborted) return;
       const previewedPrunes = others.stacks && {
-        confirmer: this.#family.root.setup.config.name,
+        confirmingStack: this.#family.root.setup.config.name,
         otherOrphans,
         otherMembers: members - this.#countMembers(name),
         unplanned: undefined,
@@ -370,7 +371,10 @@ export class FamilyPreview {
     return findNew(after, before);
   }
 
-  /** Serves each plan the renders of this preview, and the active revision of a child that it does not touch. */
+  /**
+   * The other stacks as each plan sees them: as this preview rendered them, or at their active
+   * revision if they are unaffected.
+   */
   #describeOthers(): Omit<OtherStacks, "moved"> {
     const family = this.#family;
     const { changes, touched } = this.#impact;
@@ -406,7 +410,7 @@ function emptyReviewOf(change: Entry["change"]): Review {
 }
 
 /** Whether a child runs without the settings of any valid declaration, and so renders nothing. */
-function hasStandInSettings({ parent }: StackConfig): boolean {
+function hasPlaceholderSettings({ parent }: StackConfig): boolean {
   return parent?.invalid?.hasLastGood === false && parent.invalid.restored === undefined;
 }
 

@@ -121,7 +121,7 @@ export class RunningFamily {
     return { changes, touched, inputKey: touched.size === 0 ? undefined : JSON.stringify(keys) };
   }
 
-  /** Identifies what the tip has within a footprint. */
+  /** The object ids and paths of the tip's files within a footprint. */
   async readFootprintKey(footprint: Footprint): Promise<readonly string[]> {
     if (footprint.length === 0) return [];
     const tree = await this.#source.readRepositoryTree(this.#tip);

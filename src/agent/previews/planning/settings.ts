@@ -23,7 +23,7 @@ export async function readDeclaredInputs(
     const variables = await new VariableSources(config, ports.cluster).read();
     return {
       helm: await pinChart(setup, trusted.helm),
-      variables: hideUnknown(variables, config, trusted),
+      variables: markUntrustedAsSecret(variables, config, trusted),
     };
   } catch (error) {
     if (!(error instanceof RenderError)) throw error;
@@ -46,7 +46,7 @@ async function pinChart(
  * Treats a variable from a source that only the pull request names as a secret. Its author could
  * otherwise print any ConfigMap.
  */
-function hideUnknown(
+function markUntrustedAsSecret(
   variables: Parsed<Variables | undefined>,
   { substitute }: StackConfig,
   { variables: trusted }: InputOptions,

@@ -11,18 +11,19 @@ const HEADS_MAX = 2_000;
 /** The most commit ids that are kept, over all comparisons. */
 const COMMITS_MAX = 100_000;
 
-interface Known extends CommitComparison {
+interface CachedComparison extends CommitComparison {
   /** The tip of the base branch for which the comparison holds. */
   readonly tip: string;
 }
 
 /**
- * The merge bases of pull requests. One can only change if the base branch is rewritten or gains a
- * commit of that pull request, so one comparison of the old and the new tip settles most of them.
+ * The merge bases of pull requests. A merge base can only change if the base branch is rewritten or
+ * gains a commit of that pull request, so one comparison of the old and the new tip shows that most
+ * are still valid.
  */
 export class MergeBases {
   readonly #forge: Pick<PreviewForge, "compare">;
-  readonly #byHead = new LRUCache<string, Known>({ max: HEADS_MAX });
+  readonly #byHead = new LRUCache<string, CachedComparison>({ max: HEADS_MAX });
   readonly #comparisons = new SharedReads<CommitComparison>(
     COMMITS_MAX,
     ({ commits }) => commits?.length ?? 0,
@@ -37,14 +38,14 @@ export class MergeBases {
     if (mergeBase !== undefined) return mergeBase;
     const known = this.#byHead.get(head);
     const comparison =
-      known !== undefined && (await this.#holdsAt(tip, known))
+      known !== undefined && (await this.#isValidAt(tip, known))
         ? known
         : await this.#compare(tip, head);
     this.#byHead.set(head, { ...comparison, tip });
     return comparison.mergeBase;
   }
 
-  async #holdsAt(tip: string, known: Known): Promise<boolean> {
+  async #isValidAt(tip: string, known: CachedComparison): Promise<boolean> {
     if (known.tip === tip) return true;
     if (known.commits === undefined) return false;
     // The forge may have lost the old tip. Any other error recurs in the caller's own comparison.

@@ -3,7 +3,7 @@ import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { OpenPullRequest } from "../../../ports/preview-forge.ts";
 import { Timer } from "../../runtime/timers.ts";
 
-/** The shortest time from one listing to the next that a webhook, commit or failure causes. */
+/** The minimum interval between listings that are triggered by a webhook, a commit or a failure. */
 const INTERVAL_MS = 10_000;
 /** The schedules of several stacks fire within this time of each other, and share one listing. */
 const SAME_TICK_MS = 500;
@@ -39,8 +39,9 @@ export class PullRequestList {
   }
 
   /**
-   * Returns `undefined` until a listing may start that is newer than `tip`. An older one would
-   * still have the pull request that `tip` merged, whose preview must stay as it is.
+   * Returns `undefined` until there is a listing that started after `tip` was seen. An older
+   * listing would still include the pull request that `tip` merged, whose preview must stay as it
+   * is.
    *
    * @throws {ForgeError}
    */

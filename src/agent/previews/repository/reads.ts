@@ -1,6 +1,6 @@
 import { LRUCache } from "lru-cache";
 
-/** Runs a read once for all who ask for its key, and keeps the result. A failure is not kept. */
+/** Caches reads by key, and shares a running read between callers. Failures are not cached. */
 export class SharedReads<Value> {
   readonly #reads: LRUCache<string, { readonly result: Promise<Value> }>;
   readonly #sizeOf: (value: Value) => number;
@@ -18,7 +18,7 @@ export class SharedReads<Value> {
     this.#reads.set(key, entry, { size: 1 });
     try {
       const size = this.#sizeOf(await entry.result) + 1;
-      // The cache takes a new size only with a new object.
+      // `LRUCache` updates an entry's size only if the value is a different object.
       if (this.#reads.peek(key) === entry) this.#reads.set(key, { ...entry }, { size });
     } catch {
       if (this.#reads.peek(key) === entry) this.#reads.delete(key);

@@ -6,11 +6,13 @@ import { Timer } from "../../runtime/timers.ts";
 
 /** Notifications are sent when no further one has arrived for this long. */
 const QUIET_MS = 5_000;
-/** The longest that a notification waits, and the most that wait. */
+/** The maximum delay of a notification, and the maximum number of pending ones. */
 const WAIT_MS_MAX = 30_000;
 const PENDING_MAX = 10_000;
 
-/** Sends the notifications of all children as few messages of the configured stack. */
+/**
+ * Batches the notifications of all children, and sends them in the name of the configured stack.
+ */
 export class ChildNotifications {
   readonly #root: string;
   readonly #clock: ClockPort;

@@ -6,7 +6,7 @@ import { ChildNotifications } from "./notifications.ts";
 import { SharedReportBranch } from "./report-branch.ts";
 
 /** How long a child's request to the report branch waits for those of other children. */
-const GATHER_MS = 1_000;
+const BATCH_WAIT_MS = 1_000;
 
 /** Where a stack reports to. */
 export interface Outputs {
@@ -41,7 +41,7 @@ export class OutputPool {
     const shared = this.#open(root, open);
     const { branch, notifications, users } = shared;
     const isChild = stack.parent !== undefined;
-    const waitMs = isChild ? GATHER_MS : 0;
+    const waitMs = isChild ? BATCH_WAIT_MS : 0;
     const receiver: NotificationPort = {
       send(notification) {
         if (isChild) notifications.send(notification);

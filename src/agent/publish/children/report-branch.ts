@@ -25,7 +25,10 @@ export class SharedReportBranch implements ReportBranchPort {
     this.#clock = clock;
   }
 
-  /** Continues with new settings, after the running request, because both may use one folder. */
+  /**
+   * Switches to another clone once the running request has ended, because both may use the same
+   * folder.
+   */
   replace(branch: ReportBranchPort): void {
     void this.#queue(async () => {
       const previous = this.#branch;

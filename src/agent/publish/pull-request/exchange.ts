@@ -81,7 +81,8 @@ export class ProposalExchange {
 
   /**
    * The children with proposals whose files at the tip are those of their active revision. A broken
-   * child is left out, so that it holds no other. `undefined` while one is still catching up.
+   * child is left out, so that it does not block the others. `undefined` while one is still
+   * catching up.
    */
   findEditable(proposals: ProposalList): ReadonlyMap<string, RegisteredStack> | undefined {
     const editable = new Map<string, RegisteredStack>();

@@ -1,4 +1,4 @@
-import { unreadOf } from "../../../core/config/children/declarations.ts";
+import { scanUnreadDeclaration } from "../../../core/config/children/declarations.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import {
   type Conventions,
@@ -101,7 +101,7 @@ export async function readContent(
     children: {
       folders,
       documents,
-      unparsed: broken.map(({ path, text }) => unreadOf(path, text)),
+      unparsed: broken.map(({ path, text }) => scanUnreadDeclaration(path, text)),
       problems: broken.flatMap(({ problems }) => problems),
     },
     footprint: footprintOf(options, rendered, sourceSelection),

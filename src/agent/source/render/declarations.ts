@@ -175,7 +175,7 @@ export class DeclarationCache {
       unnamed.delete(folder.file);
       return this.#withDefaults(each, folder);
     });
-    // So may one that cannot be parsed.
+    // A document that cannot be parsed also replaces any folder that it mentions.
     const plain = [...unnamed.values()].filter(
       ({ file }) => !unparsed.some(({ paths }) => paths.has(file)),
     );

@@ -43,7 +43,7 @@ export async function withOverlay(selection: Selection, options: Options): Promi
   }
   const stackPath = normalizeFolder(options.path);
   const folder = selection.folder ?? folderOf(stackPath);
-  // The selection takes a component for unused if only the settings refer to it.
+  // The selection reports a component as unused if only the settings refer to it.
   const components = settings.components.map((each) => normalizeFolder(posix.join(folder, each)));
   const unread = selection.unread.filter(
     ({ where }) => !components.some((each) => isWithin(where, each)),
@@ -66,7 +66,7 @@ export async function withOverlay(selection: Selection, options: Options): Promi
   return { ...selection, plain: [], unread, builds: isEmpty ? [] : [generated] };
 }
 
-/** Why a file is left out, as it is without kustomize. Empty if it may hold objects. */
+/** Why a file is skipped, by the same rules as without kustomize. Empty if it may hold objects. */
 async function inspect(
   { path, entry }: SelectedFile,
   { source, cache, conventions }: Options,

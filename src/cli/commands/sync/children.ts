@@ -14,9 +14,8 @@ import { type LoadedConfig } from "../../context/config.ts";
 import type { Progress } from "../../progress/display.ts";
 
 /**
- * Limits the configuration to what a sync must be told: the stacks that it starts, and the
- * relatives of a selected child. Running parents declare their children themselves, and follow
- * their branch.
+ * Limits the configuration to what a sync needs: the stacks that it starts, and the relatives of a
+ * selected child. Running parents declare their children themselves, and follow their branch.
  */
 export function withoutRunningChildren(loaded: LoadedConfig): LoadedConfig {
   const tops = topStacks(loaded.stacks);
@@ -56,8 +55,8 @@ export async function openManagedSync(
 }
 
 /**
- * A child that is synced alone is held at the commit that declared it. An agent may have applied a
- * newer one before this process got the Lease, and that must not be undone.
+ * A child that is synced alone is pinned to the commit that declared it. An agent may have applied
+ * a newer one before this process got the Lease, and that must not be undone.
  * @throws {AgentError}
  */
 export async function requireNoNewerRevision(

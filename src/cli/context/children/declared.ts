@@ -10,7 +10,9 @@ import type { PreviewSource } from "../../arguments/command.ts";
 import { checkOutForCluster, checkOutOffline } from "../checkouts.ts";
 import type { CommandContext } from "../command-context.ts";
 
-/** The stacks that Git declares, with each parent held at the commit that declares its children. */
+/**
+ * The stacks that Git declares, with each parent pinned to the commit that declares its children.
+ */
 export interface DeclaredStacks {
   readonly tree: StackTree;
   /** What each parent and child reads, by name. */
@@ -82,8 +84,9 @@ export async function findDeclared(
 }
 
 /**
- * Adds the children that have state, but no declaration. They are removed unless a declaration that
- * cannot be read may be theirs, and otherwise invalid: their state lacks the settings for rendering.
+ * Adds the children that have state, but no declaration. They count as removed. If an unreadable
+ * declaration may be theirs, they count as invalid instead, because their state lacks the settings
+ * for rendering.
  * @param recorded Each after its parent.
  */
 export function withUndeclared(

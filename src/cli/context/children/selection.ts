@@ -115,7 +115,7 @@ export function selectAmong(
   return { ok: false, problems: [...problems, ...selected.problems] };
 }
 
-/** The declarations of the selected parents that are no stack at all. */
+/** The declarations of the selected parents that were rejected, and so produce no stack. */
 export function findRejected({ stacks, children }: LoadedConfig): readonly Problem[] {
   return stacks.flatMap(({ name }) => children?.get(name)?.rejected ?? []);
 }
@@ -126,7 +126,9 @@ export function topStacks(stacks: readonly StackConfig[]): readonly StackConfig[
   return stacks.filter(({ parent }) => parent === undefined || !names.has(parent.name));
 }
 
-/** Leaves out the results that say nothing, unless the user named their stack. A parent may have thousands. */
+/**
+ * Omits children with nothing to report, unless the user named them. A parent may have thousands.
+ */
 export function withoutQuietChildren<Result extends { readonly name: string }>(
   results: readonly Result[],
   { stacks }: LoadedConfig,

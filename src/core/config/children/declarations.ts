@@ -44,13 +44,16 @@ export interface UnreadDeclaration {
 /** A child's name, and the file or folder that declares it. */
 export type ChildOrigin = Pick<Declaration, "name" | "file">;
 
-export function unreadOf(file: string, text: string): UnreadDeclaration {
+export function scanUnreadDeclaration(file: string, text: string): UnreadDeclaration {
   const words = new Set(text.toLowerCase().match(/[a-z\d-]+/g));
   return { file, words, paths: new Set(text.match(/[\w./@+-]+/g)?.map(normalizeFolder)) };
 }
 
-/** Whether one of them may be the child's declaration: it is in the same file, or mentions its name or folder. */
-export function mayStandFor(
+/**
+ * Whether one of `unread` may be the child's declaration: it is in the same file, or mentions its
+ * name or folder.
+ */
+export function mayBeDeclaredIn(
   unread: readonly UnreadDeclaration[],
   { name, file }: ChildOrigin,
 ): boolean {
@@ -58,8 +61,11 @@ export function mayStandFor(
 }
 
 /** Whether the child's declaration may be among the inputs that could not be read. */
-export function mayHide({ isComplete, unparsed }: Declarations, child: ChildOrigin): boolean {
-  return !isComplete && (unparsed === undefined || mayStandFor(unparsed, child));
+export function mayBeUnreadable(
+  { isComplete, unparsed }: Declarations,
+  child: ChildOrigin,
+): boolean {
+  return !isComplete && (unparsed === undefined || mayBeDeclaredIn(unparsed, child));
 }
 
 /**
@@ -71,8 +77,9 @@ export function isDeclaration({ id }: ParsedManifest): boolean {
 }
 
 /**
- * Whether a document in a parent is a declaration with a typo in its API group. As an object, it would
- * leave its files to the parent, or to the default settings of its folder.
+ * Whether a document in a parent is a declaration with a typo in its API group. If it were treated
+ * as an ordinary object, the child's files would be applied by the parent, or with the default
+ * settings of their folder.
  */
 export function isMisspelledDeclaration({ id: { group, kind } }: ParsedManifest): boolean {
   const isNear = group.includes("lockstep") || suggestKey(group, [GROUP]) !== undefined;

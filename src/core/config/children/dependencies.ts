@@ -4,7 +4,7 @@ import type { StackConfig } from "../agent-config.ts";
 import { type Children, declaresChildren } from "./tree.ts";
 
 /**
- * The errors in the `dependsOn` of children, which would hold them for good. A name is unknown only
+ * The errors in the `dependsOn` of children, which would hold them forever. A name is unknown only
  * if the declarations of all parents are known.
  */
 export function checkDependsOn(

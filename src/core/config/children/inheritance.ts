@@ -80,7 +80,7 @@ export function inherit(parent: StackConfig, declared: DeclaredStack): ChildConf
     ignore: [...parent.ignore, ...own.ignore],
     children: mergeChildren(parent.children, own.children),
     reports: sharesCommit ? parent.reports : withoutValues(parent.reports),
-    // The configured stack does these for all stacks below it.
+    // The configured stack handles promotion and previews for all its descendants.
     promote: undefined,
     previews: undefined,
   };

@@ -15,7 +15,7 @@ export interface NameInput {
   readonly configured: readonly StackConfig[];
   /** `undefined` while the parent has no valid commit. */
   readonly declarationsOf: (parent: StackConfig) => Declarations | undefined;
-  /** Without them, no removed child is found. */
+  /** The recorded owners of stack names. Without them, removed children are not detected. */
   readonly states?: StateOwners | undefined;
 }
 
@@ -138,8 +138,9 @@ export class StackNames {
   }
 
   /**
-   * Whether `ancestor` no longer declares the child that `stack` is, or is below. That child counts as
-   * removed only once no declaration is rejected, so its outdated declarations must not reject one.
+   * Whether `ancestor` no longer declares the child that `stack` is, or is below. That child counts
+   * as removed only once no declaration is rejected, so its own outdated declarations must not
+   * cause a rejection.
    */
   #isBeingRemoved(stack: StackConfig, ancestor: StackConfig): boolean {
     const path = [...(stack.parent?.lineage ?? []), stack.name];

@@ -24,7 +24,7 @@ const CHECKS: readonly ((request: Request) => Refusal | undefined)[] = [
 ];
 
 /** What a declaration asks for that its parent does not have, or may not pass on. */
-export function findRefusals(request: Request): readonly Problem[] {
+export function findPermissionErrors(request: Request): readonly Problem[] {
   const { where } = request.declared.declaration;
   return CHECKS.flatMap((check) => check(request) ?? []).map((each) => ({ where, ...each }));
 }
@@ -71,7 +71,8 @@ function checkServiceAccount({ parent, child }: Request): Refusal | undefined {
     ({ serviceAccount }) => serviceAccount && `${serviceAccount.namespace}/${serviceAccount.name}`,
   );
   if (wanted === undefined || wanted === inherited) return undefined;
-  // A tenant must not become another tenant, so only a stack with the agent's identity chooses.
+  // A tenant must not become another tenant, so only a configured stack, or one with the agent's
+  // identity, may choose a child's account.
   const mayChoose = parent.parent === undefined || inherited === undefined;
   const isListed = parent.children?.allow.serviceAccounts.some((each) =>
     new RegExp(`^${wildcards(each, "[^/]*")}$`).test(wanted),

@@ -10,8 +10,8 @@ import type { Declaration } from "./declarations.ts";
 import type { ChildConfig } from "./inheritance.ts";
 
 /**
- * Records the rights that the child has, whether declared or inherited, so that a parent that gains
- * rights later does not lend them to the prune.
+ * Records the rights that the child has, whether declared or inherited, so that its prune cannot
+ * use rights that the parent gains later.
  *
  * @param declared The valid declaration's `spec`, if there is one.
  */
@@ -68,16 +68,17 @@ export function restoreDeclaration(
 }
 
 /**
- * The settings that decide what a child's revision means. With other ones, the recorded revision would
- * give objects or writes that no commit has asked for. Empty for a configured stack.
+ * The namespace, mode and path that a child's revision was applied with. With other values, the
+ * recorded revision would produce objects or writes that no commit has asked for. Empty for a
+ * configured stack.
  */
 export function describeTarget({ parent, source, namespace, mode }: StackConfig): string {
   return parent === undefined || parent.isRemoved ? "" : `${namespace} ${mode} ${source.path}`;
 }
 
 /**
- * The record to store for a stack. A child without a valid declaration leaves the stored one, which
- * has the settings that its objects were applied with.
+ * The record to store for a stack. A child without a valid declaration keeps the stored record,
+ * which has the settings that its objects were applied with.
  */
 export function chooseRecord(
   { parent }: Pick<StackConfig, "parent">,

@@ -4,8 +4,8 @@ import type { ChildConfig } from "./inheritance.ts";
 import type { StateOwners } from "./names.ts";
 
 /**
- * Finds the undeclared child of the same parent that a child continues: the same Helm release, or
- * else the same files in the same namespace.
+ * Detects renames. A child's former name is that of an undeclared sibling with the same Helm
+ * release, or else the same files in the same namespace.
  *
  * @param undeclared The children that the parent no longer declares, as their states record them.
  */

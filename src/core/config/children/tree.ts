@@ -9,13 +9,13 @@ import {
   type ChildOrigin,
   type Declaration,
   type Declarations,
-  mayHide,
-  mayStandFor,
-  unreadOf,
+  mayBeDeclaredIn,
+  mayBeUnreadable,
+  scanUnreadDeclaration,
 } from "./declarations.ts";
 import { type ChildConfig, inherit } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
-import { findRefusals } from "./permissions.ts";
+import { findPermissionErrors } from "./permissions.ts";
 import { declarationOf, recordOf, restoreDeclaration } from "./record.ts";
 import { indexFormerNames } from "./renames.ts";
 import { parseSpec } from "./spec.ts";
@@ -26,11 +26,14 @@ export { declaresChildren, rootNameOf } from "./names.ts";
 export interface Children {
   /** Those with a usable name. An invalid one has `parent.invalid`, and a removed one `parent.isRemoved`. */
   readonly stacks: readonly ChildConfig[];
-  /** Declarations that are no stack at all: their name is invalid or in use, or a limit is reached. */
+  /** Declarations that produce no stack: their name is invalid or in use, or a limit is reached. */
   readonly rejected: readonly Problem[];
   /** Whether a stack that is not in `stacks` is certainly not declared. */
   readonly isComplete: boolean;
-  /** The same for one stack. A broken declaration keeps only the children that it may be about. */
+  /**
+   * Whether one child is certainly not declared. A broken declaration protects only the children
+   * that it may refer to.
+   */
   readonly isUndeclared: (child: ChildOrigin) => boolean;
 }
 
@@ -106,7 +109,10 @@ class TreeBuilder {
       parent.parent?.isRemoved === true ? NO_DECLARATIONS : this.#input.declarationsOf(parent);
     if (declarations === undefined) return;
     const names = this.#names;
-    const groups = groupBy(this.#withoutHiddenFolders(declarations, parent), ({ name }) => name);
+    const groups = groupBy(
+      this.#withoutUnreadableFolders(declarations, parent),
+      ({ name }) => name,
+    );
     const findFormerName = indexFormerNames(
       this.#recordsOf(parent).flatMap((each) =>
         groups.has(each.name) ? [] : this.#configureRecorded(each, parent),
@@ -135,7 +141,7 @@ class TreeBuilder {
       if (source !== undefined) this.#lastGood.set(child.name, source);
     }
     const isComplete = declarations.isComplete && rejected.length === 0;
-    const isUndeclared = this.#judgeMissing(declarations, unusable);
+    const isUndeclared = this.#buildUndeclaredCheck(declarations, unusable);
     const children = { stacks: [], rejected, isComplete, isUndeclared };
     this.#children.set(parent.name, children);
     for (const child of found.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
@@ -144,21 +150,24 @@ class TreeBuilder {
   }
 
   /** A folder does not fall back to its default settings while its document may only be unreadable. */
-  #withoutHiddenFolders(declarations: Declarations, parent: StackConfig): readonly Declaration[] {
+  #withoutUnreadableFolders(
+    declarations: Declarations,
+    parent: StackConfig,
+  ): readonly Declaration[] {
     if (declarations.isComplete) return declarations.children;
     const folders = new Set(
       this.#recordsOf(parent)
         .map((each) => this.#configureRecorded(each, parent))
         .filter(
           ({ name, source, parent: { file } }) =>
-            file !== source.path && mayHide(declarations, { name, file }),
+            file !== source.path && mayBeUnreadable(declarations, { name, file }),
         )
         .map(({ source }) => source.path),
     );
     return declarations.children.filter(({ file, where }) => file !== where || !folders.has(file));
   }
 
-  #judgeMissing(
+  #buildUndeclaredCheck(
     declarations: Declarations,
     rejected: readonly Declaration[],
   ): Children["isUndeclared"] {
@@ -167,9 +176,9 @@ class TreeBuilder {
       return () => false;
     }
     const unread = rejected.map(({ file, name, spec }) =>
-      unreadOf(file, JSON.stringify([name, spec])),
+      scanUnreadDeclaration(file, JSON.stringify([name, spec])),
     );
-    return (child) => !mayHide(declarations, child) && !mayStandFor(unread, child);
+    return (child) => !mayBeUnreadable(declarations, child) && !mayBeDeclaredIn(unread, child);
   }
 
   /** Adds the children that have state, and that no parent declares. */
@@ -205,7 +214,10 @@ class TreeBuilder {
   }
 }
 
-/** A document that loses its path to a typo still holds its folder, which must not be applied twice. */
+/**
+ * Whether a folder belongs to a sibling with an invalid declaration, such as one with a misspelled
+ * path. It must not be applied twice.
+ */
 function isFolderOfInvalid({ file }: Declaration, siblings: readonly ChildConfig[]): boolean {
   return siblings.some(
     ({ parent, source }) => parent.invalid !== undefined && source.path === file,
@@ -228,7 +240,7 @@ export function asRemoved(child: ChildConfig): ChildConfig {
   );
 }
 
-/** Stands for the declaration of a child that is missing while not all declarations can be read. */
+/** A placeholder for a child's missing declaration, while some declarations cannot be read. */
 function unreadDeclarationOf(recorded: RecordedChild): Declaration {
   const declaration = declarationOf(recorded);
   const what = `the declaration of stack ${recorded.name} is missing or cannot be read`;
@@ -298,7 +310,7 @@ function configure(
   if (!own.ok) return own;
   const declared = { declaration, own: own.value };
   const child = inherit(parent, declared);
-  const problems = findRefusals({ parent, child, declared, agentNamespace });
+  const problems = findPermissionErrors({ parent, child, declared, agentNamespace });
   return problems.length > 0
     ? { ok: false, problems }
     : { ok: true, value: withRecord(child, declaration.spec) };

@@ -2,8 +2,9 @@ import { driftIdentity, type ProposalList, type ProposedChange } from "./proposa
 import { isSameProposal } from "./tracking.ts";
 
 /**
- * A configured stack's proposals, with copies of its children's. A child knows what has drifted, and
- * the configured stack what became of it in the pull request, so each record has one writer.
+ * A configured stack's proposals, with copies of its children's. A child knows what has drifted,
+ * and the configured stack what became of it in the pull request, so each record has a single
+ * writer.
  *
  * @param found The proposals of each child whose state is known.
  * @param mayExist Whether the copies of any other child must be kept.

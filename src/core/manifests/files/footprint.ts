@@ -6,7 +6,10 @@ export type Footprint = readonly string[];
 /** Files that decide how others are read, such as `.sourceignore` and `.argocd-source.yaml`. */
 const SETTINGS_FILE = /(?:^|\/)\.(?:\w+ignore|argocd-source[^/]*)$/;
 
-/** The differences between two commits. When in doubt, they touch a footprint. */
+/**
+ * The differences between two commits. A change whose effect is unknown counts as touching every
+ * footprint.
+ */
 export class TreeChanges {
   /** The changed paths, and all folders above them. */
   readonly #paths = new Set<string>();

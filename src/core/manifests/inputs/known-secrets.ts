@@ -27,8 +27,9 @@ const TOTAL_LENGTH_MAX = 16 * 1024 * 1024;
 const DELIMITERS = /[\s"'=:@,;&<>]+/;
 
 /**
- * The values of all Secrets and SOPS files that a process has seen, also after a rotation. Unlike `SecretValues`, it
- * matches whole values only: certificates and configuration files share long runs of text with harmless values.
+ * The values of all Secrets and SOPS files that a process has seen, even after a rotation. Unlike
+ * `SecretValues`, it matches whole values only: certificates and configuration files share long
+ * runs of text with harmless values.
  */
 export class KnownSecrets {
   /** The stacks that each value or encoding belongs to, oldest entry first. */

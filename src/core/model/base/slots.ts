@@ -2,7 +2,7 @@ interface SlotLimits {
   readonly count: number;
   /** After this time, work gives up its slot and continues without one. */
   readonly slowMs: number;
-  /** The most slow work that runs without a slot. */
+  /** The maximum number of slow tasks that run without a slot. */
   readonly slowMax: number;
 }
 

@@ -232,7 +232,8 @@ function findChange(
 
 /**
  * Whether a changed Secret or ConfigMap is about to restart the workload's pods. A rate-limited
- * restart does not count, so that a Secret or ConfigMap that keeps changing holds no dependent.
+ * restart does not count, so that a Secret or ConfigMap that keeps changing does not hold its
+ * dependents.
  */
 function isRestartPending({ mode, restart, skipStatus }: ObjectState): boolean {
   if (restart.deferredUntilMs !== undefined) return false;

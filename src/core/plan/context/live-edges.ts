@@ -199,8 +199,8 @@ const GROUP_PREFIX = "kapp.k14s.io/";
 
 /**
  * Whether an edge only orders writes and implies no use, as waves, groups and pod selectors do.
- * Such an edge from an object that stays holds no prune. For example, a renamed workload replaces
- * the one that a PodDisruptionBudget selects.
+ * Such an edge from an object that stays does not hold a prune. For example, a renamed workload
+ * replaces the one that a PodDisruptionBudget selects.
  */
 export function isOrderOnly(edge: Edge): boolean {
   const { origin } = edge;

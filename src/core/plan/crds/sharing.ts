@@ -15,7 +15,7 @@ import { findNarrowing } from "./narrowing.ts";
 /** How a stack treats a chart's CRD that someone else installed or changed. No write narrows it. */
 export interface SharedCrd {
   /** The stack uses the live CRD as it is, and neither writes it nor reports its drift. */
-  readonly isLeftAlone: boolean;
+  readonly isReadOnly: boolean;
   /** Writes set `lockstep.dev/shared`, because `managedFields` forgets who installed the CRD. */
   readonly isMarked: boolean;
   readonly warnings: readonly Warning[];
@@ -51,9 +51,9 @@ function shareWithStack(
   { live, stack }: { readonly live: JsonObject; readonly stack: string },
   { memos }: Snapshot,
 ): SharedCrd | undefined {
-  if (memos.call(areEquivalent, live, manifest.body)) return leftAlone(manifest);
+  if (memos.call(areEquivalent, live, manifest.body)) return readOnly(manifest);
   const reason = `stack ${stack} manages it, and the chart's copy differs; change it there, or set helm.skipCrds there to move it to this stack`;
-  return manifest.rendering?.isChartCrd === true ? leftAlone(manifest, reason) : undefined;
+  return manifest.rendering?.isChartCrd === true ? readOnly(manifest, reason) : undefined;
 }
 
 function guardAgainstNarrowing(
@@ -68,22 +68,22 @@ function guardAgainstNarrowing(
   const lost = memos.call(findNarrowing, live, manifest.body);
   if (lost !== undefined) {
     const reason = `someone else installed or changed it, and the chart's copy would remove or restrict ${lost}; to apply that copy, set helm.takeOverCrds: true`;
-    return leftAlone(manifest, reason);
+    return readOnly(manifest, reason);
   }
   const isForeign = !isOurs && owner.kind === "nobody";
-  if (isForeign && memos.call(areEquivalent, live, manifest.body)) return leftAlone(manifest);
-  return { isLeftAlone: false, isMarked: hasMark || isForeign, warnings: [] };
+  if (isForeign && memos.call(areEquivalent, live, manifest.body)) return readOnly(manifest);
+  return { isReadOnly: false, isMarked: hasMark || isForeign, warnings: [] };
 }
 
 function areEquivalent(a: JsonObject, b: JsonObject): boolean {
   return (findNarrowing(a, b) ?? findNarrowing(b, a)) === undefined;
 }
 
-function leftAlone({ id, location }: Manifest, reason?: string): SharedCrd {
+function readOnly({ id, location }: Manifest, reason?: string): SharedCrd {
   const where = fileAndLine(location);
   const warnings =
     reason === undefined ? [] : [{ where, what: `${objectKey(id)} is left as it is: ${reason}` }];
-  return { isLeftAlone: true, isMarked: false, warnings };
+  return { isReadOnly: true, isMarked: false, warnings };
 }
 
 /** Also true under an earlier name of the stack, and after a client removed the labels. */

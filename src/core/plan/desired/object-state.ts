@@ -330,7 +330,7 @@ export function isTreatedAsExternal({
   mode,
   sharedCrd,
 }: Pick<ObjectState, "manifest" | "live" | "mode" | "sharedCrd">): boolean {
-  if (sharedCrd?.isLeftAlone === true) return true;
+  if (sharedCrd?.isReadOnly === true) return true;
   const isNeverUpdated =
     manifest.isImplicit === true || mode.mode === "create-only" || mode.mode === "off";
   return live !== undefined && isNeverUpdated;

@@ -1,7 +1,13 @@
-/** What a stack's prunes depend on among the other stacks of its root: the configured stack and all below it. */
+/**
+ * What a stack's prunes depend on in the rest of its family. A family is a configured stack and all
+ * its descendants.
+ */
 export interface FamilyPrunes {
-  /** The stack that confirms the prunes of several: the highest that is at the same commit. */
-  readonly confirmer: string;
+  /**
+   * The stack on which the user confirms the combined prunes: the highest ancestor at the same
+   * commit.
+   */
+  readonly confirmingStack: string;
   /** The orphans of the other stacks that count towards the prune limit. */
   readonly otherOrphans: number;
   readonly otherMembers: number;
@@ -9,7 +15,10 @@ export interface FamilyPrunes {
   readonly unplanned: string | undefined;
   /** Set for a child that its parent no longer declares. */
   readonly removal: ChildRemoval | undefined;
-  /** The Secrets that the state records as kept, because data that they may open stays in the cluster. */
+  /**
+   * The Secrets that the state records as kept, because they may hold the password of data that
+   * stays in the cluster.
+   */
   readonly keptSecrets?: readonly string[];
   /** Whether prunes wait until such Secrets are recorded. A preview records nothing. */
   readonly recordsSecrets?: boolean;

@@ -124,7 +124,10 @@ export interface AcknowledgeStep {
 
 /** The inputs of a field diff. Its values are not masked. */
 export interface PendingChange {
-  /** Only in a single pass such as a preview: the write, also if it is held, with the body to dry-run. */
+  /**
+   * Only in a single pass such as a preview: the write, even if it is held, with the body to
+   * dry-run.
+   */
   readonly step: WriteStep | undefined;
   readonly live: JsonObject | undefined;
   /** The last applied body, if it is known. */

@@ -46,7 +46,7 @@ export function explainPruneLimit(
   if (!exceedsLimit(count, total, rules.prune)) return undefined;
   const cause = `prune limit exceeded (${countText(count, "object")} of ${total})`;
   const isShared = family !== undefined && family.otherOrphans > 0;
-  return requestFor(cause, isShared ? family.confirmer : rules.name);
+  return requestFor(cause, isShared ? family.confirmingStack : rules.name);
 }
 
 function requestFor(cause: string, stack: string): ConfirmationRequest {

@@ -27,9 +27,9 @@ function findDataHolders(orphans: readonly Orphan[], snapshot: Snapshot): readon
 }
 
 /**
- * The data holders of a child that is removed, or replaced. A child whose namespace, path or release
- * changes loses its objects just as a removed one does. That shows as a namespace in which everything
- * that Git has is newer than the orphans.
+ * The data holders of a child that is removed, or replaced. A child whose namespace, path or
+ * release changes loses its objects just as a removed one does. This is detected as a namespace in
+ * which every desired object is newer than the orphans.
  */
 export function findAbandonedData(
   orphans: readonly Orphan[],
@@ -66,8 +66,9 @@ function leavesData({ ref, object, keepReason }: Orphan, { rules }: Snapshot): b
 const PASSWORD_REASON = "it may have the password of data that stays in the cluster";
 
 /**
- * Keeps the rendered Secrets of a child that leaves data behind. A generated password exists only in
- * its Secret, and a chart that is installed again would generate one that does not open the data.
+ * Keeps the rendered Secrets of a child that leaves data behind. A generated password exists only
+ * in its Secret, and a chart that is installed again would generate a password that does not match
+ * the data.
  */
 export function keepPasswords(orphans: readonly Orphan[], snapshot: Snapshot): readonly Orphan[] {
   const recorded = new Set(snapshot.family?.keptSecrets);
@@ -83,7 +84,10 @@ export function keepPasswords(orphans: readonly Orphan[], snapshot: Snapshot): r
   });
 }
 
-/** Whether a Secret is kept that the state lacks. Once a StatefulSet is deleted, nothing else shows why. */
+/**
+ * Whether a kept Secret is not yet recorded in the state. Once the StatefulSet is deleted, only
+ * that record shows why it is kept.
+ */
 export function hasUnrecordedPassword(orphans: readonly Orphan[], { family }: Snapshot): boolean {
   return (
     family?.recordsSecrets === true &&

@@ -2,23 +2,26 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import type { OtherStack } from "../model/snapshot.ts";
 
-/** What a stack that cannot be rendered may still receive or use, judged by its settings and the text of its files. */
+/**
+ * The namespaces and words in the settings and files of a stack that cannot be rendered. They show
+ * which objects it may take over or use.
+ */
 export interface Reach {
   readonly namespaces: ReadonlySet<string>;
   readonly words: ReadonlySet<string>;
 }
 
 /** Why another stack may have manifests that are not known. */
-export interface Doubt {
-  /** Continues "stack db, ". */
+export interface LoadProblem {
+  /** A clause that follows "stack db, " in a message. */
   readonly reason: string;
   /** `undefined` if it may concern any object. */
   readonly reach?: Reach | undefined;
 }
 
-export interface DoubtedStack extends OtherStack {
+export interface StackWithLoadProblem extends OtherStack {
   /** Set if it is broken, or `keys` may be incomplete. */
-  readonly doubt?: Doubt | undefined;
+  readonly loadProblem?: LoadProblem | undefined;
 }
 
 /** A dot separates words, so that a Service is found in its DNS name. */
@@ -32,7 +35,7 @@ export function namespacesIn(text: string): readonly string[] {
   return [...matches].map(([, name = ""]) => name);
 }
 
-/** A template may compute any name, so an object without a namespace is always within reach. */
+/** A template may compute any name, so a cluster-scoped object always matches. */
 export function isWithinReach(object: JsonObject, { namespaces, words }: Reach): boolean {
   const id = idOf(object);
   return (

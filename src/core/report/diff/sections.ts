@@ -9,8 +9,8 @@ const SECTION_LENGTH_MIN = 2_000;
 const MARGIN = 400;
 
 /**
- * Joins the sections of several stacks. Short ones stay whole, and long ones share the room that
- * those leave. If that is too little, the last ones are left out.
+ * Joins the sections of several stacks. Short sections are kept in full, and long ones share the
+ * remaining space. If that is too little, the last ones are left out.
  */
 export function joinSections(sections: readonly Section[], lengthMax: number): string {
   const room = lengthMax - MARGIN;

@@ -20,7 +20,8 @@ const SHOWN: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Notes on the settings of a child that differ. Where a child is declared is no setting.
+ * Notes on the settings of a child that differ. The location of its declaration does not count as a
+ * setting.
  *
  * @param showsValues False if readers may not have access to the declaration.
  */

@@ -55,7 +55,7 @@ export function withoutValues(review: Review): Review {
   };
 }
 
-/** Takes the objects that another stack gets out of those that are removed. */
+/** Removes from the orphans the objects that another stack takes over, and adds a note for them. */
 export function withoutMoved(review: Review, ownerOf: (id: string) => string | undefined): Review {
   const { orphans } = review;
   const moves = [...groupBy(orphans, ({ id }) => ownerOf(id))].flatMap(([owner, moved]) =>

@@ -28,7 +28,7 @@ export function explainHold(child: StackConfig, merged: MergedTree): string | un
   }
   const parent = tree.byName.get(child.parent.name) ?? child;
   const origin = { name: child.name, file: child.parent.file };
-  const doubtful = tree.stacks.find(
+  const possibleParent = tree.stacks.find(
     (each) =>
       declaresChildren(each) &&
       each.parent?.isRemoved !== true &&
@@ -36,8 +36,8 @@ export function explainHold(child: StackConfig, merged: MergedTree): string | un
       mayExchangeChildren(each, parent),
   );
   return (
-    doubtful &&
-    `nothing is pruned until stack ${markdownCode(doubtful.name)}, which may declare it, is valid.`
+    possibleParent &&
+    `nothing is pruned until stack ${markdownCode(possibleParent.name)}, which may declare it, is valid.`
   );
 }
 

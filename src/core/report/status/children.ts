@@ -4,7 +4,7 @@ import { type ChildrenStatus, LISTED_CHILDREN_MAX } from "../documents/children-
 import type { StackStatus } from "../documents/status-document.ts";
 import { isAtRest } from "./at-rest.ts";
 
-/** As much of a child's status as its parent's depends on. */
+/** The part of a child's status that its parent's status depends on. */
 export interface ChildState {
   readonly name: string;
   readonly isInSync: boolean;
@@ -104,7 +104,7 @@ export function withLaggingChildren(statuses: readonly StackStatus[]): readonly 
 
 /**
  * A removed child is not in sync for as long as it exists.
- * @param hold Why its removal does not go on.
+ * @param hold Why its removal is held.
  */
 export function withRemoval(
   own: StackStatus,

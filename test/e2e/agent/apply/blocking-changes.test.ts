@@ -15,7 +15,7 @@ import {
   writesSince,
 } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+import { commitExactly, findLive, syncExactly } from "../../../support/stack/whole-commits.ts";
 
 const WITH_RECREATE_STRATEGY = deployment("web", { spec: { strategy: { type: "Recreate" } } });
 
@@ -72,18 +72,18 @@ describeReal("Changes that could block a rollout forever", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncOnly(stack, deployment("web"), deployment("api"), statefulSet({}), withVolume({}));
+    await syncExactly(stack, deployment("web"), deployment("api"), statefulSet({}), withVolume({}));
     const uid = textAt(await findLive(stack, WITH_RECREATE_STRATEGY), "metadata", "uid");
     const onDelete = statefulSet({ updateStrategy: { type: "OnDelete" } });
     const withNull = deployment("api", {
       spec: { strategy: { type: "Recreate", rollingUpdate: null } },
     });
-    await syncOnly(
+    await syncExactly(
       stack,
       WITH_RECREATE_STRATEGY,
       withNull,
       onDelete,
-      // `syncOnly` adds the ConfigMap `kept` to every commit.
+      // `syncExactly` adds the ConfigMap `kept` to every commit.
       withVolume({ configMap: { name: "kept" } }),
     );
     expect(await findLive(stack, WITH_RECREATE_STRATEGY)).toMatchObject({
@@ -102,7 +102,7 @@ describeReal("Changes that could block a rollout forever", () => {
     await admin().create(deployment("web", { metadata: { namespace: stack.namespace } }), {
       as: "helm",
     });
-    await syncOnly(stack, WITH_RECREATE_STRATEGY);
+    await syncExactly(stack, WITH_RECREATE_STRATEGY);
     expect(objectAt(await findLive(stack, WITH_RECREATE_STRATEGY), "spec", "strategy")).toEqual({
       type: "Recreate",
     });
@@ -112,8 +112,8 @@ describeReal("Changes that could block a rollout forever", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncOnly(stack, ACCOUNT, deployment("web", { pod: { serviceAccountName: "robot" } }));
-    await syncOnly(stack, deployment("web"));
+    await syncExactly(stack, ACCOUNT, deployment("web", { pod: { serviceAccountName: "robot" } }));
+    await syncExactly(stack, deployment("web"));
     expect(await findLive(stack, deployment("web"))).not.toHaveProperty(
       "spec.template.spec.serviceAccountName",
     );
@@ -124,7 +124,7 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [storageClass, claim, volume] = storage(stack.namespace, "WaitForFirstConsumer");
-    await syncOnly(stack, storageClass, claim, volume, CLAIM_CONSUMER);
+    await syncExactly(stack, storageClass, claim, volume, CLAIM_CONSUMER);
     expect(await findLive(stack, claim)).toMatchObject({ status: { phase: "Bound" } });
   });
 
@@ -134,7 +134,7 @@ describeReal("Changes that could block a rollout forever", () => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [storageClass, claim] = storage(stack.namespace, "WaitForFirstConsumer");
     await admin().create(storageClass);
-    await syncOnly(stack, claim);
+    await syncExactly(stack, claim);
     expect(await findLive(stack, claim)).toMatchObject({ status: { phase: "Pending" } });
   });
 
@@ -143,7 +143,7 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [storageClass, claim] = storage(stack.namespace, "Immediate");
-    await commitOnly(stack, storageClass, claim, CLAIM_CONSUMER);
+    await commitExactly(stack, storageClass, claim, CLAIM_CONSUMER);
     await stack.pass();
     await passUntil(stack, "the claim is pending", () =>
       blockersOf(stack, idIn(stack.namespace, CLAIM_CONSUMER)).join().includes("not Bound"),
@@ -157,9 +157,9 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const mark = await auditMark();
-    await commitOnly(stack, TOKEN);
+    await commitExactly(stack, TOKEN);
     await runPasses(stack, 2);
-    await syncOnly(stack, TOKEN, ACCOUNT);
+    await syncExactly(stack, TOKEN, ACCOUNT);
     const written = (await writesSince(stack, mark)).map(({ name }) => name);
     expect(written).toEqual(["kept", "robot", "token"]);
   });
@@ -169,7 +169,7 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const annotations = { "lockstep.dev/after": "APIService.apiregistration.k8s.io/v1.apps@ready" };
-    await syncOnly(stack, configMapManifest("late", {}, { annotations }));
+    await syncExactly(stack, configMapManifest("late", {}, { annotations }));
     expect(await findLive(stack, configMapManifest("late", {}))).toBeDefined();
   });
 
@@ -187,7 +187,7 @@ describeReal("Changes that could block a rollout forever", () => {
         },
       },
     };
-    await syncOnly(stack, job);
+    await syncExactly(stack, job);
     expect(await findLive(stack, job)).toBeUndefined();
     expect(JSON.stringify(stack.stack.status)).toMatch(/uninstall.*post-delete/);
   });

@@ -10,7 +10,7 @@ import {
   type RegisterCleanup,
   type TestStack,
 } from "../../../support/stack/test-stack.ts";
-import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+import { commitExactly, findLive, syncExactly } from "../../../support/stack/whole-commits.ts";
 
 function withClaims({ namespace }: TestStack, storage: string): JsonObject {
   const spec = {
@@ -23,11 +23,11 @@ function withClaims({ namespace }: TestStack, storage: string): JsonObject {
 }
 
 function withImage(tag: string, spec: JsonObject = {}): JsonObject {
-  const requestsPath = {
+  const template = {
     metadata: { labels: { app: "db" } },
     spec: { containers: [{ name: "db", image: `db:${tag}` }] },
   };
-  return statefulSet("db", { replicas: 2, template: requestsPath, ...spec });
+  return statefulSet("db", { replicas: 2, template, ...spec });
 }
 
 async function openWithVolumes(
@@ -56,7 +56,7 @@ async function openWithVolumes(
       },
     });
   }
-  await syncOnly(stack, withClaims(stack, "1Gi"));
+  await syncExactly(stack, withClaims(stack, "1Gi"));
   return stack;
 }
 
@@ -84,7 +84,7 @@ describeReal("StatefulSets that need a manual step", () => {
     const stack = await openWithVolumes(onTestFinished, true);
     const pods = await podUids(stack);
     const larger = withClaims(stack, "2Gi");
-    await commitOnly(stack, larger);
+    await commitExactly(stack, larger);
     expect(await stack.sync()).toMatchObject({ inSync: false });
     expect(adviceOf(stack)).toContain("kubectl patch pvc data-db-0 data-db-1 ");
 
@@ -101,7 +101,7 @@ describeReal("StatefulSets that need a manual step", () => {
   }) => {
     const stack = await openWithVolumes(onTestFinished, false);
     const pods = await podUids(stack);
-    await commitOnly(stack, withClaims(stack, "2Gi"));
+    await commitExactly(stack, withClaims(stack, "2Gi"));
     expect(await stack.sync()).toMatchObject({ inSync: false });
     expect(adviceOf(stack)).toContain("does not allow expansion");
 
@@ -120,10 +120,10 @@ describeReal("StatefulSets that need a manual step", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncOnly(stack, withImage("1.0.0"));
-    await commitOnly(stack, withImage("broken-2"));
+    await syncExactly(stack, withImage("1.0.0"));
+    await commitExactly(stack, withImage("broken-2"));
     await stack.sync();
-    await commitOnly(stack, withImage("1.0.0"));
+    await commitExactly(stack, withImage("1.0.0"));
     expect(await stack.sync()).toMatchObject({ inSync: false });
     expect(adviceOf(stack)).toContain(`kubectl delete pod db-1 -n ${stack.namespace}`);
 
@@ -137,8 +137,8 @@ describeReal("StatefulSets that need a manual step", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const policy = { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" } };
-    await syncOnly(stack, withImage("1.0.0", policy), statefulSet("retained", {}));
-    await commitOnly(stack);
+    await syncExactly(stack, withImage("1.0.0", policy), statefulSet("retained", {}));
+    await commitExactly(stack);
     const { orphans } = await stack.preview();
     expect(orphans.map(({ dataLoss }) => dataLoss)).toEqual([
       expect.stringContaining("PersistentVolumeClaims would be deleted"),

@@ -40,7 +40,7 @@ async function existenceOf(stack: TestStack, objects: readonly JsonObject[]): Pr
 }
 
 describeReal("Protections of other tools", () => {
-  test("a keep annotation in Git protects an object although its apply was rejected, also after a restart", async () => {
+  test("a keep annotation in Git protects an object although its apply was rejected, even after a restart", async () => {
     const before = { ...configMapManifest("frozen", { a: "b" }), immutable: true };
     const after = withMetadata(
       { ...before, data: { a: "c" } },

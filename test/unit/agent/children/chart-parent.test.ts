@@ -66,7 +66,7 @@ describe("a parent that is a chart of only Stack documents", () => {
     expect(live(agent, "ConfigMap/shop/db")["data"]).toEqual({ x: "2" });
   });
 
-  test("keeps its children running while it fails to render, also after a restart", async () => {
+  test("keeps its children running while it fails to render, even after a restart", async () => {
     const agent = await runChart();
     await agent.push({ [VALUES]: "[" });
     await agent.restart();

@@ -39,7 +39,7 @@ describe("a parent", () => {
     expect(agent.statusOf("db")).toMatchObject({ parent: "prod", revision: agent.firstCommit });
   });
 
-  test("costs a child no pass and no request for a commit that does not touch it", async () => {
+  test("causes no pass and no request in a child that a commit does not touch", async () => {
     const agent = await runParent({ ...APPS, ...DB });
     const commit = await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
     expect(liveValue(agent, "a/a")).toBe("2");
@@ -56,7 +56,7 @@ describe("a parent", () => {
     expect(new Set(agent.passes)).toEqual(new Set(["prod", "db"]));
   });
 
-  test("lends an idle child the times of its last fetch and pass", async () => {
+  test("reports its own last fetch and pass times for an idle child", async () => {
     const agent = await runParent(APPS);
     const beforeMs = agent.clock.now();
     await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
@@ -89,7 +89,7 @@ describe("a parent", () => {
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 2 } });
   });
 
-  test("passes a commit on to a grandchild, and spares the children in between otherwise", async () => {
+  test("forwards a commit to a grandchild, and skips its parent for an unrelated commit", async () => {
     const agent = await runParent({
       ...APPS,
       "clusters/prod/team.yaml": stackDocument("team", {

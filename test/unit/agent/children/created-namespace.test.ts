@@ -29,7 +29,7 @@ test.each([
   },
 );
 
-test("a Namespace moves out of a child that goes on using it", async () => {
+test("a Namespace moves out of a child that keeps using it", async () => {
   const agent = await runParent({ ...FILES, "apps/a/namespace.yaml": NAMESPACE });
   await agent.push({ "apps/a/namespace.yaml": null, "clusters/prod/a.yaml": NAMESPACE });
   const live = agent.cluster.objects.get(keyFrom("Namespace/a")) ?? {};

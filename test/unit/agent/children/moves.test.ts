@@ -52,7 +52,7 @@ function deletesOf({ cluster }: Agent): readonly string[] {
   return cluster.writes().filter((line) => line.startsWith("delete"));
 }
 
-const RECEIVERS: readonly (readonly [string, string, Files])[] = [
+const DESTINATIONS: readonly (readonly [string, string, Files])[] = [
   ["the parent", "prod", { "clusters/prod/moved.yaml": MOVED }],
   ["a configured stack", "infra", { "infra/moved.yaml": MOVED }],
   ["a child", "b", { "apps/b/moved.yaml": MOVED }],
@@ -109,7 +109,7 @@ const BROKEN: readonly (readonly [string, Files, string])[] = [
 describe.each(["prod", "infra", "a"])("an object that leaves stack %s", (from) => {
   const path = `${FOLDERS[from]}/moved.yaml`;
 
-  test.each(RECEIVERS.filter(([, to]) => to !== from))(
+  test.each(DESTINATIONS.filter(([, to]) => to !== from))(
     "is taken over by %s",
     async (_, to, files) => {
       const agent = await run({ [path]: MOVED });
@@ -140,7 +140,7 @@ describe("a parent that this process does not run", () => {
   const GONE = { "infra/gone.yaml": configMapText("gone", "1") };
 
   test.each([
-    ...RECEIVERS.filter(([, to]) => to !== "infra").map(
+    ...DESTINATIONS.filter(([, to]) => to !== "infra").map(
       ([title, , files]) => [title, files] as const,
     ),
     ...BROKEN.slice(0, 3).map(([title, files]) => [`a child with ${title}`, files] as const),
@@ -151,13 +151,13 @@ describe("a parent that this process does not run", () => {
     expect(agent.statusOf("infra")?.orphans[0]?.reason).toMatch(/moving to stack/);
   });
 
-  test("holds no other prune", async () => {
+  test("does not hold the prune of an object that moves nowhere", async () => {
     const agent = await run(GONE, ["infra"]);
     await agent.push({ "infra/gone.yaml": null });
     expect(ownerOf(agent, "shop/gone")).toBeUndefined();
   });
 
-  test("gives up an object that leaves its child", async () => {
+  test("lets another stack take over an object that leaves its child", async () => {
     const agent = await run({ "apps/a/moved.yaml": MOVED }, ["infra"]);
     await agent.push({ "apps/a/moved.yaml": null, "infra/moved.yaml": MOVED });
     expect(ownerOf(agent)).toBe("infra");
@@ -168,7 +168,7 @@ describe("a broken child", () => {
   const GONE = { "apps/a/gone.yaml": configMapText("gone", "1") };
   const REMOVED = { "apps/a/gone.yaml": null };
 
-  test.each(BROKEN)("with %s holds no prune that it cannot concern", async (_, files) => {
+  test.each(BROKEN)("with %s does not hold the prune of an unrelated object", async (_, files) => {
     const agent = await run({ ...GONE });
     await agent.push({ ...files, ...REMOVED });
     expect(ownerOf(agent, "a/gone")).toBeUndefined();
@@ -189,7 +189,7 @@ describe("a broken child", () => {
     expect(agent.statusOf("a")?.orphans[0]?.reason).toMatch(/moving to stack db, whose/);
   });
 
-  test("whose repository is unreachable holds only its namespace", async () => {
+  test("whose repository is unreachable holds prunes only in its own namespace", async () => {
     const source = { url: "https://git.example/team/db" };
     const children = {
       folders: ["/apps/*"],
@@ -222,7 +222,7 @@ test("a broken configured stack holds every prune, and says why", async () => {
 });
 
 test.each(["infra", "a"])(
-  "stack %s prunes an object that its receiver drops before it takes it",
+  "stack %s prunes a moved object if the destination stack drops it before the takeover",
   async (from) => {
     const path = `${FOLDERS[from]}/moved.yaml`;
     const agent = await run({ [path]: MOVED });

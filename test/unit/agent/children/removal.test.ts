@@ -48,7 +48,7 @@ describe("a child that is no longer declared", () => {
     expect(agent.statusOf("prod")?.inSync).toBe(true);
   });
 
-  test("goes after its dependents and its own children", async () => {
+  test("is removed after its dependents and its own children", async () => {
     const agent = await runParent({
       ...child("db"),
       ...child("team", { ...PARENT, dependsOn: ["db"] }),
@@ -72,7 +72,7 @@ describe("a child that is no longer declared", () => {
     expect(agent.has("ConfigMap/shop/db")).toBe(false);
   });
 
-  test("stays while a stack depends on its removed parent, and goes after that stack", async () => {
+  test("stays while a stack depends on its removed parent, and is removed after that stack", async () => {
     const agent = await runParent({
       ...child("team", PARENT),
       ...child("db", { dependsOn: ["team"] }, "team"),
@@ -174,7 +174,7 @@ describe("an unreadable declaration", () => {
     expect(agent.statusOf("prod")?.inSync).toBe(false);
   });
 
-  test("holds no sibling, and is an error of the parent", async () => {
+  test("does not hold its siblings, and is reported on the parent", async () => {
     const agent = await runParent(APP);
     await agent.push({
       "clusters/prod/db.yaml": `${SYNTAX_ERROR}spec: { dependsOn: [a] }`,
@@ -256,7 +256,7 @@ describe("an unreadable declaration", () => {
   });
 
   test.each(["lockstep.io/v1", "lokstep.dev/v1", "v1"])(
-    "with the apiVersion %s is an invalid child, also if it is new",
+    "with the apiVersion %s is an invalid child, even if it is new",
     async (apiVersion) => {
       const document = stackDocument("db", { source: { path: "apps/db" } });
       const agent = await runParent({
@@ -296,7 +296,7 @@ describe("the prune limit of a parent", () => {
     return Object.fromEntries(paths.slice(0, count).map((path) => [path, text]));
   }
 
-  test("lets children go up to it", async () => {
+  test("allows the removal of children up to the limit", async () => {
     const agent = await runParent(apps(configMapText("a", "1")), LIMIT);
     await agent.push(apps(null, 3));
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 1 } });
@@ -431,7 +431,7 @@ describe("the name of a child", () => {
     expect(agent.statusOf("prod")?.inSync).toBe(false);
   });
 
-  test("goes to a configured stack, which is then no child", async () => {
+  test("goes to a configured stack, which is then not a child", async () => {
     const agent = await runParent(child("db"));
     agent.repository("db").commit({ "a.yaml": configMapText("db", "2") });
     await agent.install({ prod: agent.prod, db: {} });
@@ -452,7 +452,7 @@ describe("the name of a child", () => {
     ]);
   });
 
-  test("moves to a parent with the same rights, also one that is renamed", async () => {
+  test("moves to a parent with the same rights, including a renamed one", async () => {
     const agent = await runParent({ ...child("team", PARENT), ...child("db") });
     await agent.push({ ...WITHOUT_DB, ...child("db", {}, "team") });
     await agent.push({

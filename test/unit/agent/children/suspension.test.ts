@@ -22,7 +22,7 @@ const CHANGES = {
   "db/db.yaml": configMapText("db", "2"),
 };
 
-async function runFamily() {
+async function runParentWithChildren() {
   const agent = await runParent(FILES);
   return {
     ...agent,
@@ -47,8 +47,8 @@ async function runFamily() {
 
 const FREEZE = { reason: "freeze", until: "" };
 
-test("a suspended parent stops all stacks below it, also new ones, until it is resumed", async () => {
-  const agent = await runFamily();
+test("a suspended parent stops all its descendants, including new ones, until it is resumed", async () => {
+  const agent = await runParentWithChildren();
   await agent.suspend("prod", FREEZE);
   expect(agent.statusOf("db")?.suspended?.reason).toBe("stack prod above it is suspended (freeze)");
   await agent.push(CHANGES);
@@ -61,8 +61,8 @@ test("a suspended parent stops all stacks below it, also new ones, until it is r
   expect(agent.statusOf("db")?.suspended).toBeUndefined();
 });
 
-test("a child is suspended alone, and stays so when its parent is resumed", async () => {
-  const agent = await runFamily();
+test("a child with its own suspension stays suspended when its parent is resumed", async () => {
+  const agent = await runParentWithChildren();
   await agent.suspend("team", FREEZE);
   await agent.suspend("prod", FREEZE);
   await agent.suspend("prod");
@@ -70,8 +70,8 @@ test("a child is suspended alone, and stays so when its parent is resumed", asyn
   expect(agent.values()).toEqual(["2", "2", "1"]);
 });
 
-test("the children go on when the parent's suspension ends by itself", async () => {
-  const agent = await runFamily();
+test("the children resume when the parent's suspension expires", async () => {
+  const agent = await runParentWithChildren();
   const until = new Date(agent.clock.now() + 30_000).toISOString();
   await agent.suspend("prod", { reason: "", until });
   await agent.push(CHANGES);
@@ -81,7 +81,7 @@ test("the children go on when the parent's suspension ends by itself", async () 
 });
 
 test("a suspended child stays suspended under a new name, until the former one is resumed", async () => {
-  const agent = await runFamily();
+  const agent = await runParentWithChildren();
   await agent.suspend("db", FREEZE);
   await agent.push({ ...CHANGES, "team/db.yaml": stackDocument("pg", { source: { path: "db" } }) });
   expect(agent.values()).toEqual(["2", "2", "1"]);

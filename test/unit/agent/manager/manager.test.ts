@@ -67,7 +67,7 @@ function failStart({ hooks }: FakeManager, stack: string): void {
 const CHANGED = { schedule: "*/5 * * * *" };
 
 describe("a change of the stacks", () => {
-  test("starts and stops only those that differ, and costs the others no pass", async () => {
+  test("starts and stops only those that differ, and causes no pass in the others", async () => {
     const fake = openWith({ a: "a", b: "b", c: "c", d: "d" });
     await fake.install({ a: {}, b: {}, c: {} });
     fake.declare({ d: {}, b: CHANGED, a: {} });
@@ -182,7 +182,7 @@ describe("during start-up", () => {
 });
 
 describe("a stack that cannot start", () => {
-  test("shows its error, holds no other stack, and is tried again", async () => {
+  test("shows its error, does not hold other stacks, and is tried again", async () => {
     const fake = openWith({ a: "a x", b: "b" });
     failStart(fake, "b");
     await fake.install({ a: {}, b: {} });

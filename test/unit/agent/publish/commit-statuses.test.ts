@@ -57,7 +57,7 @@ function openPublisher() {
   };
 }
 
-test("success is final, also after a restart", async () => {
+test("success is final, even after a restart", async () => {
   const { publish, states, restart } = openPublisher();
   for (const phase of ["ApplyingChanges", "Ready", "ApplyingChanges", "Ready"]) {
     await publish("a", phase);

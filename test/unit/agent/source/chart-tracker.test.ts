@@ -156,7 +156,7 @@ test.each([
   },
 );
 
-test("an older match is reported and not applied, also after a restart", async () => {
+test("an older match is reported and not applied, even after a restart", async () => {
   const agent = await restart(new FakeRegistry(), "1.0.0");
   expect(await agent.drift()).toBe("1.1.0");
   expect(agent.stack.status.refusals[0]?.message).toContain("no longer lists web 1.1.0");

@@ -69,7 +69,7 @@ class Screen {
 }
 
 describe("a frame (a block of live lines) on a terminal", () => {
-  test("is redrawn in place, also when it grows and shrinks", () => {
+  test("is redrawn in place, even when it grows and shrinks", () => {
     const screen = new Screen(40);
     screen.write("$ lockstep sync\n");
     const frame = openTerminalFrame(screen);

@@ -11,16 +11,16 @@ import {
 import { annotationOf, labelOf } from "../../../model/object/live-object.ts";
 import { parseYaml } from "../../yaml/parser.ts";
 import { parseScalar } from "../../yaml/scalars.ts";
+import { type Expansion, expand } from "./expansion.ts";
+import { isStringField } from "./string-fields.ts";
 import {
-  type Alteration,
-  describeAlterations,
+  describeUnintendedChanges,
   isChangedByParsing,
   isScript,
   losesDollar,
   OPT_OUT_KEY,
-} from "./alterations.ts";
-import { type Expansion, expand } from "./expansion.ts";
-import { isStringField } from "./string-fields.ts";
+  type UnintendedChange,
+} from "./unintended-changes.ts";
 
 /** The variables of a stack. */
 export interface Variables {
@@ -38,20 +38,22 @@ interface Substitution {
   readonly isChanged: boolean;
   readonly usesSecret: boolean;
   readonly errors: readonly (Expansion["errors"][number] & { readonly path: readonly Step[] })[];
-  readonly warnings: ReturnType<typeof describeAlterations>;
+  readonly warnings: ReturnType<typeof describeUnintendedChanges>;
 }
 
 /** Fills variables into the keys and strings of one object. A value cannot change anything outside its own field. */
 export function substitute(object: JsonObject, variables: Variables): Substitution {
   const errors: Substitution["errors"][number][] = [];
-  const alterations: Alteration[] = [];
+  const unintendedChanges: UnintendedChange[] = [];
   const flags = { isChanged: false, usesSecret: false };
   function lookup(name: string, template: string, path: readonly Step[]): string | undefined {
     flags.usesSecret ||= variables.secretNames.includes(name);
-    if (variables.multilineNames?.includes(name)) alterations.push({ cause: "line-break", path });
+    if (variables.multilineNames?.includes(name)) {
+      unintendedChanges.push({ cause: "line-break", path });
+    }
     if (Object.hasOwn(variables.values, name)) return variables.values[name];
     if (variables.isIncomplete === true) return name.toLowerCase().replaceAll("_", "");
-    if (isScript(template, path)) alterations.push({ cause: "shell-variable", path });
+    if (isScript(template, path)) unintendedChanges.push({ cause: "shell-variable", path });
     return undefined;
   }
   function expandString(template: string, path: readonly Step[]): string {
@@ -59,7 +61,7 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     const expansion = expand(template, (name) => lookup(name, template, path));
     for (const error of expansion.errors) errors.push({ ...error, path });
     if (losesDollar(template, object["kind"] === "Secret")) {
-      alterations.push({ cause: "lost-dollar", path });
+      unintendedChanges.push({ cause: "lost-dollar", path });
     }
     flags.isChanged ||= expansion.text !== template;
     return expansion.text;
@@ -83,7 +85,7 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     if (text === value || /^[^\w$]|\n/.test(value)) return text;
     const parsedValue = parseSubstitutedValue(text, isStringField(object, path));
     if (isChangedByParsing(text, parsedValue, path)) {
-      alterations.push({ cause: "changed-type", path });
+      unintendedChanges.push({ cause: "changed-type", path });
     }
     return parsedValue;
   }
@@ -91,7 +93,7 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     "disabled",
   );
   const value = isDisabled ? object : visitObject(object, []);
-  return { value, ...flags, errors, warnings: describeAlterations(alterations) };
+  return { value, ...flags, errors, warnings: describeUnintendedChanges(unintendedChanges) };
 }
 
 /** The paths in a result of `substitute` that differ from what was written. */

@@ -3,13 +3,19 @@ import { findNarrowing } from "../../crds/narrowing.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject, WriteSubject } from "./subject.ts";
 
-/** A CRD that the stack only uses is not written. It has no blocker, so it holds nothing up. */
+/**
+ * Skips the write of a CRD that the stack only uses. The hold names no blocker, so it delays no
+ * other object.
+ */
 export function checkSharedCrd({ item, context }: ObjectSubject): ApplyCheck {
-  if (item.sharedCrd?.isLeftAlone !== true) return PASS;
+  if (item.sharedCrd?.isReadOnly !== true) return PASS;
   return holdWith({}, "event", findStatusQueries(context, [item.manifest.id]));
 }
 
-/** While a change of a shared CRD is held, a revert to the last applied state could narrow it. */
+/**
+ * Holds a drift revert that would narrow a shared CRD, that is, remove something that the live CRD
+ * accepts.
+ */
 export function checkCrdRevert({ item: { sharedCrd, live }, write }: WriteSubject): ApplyCheck {
   if (sharedCrd === undefined || live === undefined || write.kind !== "revert") return PASS;
   return findNarrowing(live, write.desired.expected) === undefined ? PASS : holdWith({}, "event");

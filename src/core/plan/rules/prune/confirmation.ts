@@ -14,7 +14,7 @@ export function checkConfirmation({
   if (trailerRequest === undefined) return PASS;
   const { otherStacks, stackChecks, desired, family, rules } = context.snapshot;
   // A removed child cannot be synced by itself.
-  const stack = family?.removal ? family.confirmer : (inputs.limitError?.stack ?? rules.name);
+  const stack = family?.removal ? family.confirmingStack : (inputs.limitError?.stack ?? rules.name);
   const command = `lockstep sync --stack ${stack} --confirm-prune ${desired.revision.slice(0, 10)}`;
   // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
   const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);

@@ -1,7 +1,10 @@
 import { holdWith, PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
-/** How often a prune checks again for a stack that has not planned, in case that fails to start. */
+/**
+ * How often a prune checks again for a stack that has not planned, in case that stack fails to
+ * start.
+ */
 const RECHECK_MS = 5_000;
 
 /**
@@ -11,7 +14,8 @@ const RECHECK_MS = 5_000;
 export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject): PruneCheck {
   const { family, otherStacks, stackChecks, nowMs } = context.snapshot;
   if (family?.unplanned === undefined) return PASS;
-  // An orphan that only moves to another stack must not count against the others meanwhile.
+  // An orphan that only moves to another stack must not count towards the shared prune limit
+  // meanwhile.
   const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);
   return holdWith(
     { reason: "waits until the other stacks of its parent are planned", endsByItself: true },

@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../model/object/json.ts";
 import type { StackRules } from "../../model/snapshot.ts";
 import { holdsData } from "../../policy/data-loss.ts";
-import { type DoubtedStack, isWithinReach } from "../../stacks/reach.ts";
+import { isWithinReach, type StackWithLoadProblem } from "../../stacks/reach.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
 
@@ -32,25 +32,27 @@ export function checkOtherStacks({ orphan, context }: PruneSubject): PruneCheck 
 /** A broken stack is named before one that is loading, which may only be waiting for it. */
 function findHold(
   object: JsonObject,
-  otherStacks: readonly DoubtedStack[],
+  otherStacks: readonly StackWithLoadProblem[],
   rules: StackRules,
 ): PruneHold | undefined {
   // A stack's reach is a guess, which is not good enough for an object that holds data.
   const doubtful = otherStacks.find(
-    ({ doubt }) =>
-      doubt !== undefined &&
-      (doubt.reach === undefined || isWithinReach(object, doubt.reach) || holdsData(object, rules)),
+    ({ loadProblem }) =>
+      loadProblem !== undefined &&
+      (loadProblem.reach === undefined ||
+        isWithinReach(object, loadProblem.reach) ||
+        holdsData(object, rules)),
   );
   const other =
     doubtful ??
-    otherStacks.find(({ doubt, keys, rollouts }) =>
-      keys === undefined ? doubt === undefined : rollouts === undefined,
+    otherStacks.find(({ loadProblem, keys, rollouts }) =>
+      keys === undefined ? loadProblem === undefined : rollouts === undefined,
     );
   if (other === undefined) return undefined;
   const { name, keys } = other;
   const reason =
     doubtful === undefined && keys !== undefined
       ? `it may be used by stack ${name}, which has not read the cluster yet`
-      : `it may be moving to stack ${name}, ${other.doubt?.reason ?? "whose manifests are not loaded yet"}`;
+      : `it may be moving to stack ${name}, ${other.loadProblem?.reason ?? "whose manifests are not loaded yet"}`;
   return { reason, blockingStacks: [name] };
 }

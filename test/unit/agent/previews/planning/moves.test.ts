@@ -20,22 +20,25 @@ test.each([
     { ...FILES, "team/deep.yaml": MIDDLE, "middle/deep.yaml": stackDocument("deep", DEEP) },
     "middle/deep.yaml",
   ],
-])("a child that moves up %s does not hide the removal of another", async (_, files, file) => {
-  const agent = await runPreviewedParent({
-    ...files,
-    "team/README.md": "",
-    "middle/README.md": "",
-  });
-  const comment = await agent.preview({
-    [file]: null,
-    "clusters/prod/deep.yaml": stackDocument("deep", DEEP),
-    "apps/b/b.yaml": null,
-  });
-  expect(comment).toMatch(/`ConfigMap\S+b` is \*\*pruned\*\*/);
-  expect(agent.statuses).toEqual(["success 1 stack removed: 1 to prune"]);
-});
+])(
+  "moving a child %s up the tree does not hide the removal of another child",
+  async (_, files, file) => {
+    const agent = await runPreviewedParent({
+      ...files,
+      "team/README.md": "",
+      "middle/README.md": "",
+    });
+    const comment = await agent.preview({
+      [file]: null,
+      "clusters/prod/deep.yaml": stackDocument("deep", DEEP),
+      "apps/b/b.yaml": null,
+    });
+    expect(comment).toMatch(/`ConfigMap\S+b` is \*\*pruned\*\*/);
+    expect(agent.statuses).toEqual(["success 1 stack removed: 1 to prune"]);
+  },
+);
 
-test("a child that an unreadable file may declare is still reported", async () => {
+test("a child is still reported when its declaration becomes unreadable", async () => {
   const agent = await runPreviewedParent();
   const comment = await agent.preview({ "team/deep.yaml": stackDocument("Deep!", DEEP) });
   expect(comment).toContain("the declaration of stack deep is missing or cannot be read");
@@ -105,7 +108,7 @@ test("an object that moves from another repository shows no earlier value", asyn
   expect(comment).not.toContain("private");
 });
 
-test("a namespace that exists is no change of an added child", async () => {
+test("an added child does not list an existing namespace as a change", async () => {
   const agent = await runPreviewedParent();
   const spec = { source: { path: "new" }, namespace: "a", createNamespace: true };
   const comment = await agent.preview({

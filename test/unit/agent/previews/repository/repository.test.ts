@@ -199,7 +199,7 @@ test("a failed listing is repeated after a minute, once for all stacks", async (
   expect(await wait()).toEqual(["list"]);
 });
 
-test("a status that a new pipeline may lack is repeated on the schedule, also after a restart", async () => {
+test("a status that a new pipeline may lack is repeated on the schedule, even after a restart", async () => {
   const { stacks, addStack, state, propose, send, wait } = await openWithStacks("a");
   const status = "status failure: 1 error";
   state.isWatched = true;

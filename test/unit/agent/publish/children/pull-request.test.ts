@@ -82,7 +82,7 @@ test("a restart leaves the pull request as it is", async () => {
   expect(agent.forge.writes).toEqual(["push deep/deep.yaml", expect.stringMatching(/^create 1/)]);
 });
 
-test("a broken child holds no change of another", async () => {
+test("a broken child does not hold another child's change", async () => {
   const agent = await runReportingParent(FILES);
   await agent.push({ "apps/a/bad.yaml": "apiVersion: v1\nkind: ConfigMap\n" });
   for (const id of ["a/a", "shop/deep"]) agent.edit(id, "edited");

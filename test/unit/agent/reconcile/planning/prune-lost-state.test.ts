@@ -47,7 +47,7 @@ async function openWithRecoveredGroup(): Promise<FakeStack> {
 }
 
 describe("after the state ConfigMap is lost", () => {
-  test("a forbidden kind is not pruned, causes one warning, and holds no other prune", async () => {
+  test("a forbidden kind is not pruned, causes one warning, and does not hold other prunes", async () => {
     const fake = restartWithoutState(await installStack(WITH_SECRET), "forbidden");
     await commitAndRunPasses(fake, C_ONLY);
     expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
@@ -109,7 +109,7 @@ describe("after the state ConfigMap is lost", () => {
     expect(listInventoryKinds(later)).toEqual(["ConfigMap"]);
   });
 
-  test("a forbidden kind of a recovered API group holds no other prune", async () => {
+  test("a forbidden kind of a recovered API group does not hold other prunes", async () => {
     const fake = await openWithRecoveredGroup();
     await runPasses(fake, 4);
     expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
@@ -147,7 +147,7 @@ describe("after the state ConfigMap is lost", () => {
     expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
   });
 
-  test("a stack without managed objects counts as new, so a forbidden kind holds no prune", async () => {
+  test("a stack without managed objects counts as new, so a forbidden kind does not hold prunes", async () => {
     const fake = openFakeStack();
     fake.cluster.unlistableKinds.add("Secret");
     await commitAndRunPasses(fake, A_AND_C);

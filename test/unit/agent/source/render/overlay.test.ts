@@ -17,7 +17,7 @@ async function select(files: Readonly<Record<string, FakeEntry>>) {
   });
 }
 
-test("a component that only the settings name holds no pruning", async () => {
+test("a component that is named only in the settings does not hold prunes", async () => {
   const { unread } = await select({
     "app/kustomization.yaml": "resources: []",
     "app/extra/kustomization.yaml": "kind: Component",

@@ -82,7 +82,7 @@ describe.each(
     expect(modeOf(settings("1", metadata), rulesOf()).mode).toBe(mode);
   });
 
-  test.each([true, false])("on the live object it is no drift (allowSkip: %s)", (allowSkip) => {
+  test.each([true, false])("on the live object it is not drift (allowSkip: %s)", (allowSkip) => {
     const snapshot = { git: [settings("1")], live: [markedByHand(metadata)], rules: { allowSkip } };
     expect(planOf(snapshot).objects).toMatchObject([{ drifts: [], step: undefined }]);
   });

@@ -3,14 +3,14 @@ import type { Route } from "../views/route.ts";
 import { openFrameSeries } from "./frames.ts";
 import { DEFAULT_LIMITS, EventHub, type HubLimits } from "./hub.ts";
 
-/** The most routes without readers whose last frame is kept, for a page that is about to connect. */
+/** How many hubs without readers stay open, because a page that was just served connects later. */
 const IDLE_HUBS_MAX = 4;
 
 /**
- * Keeps one hub for each route that is being looked at, so that a browser gets the changes of its
- * own page, and other pages are not rendered at all.
+ * Keeps one event hub for each open page. A browser gets only the updates of its own page, and
+ * pages that nobody has open are not rendered.
  */
-export class Channels {
+export class EventHubPool {
   readonly #view: LiveView;
   readonly #now: () => number;
   readonly #limits: HubLimits;

@@ -2,21 +2,24 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { type Declaration, declaredPathOf } from "../../core/config/children/declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { SearchInput } from "./reach-reader.ts";
-import type { StackReader, StackReading } from "./stack-reader.ts";
+import type { SourceView, StackReader } from "./stack-reader.ts";
 
 export const UNKNOWN_CHILDREN = "whose children are not known yet";
 
 /** Why a stack may have manifests that are not known, and how to find out which. */
 export interface LoadFailure {
-  /** Continues "stack db, ". It quotes nothing, because other tenants see it. */
+  /**
+   * A clause that follows "stack db, " in a message. It quotes no file content, because other
+   * tenants see it.
+   */
   readonly reason: string;
   /** Absent if it may concern any object. `origin` is the stack whose repository has the files. */
   readonly search?: { readonly input: SearchInput; readonly origin: StackConfig } | undefined;
 }
 
 /**
- * `undefined` for a stack that is sound, or only loading. A broken child holds what it could
- * plausibly receive. A broken parent or configured stack holds everything.
+ * `undefined` for a stack that is valid, or still loading. A broken child holds the prunes of
+ * objects that may be moving to it. A broken parent or configured stack holds all prunes.
  */
 export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFailure | undefined {
   const reading = reader.read(stack);
@@ -53,7 +56,7 @@ function planSearch(stack: StackConfig, reader: StackReader): LoadFailure["searc
 /** What a valid commit leaves out: rejected declarations, and files that do not parse. */
 function findUnreadParts(
   stack: StackConfig,
-  { checkout, tip }: StackReading,
+  { checkout, tip }: SourceView,
   reader: StackReader,
 ): LoadFailure | undefined {
   const isParent = declaresChildren(stack);
@@ -80,7 +83,7 @@ function findUnreadParts(
   return { reason, search: { input, origin: stack } };
 }
 
-function unparsedFilesOf(checkout: StackReading["checkout"]): readonly string[] {
+function unparsedFilesOf(checkout: SourceView["checkout"]): readonly string[] {
   const skipped = checkout?.skippedInputs.filter(({ fault }) => fault !== null) ?? [];
   return [...skipped, ...(checkout?.declarations?.problems ?? [])].map(({ where }) =>
     where.replace(/(?::\d+)+$/, ""),

@@ -20,7 +20,7 @@ const MESSAGES = {
     `variable substitution reads the value of ${fields} as a number or boolean with different text; to keep a string, put quotes into the variable's value`,
 } as const satisfies Record<string, (fields: string) => string>;
 
-export interface Alteration {
+export interface UnintendedChange {
   readonly cause: keyof typeof MESSAGES;
   readonly path: readonly Step[];
 }
@@ -28,11 +28,11 @@ export interface Alteration {
 const FIELDS_MAX = 10;
 
 /** One warning for each cause, located at the first affected field. */
-export function describeAlterations(
-  alterations: readonly Alteration[],
+export function describeUnintendedChanges(
+  unintendedChanges: readonly UnintendedChange[],
 ): readonly { readonly path: readonly Step[]; readonly what: string }[] {
   return Array.from(
-    groupBy(alterations, ({ cause }) => cause),
+    groupBy(unintendedChanges, ({ cause }) => cause),
     ([cause, group]) => {
       const fields = [...new Set(group.map(({ path }) => pathText(path)))];
       const overflowText =

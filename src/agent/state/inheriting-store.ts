@@ -24,18 +24,22 @@ interface RunningStacks {
 }
 
 /**
- * A stack's state, in which the suspension of an ancestor counts as its own. Nothing is copied to a
- * child's ConfigMap, so it also holds for children that are added later, and on every replica.
+ * A state store that also reports a stack as suspended when one of its ancestors is. The suspension
+ * is not copied to the child's ConfigMap, so it also applies to children that are added later, and
+ * on every replica.
  */
-export class FamilyStateStore extends StateStore {
+export class InheritingStateStore extends StateStore {
   readonly #setup: StackSetup;
   readonly #running: RunningStacks;
-  /** The content as last seen. It outlasts an invalidation, so that the children always have one. */
+  /**
+   * The last known state. `invalidate` keeps it, so that children can always check for a
+   * suspension.
+   */
   #lastSeen: StoredState | undefined;
   readonly #ancestors = new Map<string, { readonly content: StoredState; readonly atMs: number }>();
 
-  constructor(setup: StackSetup, running: RunningStacks, onVanished: () => void) {
-    super(setup, onVanished);
+  constructor(setup: StackSetup, running: RunningStacks, onConfigMapMissing: () => void) {
+    super(setup, onConfigMapMissing);
     this.#setup = setup;
     this.#running = running;
   }
@@ -44,7 +48,7 @@ export class FamilyStateStore extends StateStore {
     const own = super.suspension;
     if (own !== undefined) return own;
     const { config, ports } = this.#setup;
-    for (const name of suspendersOf(config)) {
+    for (const name of suspensionSourcesOf(config)) {
       const suspension = activeSuspension(this.#contentOf(name), ports.clock.now());
       if (suspension === undefined) continue;
       return inheritSuspension(suspension, name, name === config.parent?.formerName);
@@ -53,24 +57,24 @@ export class FamilyStateStore extends StateStore {
   }
 
   override get allowsWrites(): boolean {
-    const names = suspendersOf(this.#setup.config);
+    const names = suspensionSourcesOf(this.#setup.config);
     return super.allowsWrites && names.every((name) => this.#contentOf(name) !== undefined);
   }
 
   override async read(): Promise<StateConfigMap> {
-    for (const name of suspendersOf(this.#setup.config)) await this.#readAncestor(name);
+    for (const name of suspensionSourcesOf(this.#setup.config)) await this.#readAncestor(name);
     const state = await super.read();
-    this.#notice(state.content);
+    this.#onStateSeen(state.content);
     return state;
   }
 
   override onWatchUpdate(live: JsonObject): void {
     super.onWatchUpdate(live);
-    if (this.current !== undefined) this.#notice(this.current.content);
+    if (this.current !== undefined) this.#onStateSeen(this.current.content);
   }
 
-  /** Requeues the stacks that share this one's suspension, if that has changed. */
-  #notice(content: StoredState): void {
+  /** Remembers the state. If its suspension has changed, requeues the stacks that inherit it. */
+  #onStateSeen(content: StoredState): void {
     const { config, stacks } = this.#setup;
     const previous = this.#lastSeen;
     this.#lastSeen = content;
@@ -79,7 +83,7 @@ export class FamilyStateStore extends StateStore {
     const [before, now] = [previous, content].map((each) => JSON.stringify(each?.suspension));
     if (previous !== undefined && before === now) return;
     for (const each of stacks.current.all) {
-      if (!suspendersOf(each).includes(config.name)) continue;
+      if (!suspensionSourcesOf(each).includes(config.name)) continue;
       this.#running.get(each.name)?.queue.requestPass();
     }
   }
@@ -90,12 +94,12 @@ export class FamilyStateStore extends StateStore {
 
   #watchedContentOf(ancestor: string): StoredState | undefined {
     const state = this.#running.get(ancestor)?.state;
-    return state instanceof FamilyStateStore ? state.#lastSeen : undefined;
+    return state instanceof InheritingStateStore ? state.#lastSeen : undefined;
   }
 
   async #readAncestor(name: string): Promise<void> {
     const { agentNamespace, ports } = this.#setup;
-    // An older copy must not count while the ancestor restarts.
+    // Drop the cached copy, or it would be used, although stale, while the ancestor restarts.
     if (this.#watchedContentOf(name) !== undefined) return void this.#ancestors.delete(name);
     const atMs = ports.clock.now();
     if (atMs - (this.#ancestors.get(name)?.atMs ?? -Infinity) < REUSE_MS) return;
@@ -104,8 +108,11 @@ export class FamilyStateStore extends StateStore {
   }
 }
 
-/** The other stacks whose suspension counts. A rename must not end that of the former name. */
-function suspendersOf({ parent }: StackConfig): readonly string[] {
+/**
+ * The stacks whose suspension this one inherits: its ancestors, and its former name, so that a
+ * rename does not resume it.
+ */
+function suspensionSourcesOf({ parent }: StackConfig): readonly string[] {
   const { lineage = [], formerName } = parent ?? {};
   return formerName === undefined ? lineage : [...lineage, formerName];
 }
