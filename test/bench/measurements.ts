@@ -52,6 +52,8 @@ const CONFIG_MAPS = "/api/v1/configmaps";
 const SAMPLES = 11;
 /** One minute, so that every sample includes one scheduled poll of the repository. */
 const IDLE_MS = 60_000;
+/** V8 compacts its heap a few times after a first sync, which is not a cost of being idle. */
+const SETTLE_MS = 30_000;
 /** One minute of updates, so that every sample includes one scheduled poll of the repository. */
 const STATUS_UPDATES = 300;
 const STATUS_INTERVAL_MS = 200;
@@ -140,8 +142,8 @@ async function measureIdle(
   { cluster, agent, report }: ActiveRun,
   earlierRequests: readonly LoggedRequest[],
 ): Promise<void> {
-  // The last state writes follow within a second.
   await agent.untilIdle(2_000);
+  await delay(SETTLE_MS);
   await agent.restartProfile();
   const readRequests = await cluster.recordRequests();
   report("idle", await measureCpuShare(agent, async () => delay(IDLE_MS)));
