@@ -18,7 +18,7 @@ interface ScrapedMetrics extends MetricsPort, WebhookMetrics, NotificationMetric
 /** Creates the metrics in a registry of their own, which also has the default process metrics. */
 export function createMetrics(): ScrapedMetrics {
   const registry = new Registry();
-  collectDefaultMetrics({ register: registry });
+  registerProcessMetrics(registry);
   const instruments = createInstruments(registry);
   let readStacks: (() => readonly StackHealth[]) | undefined;
   registerStackGauges(registry, () => readStacks?.() ?? []);
@@ -96,6 +96,22 @@ export function createMetrics(): ScrapedMetrics {
     },
     contentType: registry.contentType,
   };
+}
+
+/** prom-client samples the event loop every 10 ms, which takes half of an idle agent's CPU time. */
+const LOOP_SAMPLE_MS = { default: 10, actual: 100 };
+
+function registerProcessMetrics(registry: Registry): void {
+  collectDefaultMetrics({
+    register: registry,
+    eventLoopMonitoringPrecision: LOOP_SAMPLE_MS.actual,
+  });
+  // Each sample includes the interval. Alerts expect the values that the default one gives.
+  const excessSeconds = (LOOP_SAMPLE_MS.actual - LOOP_SAMPLE_MS.default) / 1000;
+  for (const statistic of ["min", "max", "mean", "p50", "p90", "p99"]) {
+    const gauge = registry.getSingleMetric(`nodejs_eventloop_lag_${statistic}_seconds`);
+    if (gauge instanceof Gauge) Object.assign(gauge, { collect: () => gauge.dec(excessSeconds) });
+  }
 }
 
 function registerPassAge(

@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import perfHooks from "node:perf_hooks";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createMetrics } from "../../../src/adapters/metrics/metrics.ts";
 
 /** The `lockstep_*` samples in the text format, without histogram buckets. */
@@ -10,6 +11,29 @@ async function lockstepSamples(
     .split("\n")
     .filter((line) => line.startsWith("lockstep_") && !line.includes("_bucket"));
 }
+
+test("the event loop's lag does not include the longer sampling interval", async () => {
+  const monitor = vi
+    .spyOn(perfHooks, "monitorEventLoopDelay")
+    .mockImplementation(({ resolution }) => {
+      const sampleNs = (resolution + 5) * 1e6;
+      const statistics = { min: sampleNs, max: sampleNs, mean: sampleNs, stddev: 0 };
+      return {
+        ...statistics,
+        percentile: () => sampleNs,
+        enable: () => true,
+        reset: () => undefined,
+      };
+    });
+  onTestFinished(() => monitor.mockRestore());
+  const metrics = createMetrics();
+  await metrics.text();
+
+  const samples = (await metrics.text()).matchAll(
+    /^nodejs_eventloop_lag_(?:m\w+|p\d+)_seconds (.*)$/gm,
+  );
+  expect([...samples].map(([, value]) => Number(value).toFixed(3))).toEqual(Array(6).fill("0.015"));
+});
 
 test("a stack that no longer runs leaves no series", async () => {
   const metrics = createMetrics();
