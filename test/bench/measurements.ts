@@ -52,8 +52,8 @@ const CONFIG_MAPS = "/api/v1/configmaps";
 const SAMPLES = 11;
 /** One minute, so that every sample includes one scheduled poll of the repository. */
 const IDLE_MS = 60_000;
-/** V8 compacts its heap a few times after a first sync, which is not a cost of being idle. */
-const SETTLE_MS = 30_000;
+/** Within 100 seconds of a first sync, V8 compacts its heap once, which is no cost of being idle. */
+const SETTLE_MS = 110_000;
 /** One minute of updates, so that every sample includes one scheduled poll of the repository. */
 const STATUS_UPDATES = 300;
 const STATUS_INTERVAL_MS = 200;
