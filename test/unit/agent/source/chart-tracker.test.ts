@@ -238,7 +238,8 @@ test("previews and other stacks see the applied version, without asking the repo
   const baseline = { stack, source, commit: stack.status.revision };
   const planner = new PreviewPlanner({ setup, baseline }, ports, source);
   const merge = { head, sourceAt: () => source };
-  const { review } = await planner.plan(merge, await planner.render(merge), {});
+  const moved = { manifests: new Map(), placeholders: [] };
+  const { review } = await planner.plan(merge, await planner.render(merge), { moved });
   expect(JSON.stringify(review)).toContain("added");
   expect(JSON.stringify(review)).not.toContain("settings");
   expect(registry.checkCount).toBe(1);
