@@ -46,7 +46,7 @@ export function findOwnershipDrift(analysis: DriftAnalysis): readonly FoundDrift
 
 /**
  * Whether an object has Lockstep's label but not its entry, because `managedFields` was reset or
- * the label was copied. It is also true for a released object that is being taken back.
+ * the label was copied. It is also true for a released object that Git has again.
  */
 export function isOwnEntryLost(analysis: DriftAnalysis): boolean {
   const { live } = analysis.input;

@@ -36,7 +36,7 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
     decision.drift.found
       .filter((each) => !isAdopted(each, decision, item) && !isFormerEditor(each.drift))
       .filter((each) => !isLeftByClientSideApply(each.drift))
-      .filter((each) => !isOwnAnnotation(each.drift) && !isTakenBack(each, item))
+      .filter((each) => !isOwnAnnotation(each.drift) && !isReleaseMarker(each, item))
       .map((each) => compareWithGit(each, item))
       .map((each) =>
         plannedDrift(attributeDrift(each, item), actionOf(each, decision, item), item),
@@ -77,7 +77,7 @@ function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean
 }
 
 /** Whether the drift is only the marker of a released object, which Git has again. Nobody changed anything. */
-function isTakenBack({ concerns, drift }: FoundDrift, { lastApplied }: ObjectState): boolean {
+function isReleaseMarker({ concerns, drift }: FoundDrift, { lastApplied }: ObjectState): boolean {
   return concerns === "lost" && drift.manager === MARKER_MANAGER && lastApplied.kind === "none";
 }
 

@@ -37,7 +37,7 @@ export function describeChangedSettings(
       const [from, to] = showsValues && SHOWN.has(key) ? values.map(valueText) : [];
       return markdownCode(key) + (from && to ? ` from ${from} to ${to}` : "");
     });
-  const warning = `**Its namespace changes** from ${markdownCode(before.namespace)} to ${markdownCode(after.namespace)}. Objects that follow it are created anew there, without their data.`;
+  const warning = `**Its namespace changes** from ${markdownCode(before.namespace)} to ${markdownCode(after.namespace)}. Objects that follow it are recreated there, without their data.`;
   return [
     ...(warnsOfNamespace ? [warning] : []),
     ...(texts.length === 0 ? [] : [`Its settings change: ${texts.join("; ")}.`]),
