@@ -226,7 +226,7 @@ describeReal("init, check and install", () => {
     await waitUntilInSyncAt(await workspace.commit(manifestFiles(WEB)));
     const { stacks } = await (await fetch(`${workspace.pageUrl}/status.json`)).json();
     // `lints` lists the warnings, and `where` is the subject of each.
-    expect(stacks[0].lints.map(({ where }) => where)).not.toContain("permissions");
+    expect(stacks[0].lints.map(({ where }) => where)).toContain("permissions");
     expect(await lockstep(["check"], pod)).toMatchObject({ code: 0 });
     agent.signal("SIGTERM");
     expect((await agent.exited).stderr).not.toMatch(/"level":"(?:warn|error)"/);

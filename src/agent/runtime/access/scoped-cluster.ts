@@ -99,11 +99,11 @@ export class ScopedCluster implements ClusterPort {
   }
 
   /**
-   * Warns about kinds that the stack's service account cannot list cluster-wide, unless the
-   * configuration limits it to some namespaces. The agent's own roles lack that right by default.
+   * Warns about kinds that cannot be listed cluster-wide, unless the configuration limits the stack
+   * to some namespaces. With derived roles, every child would give the same warning.
    */
   findWarnings(): readonly Warning[] {
-    if (!this.policy.hasServiceAccount || this.policy.namespaces.length > 0) return [];
+    if (this.policy.isChildWithAgentRights || this.policy.namespaces.length > 0) return [];
     const partialWatches = [...this.#watches].filter(
       (watch) => watch instanceof FallbackWatch && watch.isPartial,
     );

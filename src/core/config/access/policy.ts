@@ -31,9 +31,9 @@ export class AccessPolicy {
     this.namespaces = stack.allow?.namespaces ?? [];
   }
 
-  /** Whether the stack acts as its own service account, whose roles `install` does not generate. */
-  get hasServiceAccount(): boolean {
-    return this.#stack.serviceAccount !== undefined;
+  /** Whether the stack is a child that acts as the agent. */
+  get isChildWithAgentRights(): boolean {
+    return this.#stack.parent !== undefined && this.#stack.serviceAccount === undefined;
   }
 
   allowsNamespace(namespace: string): boolean {

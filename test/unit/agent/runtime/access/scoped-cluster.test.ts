@@ -31,9 +31,9 @@ function configOf(...stacks: string[]) {
   return parsed.value.config;
 }
 
-function policyOf(keys: string): AccessPolicy {
+function policyOf(keys: string, parent?: object): AccessPolicy {
   const config = configOf(keys, "");
-  return new AccessPolicy(config, config.stacks[0]);
+  return new AccessPolicy(config, { ...config.stacks[0], parent });
 }
 
 test.each([
@@ -147,15 +147,17 @@ test("a read that the policy forbids marks the blocker as denied, and is reporte
 });
 
 test.each([
-  ["", []],
-  ["serviceAccount: a", ["permissions"]],
-  ["serviceAccount: a, allow: { namespaces: [shop] }", []],
-])("a stack with `%s` that may list only in its namespace warns about %j", (keys, subjects) => {
+  ["stack", "", ["permissions"]],
+  ["stack", "allow: { namespaces: [shop] }", []],
+  ["child", "", []],
+  ["child", "serviceAccount: a", ["permissions"]],
+])("a %s with `%s` that may list only in its namespace warns about %j", (kind, keys, subjects) => {
+  const parent = kind === "child" ? { name: "prod", lineage: ["prod"] } : undefined;
   const [fake, allowing, denying] = [new FakeCluster(), new FakeCluster(), new FakeCluster()];
   denying.unlistableKinds.add("ConfigMap");
   fake.watch = (selection, onChange) =>
     (selection.namespace === "" ? denying : allowing).watch(selection, onChange);
-  const cluster = new ScopedCluster(fake, policyOf(keys), ["shop"]);
+  const cluster = new ScopedCluster(fake, policyOf(keys, parent), ["shop"]);
   expect(cluster.watch(CONFIG_MAPS, () => {}).state().kind).toBe("synced");
   expect(cluster.findWarnings().map(({ where }) => where)).toEqual(subjects);
 });
