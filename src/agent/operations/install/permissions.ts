@@ -324,7 +324,14 @@ function orphanAccess({ stack, orphans }: StackContent): readonly AccessRule[] {
   return orphans.flatMap(({ ownMode, ...id }) => {
     const mode = modeInStack(id, ownMode, stack);
     const verbs = deleteVerbs(id, { ...stack, mode });
-    return [...readAccess(id), ...podAccess(id, stubOf(id)), { ...id, verbs }];
+    // When a child is removed, it releases the orphans that it keeps.
+    const mayRelease = stack.parent !== undefined && !["off", "observe"].includes(stack.mode);
+    const releases = mayRelease ? ["patch"] : [];
+    return [
+      ...readAccess(id),
+      ...podAccess(id, stubOf(id)),
+      { ...id, verbs: [...verbs, ...releases] },
+    ];
   });
 }
 

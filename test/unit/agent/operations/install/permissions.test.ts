@@ -40,7 +40,7 @@ function grantedPermissions({ settings = {}, inGit = [], targets = [], orphans =
     graph: { edges: targets.map((each) => ({ target: parseObjectId(each) })) },
   };
   const content = {
-    stack: config.stacks[0],
+    stack: { ...config.stacks[0], parent: extra.parent },
     desired,
     // `ownMode` is the orphan's mode annotation.
     orphans: orphans.map((each) => ({ ...parseObjectId(each), ownMode: extra.ownMode })),
@@ -86,7 +86,13 @@ test.each([
     "patch shop/secrets/",
   ],
   [{ inGit: ["Namespace/shop"] }, "patch /namespaces/shop", "patch /namespaces/"],
+  [{ orphans: ["Secret/old/db"] }, "delete old/secrets/db", "patch old/secrets/db"],
   [{ orphans: ["Secret/old/db"] }, "delete old/secrets/db", "delete old/secrets/"],
+  [
+    { orphans: ["Secret/old/db"], parent: { name: "prod", lineage: ["prod"] } },
+    "patch old/secrets/db",
+    "patch old/secrets/",
+  ],
   [{ targets: ["Deployment.apps/data/db"] }, "list data/pods/", "get data/deployments/"],
   [
     { settings: { substitute: { from: [{ kind: "Secret", name: "vars" }] } } },
