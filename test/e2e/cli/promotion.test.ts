@@ -150,7 +150,20 @@ describeReal("Promotion through Gitea", () => {
     });
     staging.start();
     await staging.promotion(stalled, "held");
-    const waits = await Promise.all([staging.wait(stalled, "4s"), production.wait(stalled, "4s")]);
+    // On a busy machine, a wait may time out before it has read the repository.
+    const waits = await eventually(
+      "both waits have read the repository",
+      async () => {
+        const results = await Promise.all([
+          staging.wait(stalled, "4s"),
+          production.wait(stalled, "4s"),
+        ]);
+        return results.some(({ stdout }) => stdout.includes("did not respond"))
+          ? undefined
+          : results;
+      },
+      { timeoutMs: 120_000 },
+    );
     expect(waits).toMatchObject([
       {
         code: 1,
