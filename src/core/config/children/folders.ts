@@ -53,6 +53,6 @@ export function declareFolder(folder: string, mayCreateNamespace: boolean): Decl
 
 /** A document for a folder keeps the folder's namespace unless it sets one, so that adding it moves nothing. */
 export function withFolderDefaults(document: Declaration, folder: Declaration): Declaration {
-  if (!STRING_CHECKS.label(folder.name).ok) return document;
+  if ("namespace" in document.spec || !STRING_CHECKS.label(folder.name).ok) return document;
   return { ...document, spec: { ...folder.spec, ...document.spec } };
 }

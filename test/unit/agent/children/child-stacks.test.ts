@@ -207,7 +207,7 @@ describe("a parent", () => {
 
   test.each([
     ["keeps the folder's namespace", { dependsOn: ["b"] }, "a/a"],
-    ["may set another namespace", { namespace: "x" }, "x/a"],
+    ["may set another namespace", { namespace: "x", createNamespace: true }, "x/a"],
   ])("takes a document for a folder, which %s", async (_, spec, id) => {
     const agent = await runParent(APPS);
     await agent.push({
@@ -215,6 +215,12 @@ describe("a parent", () => {
     });
     expect(["a/a", "x/a", "shop/a"].filter((each) => liveValue(agent, each))).toEqual([id]);
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 2 } });
+  });
+
+  test("does not create the namespace that a folder's document sets", async () => {
+    const document = stackDocument("a", { source: { path: "apps/a" }, namespace: "x" });
+    const agent = await runParent({ ...APPS, "clusters/prod/a.yaml": document });
+    expect([agent.has("Namespace/b"), agent.has("Namespace/x")]).toEqual([true, false]);
   });
 });
 
