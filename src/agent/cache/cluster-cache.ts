@@ -43,7 +43,7 @@ import type { StateStore } from "../state/store.ts";
 import { Autoscalers, indexReplicasPaths } from "./autoscalers.ts";
 import { DigestKeys } from "./digest-keys.ts";
 import { KindFactsCache } from "./kind-facts.ts";
-import { listMembers, MemberKinds } from "./member-kinds.ts";
+import { listMembers, MemberKinds, withoutUnservedKinds } from "./member-kinds.ts";
 import { isSameOwned, type OwnedLists } from "./owned-lists.ts";
 import { OwnedObjects } from "./owned-objects.ts";
 import { PodIndex, podSelections } from "./pod-index.ts";
@@ -214,8 +214,9 @@ export class ClusterCache {
     }
     if (this.#ownedObjects.needsWatchUpdate) this.#queue.requestPass();
     if (changedKeys.size > 0 || this.#version === 0) this.#version += 1;
+    const listFailures = this.kinds.findListFailures();
     return {
-      index: this.kinds.withoutUnserved(index),
+      index: withoutUnservedKinds(index, listFailures.listFailed),
       changedKeys,
       observations: this.#observations,
       rollouts: this.#rolloutStatuses,
@@ -226,7 +227,7 @@ export class ClusterCache {
         ...this.#autoscalers.read(),
         replicasPaths: indexReplicasPaths(this.#kindFacts.all),
       },
-      ...this.kinds.findListFailures(),
+      ...listFailures,
       ...(keys === undefined ? {} : { sources: this.#references.view(keys) }),
     };
   }

@@ -104,17 +104,6 @@ export class MemberKinds {
     return this.#selections();
   }
 
-  /**
-   * Leaves the kinds that are not served out of the inventory that a revision calls for. A kind that
-   * was recorded by mistake, as after a typo, holds every prune until it is known not to exist.
-   */
-  withoutUnserved(index: RevisionIndex): RevisionIndex {
-    const { listFailed } = this.findListFailures();
-    const kinds = index.scope.kinds.filter((kind) => listFailed.get(kind) !== NOT_SERVED);
-    const isSame = kinds.length === index.scope.kinds.length;
-    return isSame ? index : { ...index, scope: { ...index.scope, kinds } };
-  }
-
   /** Finds out which of the unserved kinds were removed from the cluster. */
   async detectRemovedKinds(): Promise<void> {
     for (const [kind, reason] of this.findListFailures().listFailed) {
@@ -204,6 +193,19 @@ export class MemberKinds {
   #isLookupDue(kind: string): boolean {
     return this.#ports.clock.now() >= (this.#backoffByKind.get(kind)?.untilMs ?? 0);
   }
+}
+
+/**
+ * Leaves the kinds that are not served out of a revision's inventory. A kind that was recorded by
+ * mistake, as after a typo, holds every prune until it is known not to exist.
+ */
+export function withoutUnservedKinds(
+  index: RevisionIndex,
+  listFailed: Snapshot["listFailed"],
+): RevisionIndex {
+  const kinds = index.scope.kinds.filter((kind) => listFailed.get(kind) !== NOT_SERVED);
+  const isSame = kinds.length === index.scope.kinds.length;
+  return isSame ? index : { ...index, scope: { ...index.scope, kinds } };
 }
 
 function explainListFailure(state: WatchState | undefined): string | undefined {

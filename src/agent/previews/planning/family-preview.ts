@@ -1,6 +1,7 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
 import { checkDependsOn } from "../../../core/config/children/dependencies.ts";
+import { hasPlaceholderSettings } from "../../../core/config/children/record.ts";
 import {
   buildStackTree,
   declaresChildren,
@@ -407,11 +408,6 @@ function findChange(
 
 function emptyReviewOf(change: Entry["change"]): Review {
   return { ...reviewOf([]), ...(change === "added" && { summary: "no objects" }) };
-}
-
-/** Whether a child runs without the settings of any valid declaration, and so renders nothing. */
-function hasPlaceholderSettings({ parent }: StackConfig): boolean {
-  return parent?.invalid?.hasLastGood === false && parent.invalid.restored === undefined;
 }
 
 function hasErrors(stack: StackConfig | undefined): boolean {

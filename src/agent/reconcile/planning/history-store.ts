@@ -95,7 +95,8 @@ export class HistoryStore {
 
   /** Adds outcomes from other stacks, for the Jobs that have none. */
   mergeEndedJobs(endedJobs: StoredState["endedJobs"]): void {
-    const own = endedJobs.size === 0 ? endedJobs : this.endedJobs;
+    if (endedJobs.size === 0) return;
+    const own = this.endedJobs;
     for (const [id, ended] of endedJobs) if (!own.has(id)) this.#update(id, () => ({ ended }));
   }
 

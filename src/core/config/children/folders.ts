@@ -51,6 +51,11 @@ export function declareFolder(folder: string, mayCreateNamespace: boolean): Decl
   return { name, spec, file: folder, where: folder, problems: [] };
 }
 
+/** Whether `declareFolder` made the declaration. A document's `where` also has a line and column. */
+export function isFolderDeclaration({ file, where }: Declaration): boolean {
+  return file === where;
+}
+
 /** A document for a folder keeps the folder's namespace unless it sets one, so that adding it moves nothing. */
 export function withFolderDefaults(document: Declaration, folder: Declaration): Declaration {
   if ("namespace" in document.spec || !STRING_CHECKS.label(folder.name).ok) return document;

@@ -5,6 +5,7 @@ import type { ChildRecord, RecordedChild } from "../../plan/inventory/child-reco
 import type { StackConfig } from "../agent-config.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import type { Declaration, Declarations } from "./declarations.ts";
+import { isFolderDeclaration } from "./folders.ts";
 
 /** By stack name, what the ConfigMap `lockstep-<name>` is. A `foreign` one is not a child's state. */
 export type StateOwners = ReadonlyMap<string, RecordedChild | "foreign">;
@@ -61,10 +62,13 @@ export function findStateConflict(
   };
 }
 
-function checkName({ name, file, where }: Declaration): Problem | undefined {
+function checkName(declaration: Declaration): Problem | undefined {
+  const { name, where } = declaration;
   const checked = STRING_CHECKS.stackName(name);
   if (checked.ok) return undefined;
-  const hint = file === where ? "; or a Stack document or a ! pattern for the folder" : "";
+  const hint = isFolderDeclaration(declaration)
+    ? "; or a Stack document or a ! pattern for the folder"
+    : "";
   return { where, what: `the stack's name ${checked.what}`, expected: checked.expected + hint };
 }
 

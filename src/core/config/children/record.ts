@@ -67,6 +67,11 @@ export function restoreDeclaration(
   return spec && { declaration: { ...declarationOf(recorded), spec }, isPartial };
 }
 
+/** Whether a child runs without the settings of any valid declaration, and so renders nothing. */
+export function hasPlaceholderSettings({ parent }: StackConfig): boolean {
+  return parent?.invalid?.hasLastGood === false && parent.invalid.restored === undefined;
+}
+
 /**
  * The namespace, mode and path that a child's revision was applied with. With other values, the
  * recorded revision would produce objects or writes that no commit has asked for. Empty for a

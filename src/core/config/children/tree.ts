@@ -13,6 +13,7 @@ import {
   mayBeUnreadable,
   scanUnreadDeclaration,
 } from "./declarations.ts";
+import { isFolderDeclaration } from "./folders.ts";
 import { type ChildConfig, inherit } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
 import { findPermissionErrors } from "./permissions.ts";
@@ -164,7 +165,9 @@ class TreeBuilder {
         )
         .map(({ source }) => source.path),
     );
-    return declarations.children.filter(({ file, where }) => file !== where || !folders.has(file));
+    return declarations.children.filter(
+      (each) => !isFolderDeclaration(each) || !folders.has(each.file),
+    );
   }
 
   #buildUndeclaredCheck(

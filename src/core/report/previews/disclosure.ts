@@ -15,6 +15,7 @@ import {
   type ObjectStatus,
   type StackStatus,
 } from "../documents/status-document.ts";
+import { listNames } from "../messages/child-names.ts";
 import { markdownCode } from "../messages/markdown.ts";
 import { isMissingPermission } from "../messages/permissions.ts";
 import { indexStatuses } from "../status/object-statuses.ts";
@@ -135,9 +136,8 @@ function asTakenOver({ takesOver = [], ...object }: ObjectStatus, isMoved: boole
 
 function describeUncompared(names: readonly string[]): readonly string[] {
   if (names.length === 0) return [];
-  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
   return [
-    `**Not compared** with what is already in the cluster: ${names.slice(0, NAMES_MAX).join(", ")}${more}. Values from Git are applied, and those that a chart generates, such as passwords, stay.`,
+    `**Not compared** with what is already in the cluster: ${listNames(names.slice(0, NAMES_MAX), names.length)}. Values from Git are applied, and those that a chart generates, such as passwords, stay.`,
   ];
 }
 
