@@ -107,11 +107,11 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
 }
 
 /** `stack-setting`: the stack's own `kustomize` settings set the field. */
-type Refusal = UnadoptedReason | "stack-setting";
+type SearchFailure = UnadoptedReason | "stack-setting";
 
 /** Points to a child's declaration if its settings or inline values may be what sets the field. */
 function locate(
-  reason: Refusal,
+  reason: SearchFailure,
   file: string,
   { config: { helm, parent } }: StackSetup,
 ): { readonly reason: UnadoptedReason; readonly file: string } {
@@ -139,7 +139,7 @@ interface RenderUnit<D> {
 }
 
 class EditSearch<D extends AdoptableDrift> {
-  readonly outcomes = new Map<D, SourceEdit | Refusal>();
+  readonly outcomes = new Map<D, SourceEdit | SearchFailure>();
   readonly #context: EditContext;
   readonly #shouldStop: () => boolean;
 
@@ -157,7 +157,7 @@ class EditSearch<D extends AdoptableDrift> {
     }
   }
 
-  async #adopt(drift: D, unit: RenderUnit<D>): Promise<SourceEdit | Refusal> {
+  async #adopt(drift: D, unit: RenderUnit<D>): Promise<SourceEdit | SearchFailure> {
     if (this.#shouldStop()) return "search-limit";
     const field = findRenderedField(unit.objects, drift);
     if (typeof field === "string") return field;

@@ -229,7 +229,7 @@ const PAUSE_MS = 20;
 /** The longest pause of a parent whose children are rolling out. */
 const PARENT_PAUSE_MS_MAX = 1_000;
 
-/** Each change of a child requeues its parent, whose pass looks at all children. Many changes share one. */
+/** Each change of a child requeues its parent, whose pass reads all children. The pause merges those passes. */
 function parentPauseMs({ children }: StackStatus): number {
   return Math.min(PAUSE_MS * (children?.progressing ?? 0), PARENT_PAUSE_MS_MAX);
 }

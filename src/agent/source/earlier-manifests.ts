@@ -73,7 +73,7 @@ export async function readEarlierManifests(
   }
 }
 
-/** Whether the commit is from before the stack's folder moved, which calls for no warning. */
+/** Whether the commit is from before the stack's folder moved. That needs no warning. */
 async function lacksStackPath(
   { ports }: StackSetup,
   commit: string,

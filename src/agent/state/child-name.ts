@@ -43,16 +43,16 @@ export async function findNameConflict(
   state: JsonObject | undefined,
 ): Promise<Problem | undefined> {
   const { config, findStack } = stack;
-  const { name, parent: parentage } = config;
-  if (parentage === undefined) return undefined;
+  const { name, parent: childInfo } = config;
+  if (childInfo === undefined) return undefined;
   const existing = state ?? (await readInputs(stack));
   const holder = existing && labelOf(existing, CHILD_LABELS.parent);
-  if (existing === undefined || holder === parentage.name) return undefined;
+  if (existing === undefined || holder === childInfo.name) return undefined;
   const owner = holder === undefined ? "foreign" : { parent: holder };
   // A child has its parent's `children.allow`, so its settings are used if the parent is not
   // loaded.
-  const conflict = findStateConflict(name, owner, findStack(parentage.name) ?? config, findStack);
-  return conflict && { where: parentage.file, ...conflict };
+  const conflict = findStateConflict(name, owner, findStack(childInfo.name) ?? config, findStack);
+  return conflict && { where: childInfo.file, ...conflict };
 }
 
 /** A stack that cannot read its inputs Secret cannot use it either. */

@@ -8,7 +8,7 @@ const IDLE_HUBS_MAX = 4;
 
 /**
  * Keeps one event hub for each open page. A browser gets only the updates of its own page, and
- * pages that nobody has open are not rendered.
+ * only open pages are rendered.
  */
 export class EventHubPool {
   readonly #view: LiveView;

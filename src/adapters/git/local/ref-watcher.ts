@@ -77,7 +77,7 @@ export class RefWatcher {
 
   async #readValue(): Promise<string | undefined> {
     try {
-      // Finding the Git folder takes most of a poll's time, and is not needed while the ref stays.
+      // Finding the Git folder takes most of a poll's time, and is not needed while the ref is unchanged.
       const [known, value] = [this.#watchedGitdir, this.#value];
       if (known !== "" && value && (await this.#readRef(known)) === value) return value;
       const gitdir = await findGitdir(this.#options.folder);

@@ -48,7 +48,7 @@ interface InformerOptions {
   readonly findSharedWatch?: (kind: DiscoveredKind) => Promise<SharedWatch | undefined>;
   /** The informer's part of the wider watch. */
   readonly partition?: string;
-  /** Holds the object that was stored last. Similar informers share it, and so the equal parts of their objects. */
+  /** The object that was stored last. Informers that share it also share the equal parts of their objects. */
   readonly lastStored?: { object?: JsonObject };
 }
 

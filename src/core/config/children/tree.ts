@@ -347,7 +347,7 @@ function placeholderOf(parent: StackConfig, invalid: Declaration): ChildConfig {
   const own = parseSpec(declaration, parent.source.url);
   invariant(own.ok, "an empty declaration with a valid name is valid");
   const child = inherit(parent, { declaration, own: own.value });
-  // Its record must not let anything be pruned with settings that nobody chose.
+  // Pruning is off in its record, because no declaration has set these settings.
   const prune = { ...child.prune, isEnabled: false };
   return withRecord({ ...child, prune }, undefined);
 }

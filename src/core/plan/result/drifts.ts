@@ -76,7 +76,7 @@ function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean
   return isLastApplied(path) || (kind === "legacy" && manager === "kubectl-client-side-apply");
 }
 
-/** Whether the drift is only the marker of a released object, which Git has again. Nobody changed anything. */
+/** Whether the only difference is the release marker on an object that is in Git again. That is not drift. */
 function isReleaseMarker({ concerns, drift }: FoundDrift, { lastApplied }: ObjectState): boolean {
   return concerns === "lost" && drift.manager === MARKER_MANAGER && lastApplied.kind === "none";
 }

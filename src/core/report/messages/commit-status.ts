@@ -65,7 +65,7 @@ interface Verdict {
 
 /**
  * A commit succeeds once all children have rolled it out and pruned, and fails once the others cannot
- * go on. A prune may wait for a confirmation, so it keeps the commit pending.
+ * progress. A prune may wait for a confirmation, so it keeps the commit pending.
  */
 function withChildren(own: Verdict, children: NonNullable<StackStatus["children"]>): Verdict {
   const { total, inSync, rolledOut, progressing, notInSync, rejected } = children;

@@ -99,8 +99,8 @@ function isStuck(
     blocker.reason === "NotServed" && blocker.to !== object.id && targetStates.isReady(blocker.to);
   if (isAboutToBeServed) return false;
   if (blocker.denied) return true;
-  const isStackLost = blocker.reason === "Unreadable" || blocker.reason === "TargetNotFound";
-  if (isStackLost && blocker.origin === STACK_ORIGIN) return true;
+  const isStackUnavailable = blocker.reason === "Unreadable" || blocker.reason === "TargetNotFound";
+  if (isStackUnavailable && blocker.origin === STACK_ORIGIN) return true;
   const isFinalCause = blocker.reason !== "NotServed" || blocker.to === object.id;
   return (
     (isFinalCause && reasonInfo(blocker.reason).endsBy === "user") ||

@@ -108,7 +108,7 @@ function findRejection({ previous, status }: Pass): readonly Change[] {
   ];
 }
 
-/** The declarations that have become no stack, and so have nobody else to report them. */
+/** The rejected declarations. They produce no stack that could report them. */
 function findRejectedDeclarations({ previous, status }: Pass): readonly Change[] {
   const reported = new Set(previous.children?.rejected.map(({ what }) => what));
   const details = (status.children?.rejected ?? [])

@@ -36,7 +36,7 @@ function findHold(
   rules: StackRules,
 ): PruneHold | undefined {
   // A stack's reach is a guess, which is not good enough for an object that holds data.
-  const doubtful = otherStacks.find(
+  const broken = otherStacks.find(
     ({ loadProblem }) =>
       loadProblem !== undefined &&
       (loadProblem.reach === undefined ||
@@ -44,14 +44,14 @@ function findHold(
         holdsData(object, rules)),
   );
   const other =
-    doubtful ??
+    broken ??
     otherStacks.find(({ loadProblem, keys, rollouts }) =>
       keys === undefined ? loadProblem === undefined : rollouts === undefined,
     );
   if (other === undefined) return undefined;
   const { name, keys } = other;
   const reason =
-    doubtful === undefined && keys !== undefined
+    broken === undefined && keys !== undefined
       ? `it may be used by stack ${name}, which has not read the cluster yet`
       : `it may be moving to stack ${name}, ${other.loadProblem?.reason ?? "whose manifests are not loaded yet"}`;
   return { reason, blockingStacks: [name] };
