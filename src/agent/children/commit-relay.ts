@@ -4,6 +4,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
 import { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { receiverOf } from "../../core/plan/policy/keep.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -143,14 +144,7 @@ export class CommitRelay {
   }
 
   #declare(declarations: Declarations | undefined): void {
-    const previous = this.#declarations;
-    const isSame =
-      previous?.isComplete === declarations?.isComplete &&
-      dequal(previous?.unparsed, declarations?.unparsed) &&
-      dequal(previous?.problems, declarations?.problems) &&
-      previous?.children.length === declarations?.children.length &&
-      declarations?.children.every((each, index) => each === previous?.children[index]) !== false;
-    if (isSame) return;
+    if (areSame(this.#declarations, declarations)) return;
     this.#declarations = declarations;
     this.#parts.onDeclarationsChanged();
   }
@@ -207,6 +201,16 @@ export class CommitRelay {
     else if (tip !== "" && parent?.source.isTipRejected === true) cause = `rejects commit ${tip}`;
     return new SourceError("held-by-parent", `its parent, stack ${this.#name}, ${cause}`);
   }
+}
+
+function areSame(a: Declarations | undefined, b: Declarations | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return (
+    a.isComplete === b.isComplete &&
+    dequal([a.unparsed, a.problems], [b.unparsed, b.problems]) &&
+    haveSameItems(a.toolObjects ?? [], b.toolObjects ?? []) &&
+    haveSameItems(a.children, b.children)
+  );
 }
 
 function isTipActive({ source, errors }: RunningStack): boolean {

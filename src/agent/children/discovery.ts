@@ -30,6 +30,10 @@ export async function discoverChildren(
     });
     const unread = tree.stacks.filter((each) => declaresChildren(each) && !known.has(each.name));
     if (unread.length === 0) return tree;
-    for (const parent of unread) known.set(parent.name, await read(parent));
+    // An invalid declaration may only lack a source that a valid one is about to provide.
+    const valid = unread.filter(({ parent }) => parent?.invalid === undefined);
+    for (const parent of valid.length > 0 ? valid : unread) {
+      known.set(parent.name, await read(parent));
+    }
   }
 }

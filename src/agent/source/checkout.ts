@@ -130,7 +130,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const unreadable = findUnreadable(skippedInputs, unknownObjects);
   const { unparsed } = content.children;
   const declarations = {
-    children: options.cache.declarations.read(content.children, options, secretValues),
+    ...options.cache.declarations.read(content.children, options, secretValues),
     isComplete: unreadable.length === 0,
     // Each unparsed file of declarations is also one of the unreadable inputs.
     ...(unreadable.length === unparsed.length && { unparsed }),
@@ -160,8 +160,12 @@ export async function readManifests(
 }
 
 /** A folder elsewhere does not count, because it is found even if the path is wrong. */
-function hasChildrenIn(path: string, { children: { documents, folders } }: Content): boolean {
-  return documents.length > 0 || folders.some((each) => isWithin(each, normalizeFolder(path)));
+function hasChildrenIn(path: string, { children }: Content): boolean {
+  const { documents, toolDocuments, folders } = children;
+  return (
+    documents.length + toolDocuments.length > 0 ||
+    folders.some((each) => isWithin(each, normalizeFolder(path)))
+  );
 }
 
 function maskGraph(graph: Graph, secretValues: SecretValues): Graph {

@@ -4,9 +4,11 @@
 import type { FightRules } from "../drift/fights/fight.ts";
 import type { AllowRule } from "../drift/ownership/rules/allow-rules.ts";
 import { compilePattern } from "../drift/ownership/rules/field-managers.ts";
+import type { Conventions } from "../manifests/files/conventions.ts";
 import type { HelmSettings, RemoteHost, RemoteSettings } from "../manifests/render/settings.ts";
 import type { Mode } from "../model/base/mode.ts";
 import type { Problem } from "../model/base/problem.ts";
+import type { ObjectId } from "../model/object/object-id.ts";
 import type { ChildRecord } from "../plan/inventory/child-record.ts";
 import type { Association } from "../rollout/graph/associations/association-index.ts";
 import type { RestartSettings } from "../rollout/restart/rules.ts";
@@ -88,6 +90,10 @@ export interface ChildInfo {
   readonly lineage: readonly string[];
   /** The file or folder that declares the child. */
   readonly file: string;
+  /** Set if an object of Flux or Argo CD declares it. */
+  readonly tool?: ToolOrigin;
+  /** Set with `tool`: the settings of the nearest ancestor that no such object declares. */
+  readonly defaults?: ChildDefaults;
   /** Whether it is at its parent's commit. Otherwise it follows another repository or ref. */
   readonly sharesCommit: boolean;
   /** Set for a published chart without `source.path`. Only its values files are read from Git. */
@@ -113,6 +119,24 @@ export interface ChildInfo {
      */
     readonly restored?: "complete" | "partial";
   };
+}
+
+/** The settings that an object of Flux or Argo CD does not pass on to those that it applies. */
+export type ChildDefaults = Pick<
+  StackConfig,
+  "allow" | "gates" | "health" | "ignore" | "namespace" | "prune" | "source"
+>;
+
+export function defaultsOf(stack: StackConfig): ChildDefaults {
+  const { allow, gates, health, ignore, namespace, prune, source } = stack;
+  return stack.parent?.defaults ?? { allow, gates, health, ignore, namespace, prune, source };
+}
+
+/** The object of Flux or Argo CD that a child stack was converted from. */
+export interface ToolOrigin {
+  readonly name: Conventions;
+  readonly id: ObjectId;
+  readonly prunesOnRemoval: boolean;
 }
 
 export interface SourceConfig

@@ -71,7 +71,7 @@ export const NO_CONTENT: Content = {
   skippedInputs: [],
   decryptedValues: [],
   retryAtMs: undefined,
-  children: { folders: [], documents: [], unparsed: [], problems: [] },
+  children: { folders: [], documents: [], toolDocuments: [], unparsed: [], problems: [] },
   footprint: ["."],
 };
 
@@ -93,14 +93,15 @@ export async function readContent(
   const skippedInputs = validFiles.flatMap(({ value }) => value.skippedInputs);
   // A broken symlink in a chart is found by both the selection and the renderer.
   const reportedPaths = new Set(rendered.problems.map(({ where }) => where));
-  const isParent = options.children?.from.includes("lockstep") === true;
-  const files = parsed.map((each) => options.cache.declarations.split(objectsOf(each), isParent));
+  const { from } = options.children ?? {};
+  const files = parsed.map((each) => options.cache.declarations.split(objectsOf(each), from));
   const objects = files.map((each) => each.objects);
   const documents = files.flatMap((each) => each.documents);
   return {
     children: {
       folders,
       documents,
+      toolDocuments: files.flatMap((each) => each.toolDocuments),
       unparsed: broken.map(({ path, text }) => scanUnreadDeclaration(path, text)),
       problems: broken.flatMap(({ problems }) => problems),
     },
@@ -154,11 +155,12 @@ async function selectOwnFiles(
     return selectSource(commit, { ...options, markers, childPaths });
   }
   const selection = await selectWithout(childFolders);
-  if ((options.children?.from.length ?? 0) === 0) return selection;
+  const { from } = options.children ?? {};
+  if (from?.includes("lockstep") !== true) return selection;
   // Builds are left out, because they may be a child's and need its values.
   const { parsed } = await parseSelection(commit, { ...selection, builds: [] }, options, variables);
   const documents = parsed.flatMap(
-    (each) => options.cache.declarations.split(objectsOf(each), true).documents,
+    (each) => options.cache.declarations.split(objectsOf(each), from).documents,
   );
   const paths = findDeclaredPaths(documents, options.path);
   return paths.length === 0 ? selection : selectWithout([...childFolders, ...paths]);

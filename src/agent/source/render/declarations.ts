@@ -15,6 +15,13 @@ import {
   withFolderDefaults,
 } from "../../../core/config/children/folders.ts";
 import { findRefusedKeys } from "../../../core/config/children/spec.ts";
+import {
+  belongsToTool,
+  declareToolObject,
+  readToolObject,
+  toolsIn,
+} from "../../../core/config/children/tools.ts";
+import type { ToolObject } from "../../../core/config/tools/tool.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import type { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
 import {
@@ -30,12 +37,15 @@ import type { SourcePort } from "../../../ports/source-port.ts";
 export interface ChildOptions extends Partial<Pick<StackConfig, "children" | "allow">> {
   readonly source: Pick<SourcePort, "readRepositoryTree">;
   readonly path: string;
+  readonly defaultNamespace: string;
 }
 
 /** What a commit says about child stacks, before it is read as declarations. */
 export interface ChildContent {
   readonly folders: readonly string[];
   readonly documents: readonly ParsedManifest[];
+  /** The objects of Flux or Argo CD, and of its installation. None of them is applied. */
+  readonly toolDocuments: readonly ParsedManifest[];
   /** The files of declarations that cannot be parsed, and their errors. */
   readonly unparsed: readonly UnreadDeclaration[];
   readonly problems: readonly Problem[];
@@ -43,7 +53,7 @@ export interface ChildContent {
 
 export async function findChildFolders(
   commit: string,
-  { children, source, path }: ChildOptions,
+  { children, source, path }: Omit<ChildOptions, "defaultNamespace">,
 ): Promise<readonly string[]> {
   if (children === undefined || children.folders.length === 0) return [];
   return matchFolders(children.folders, path, await source.readRepositoryTree(commit));
@@ -136,18 +146,44 @@ export class DeclarationCache {
   readonly #withDefaults = memoize(withFolderDefaults);
 
   /** Separates a file's declarations from its objects. An unchanged file gives the same arrays. */
-  readonly split = memoize((objects: readonly ParsedManifest[], isParent: boolean) => {
-    function declares(each: ParsedManifest): boolean {
-      return isDeclaration(each) || (isParent && isMisspelledDeclaration(each));
-    }
-    const documents = objects.filter(declares);
-    return {
-      documents,
-      objects: documents.length === 0 ? objects : objects.filter((each) => !declares(each)),
-    };
-  });
+  readonly split = memoize(
+    (manifests: readonly ParsedManifest[], from: readonly string[] | undefined) => {
+      const isParent = from?.includes("lockstep") === true;
+      const tools = toolsIn(from);
+      const documents = manifests.filter(
+        (each) => isDeclaration(each) || (isParent && isMisspelledDeclaration(each)),
+      );
+      const toolDocuments = manifests.filter((each) => belongsToTool(each, tools));
+      const separated = new Set([...documents, ...toolDocuments]);
+      const objects =
+        separated.size === 0 ? manifests : manifests.filter((each) => !separated.has(each));
+      return { documents, toolDocuments, objects };
+    },
+  );
+
+  readonly #readToolObject = memoize(
+    (document: ParsedManifest, from: readonly string[] | undefined, namespace: string) =>
+      readToolObject(document, toolsIn(from), namespace),
+  );
+
+  readonly #declareToolObject = memoize(declareToolObject);
 
   read(
+    content: ChildContent,
+    options: ChildOptions,
+    secrets: SecretValues,
+  ): Pick<Declarations, "children" | "toolObjects"> {
+    const toolObjects: readonly ToolObject[] = content.toolDocuments.flatMap(
+      (each) => this.#readToolObject(each, options.children?.from, options.defaultNamespace) ?? [],
+    );
+    const children = [
+      ...this.#readOwnFormats(content, options, secrets),
+      ...toolObjects.flatMap((each) => this.#declareToolObject(each)),
+    ];
+    return { children, ...(toolObjects.length > 0 && { toolObjects }) };
+  }
+
+  #readOwnFormats(
     { folders, documents, unparsed }: ChildContent,
     { allow }: ChildOptions,
     secrets: SecretValues,

@@ -3,6 +3,8 @@ import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts
 import type { Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
 import { isJsonObject, type JsonObject, textAt } from "../../model/object/json.ts";
+import type { ToolOrigin } from "../agent-config.ts";
+import type { ToolObject } from "../tools/tool.ts";
 
 const GROUP = "lockstep.dev";
 const API_VERSION = `${GROUP}/v1`;
@@ -17,11 +19,17 @@ export interface Declaration {
   readonly where: string;
   /** Errors that were found before `spec` was read. */
   readonly problems: readonly Problem[];
+  /** Set for an object of Flux or Argo CD. `spec` is empty until `convertDeclarations` fills it in. */
+  readonly object?: ToolObject;
+  /** Set once that object has been converted. */
+  readonly tool?: ToolOrigin;
 }
 
 /** The child stacks that one commit of a parent declares. */
 export interface Declarations {
   readonly children: readonly Declaration[];
+  /** The objects of Flux or Argo CD, including those that declare no stack. */
+  readonly toolObjects?: readonly ToolObject[];
   /** False if a file could not be read. A child that is missing may then still be declared. */
   readonly isComplete: boolean;
   /** The errors in files of declarations that cannot be parsed. */

@@ -4,7 +4,12 @@ import type { RemoteHost } from "../../manifests/render/settings.ts";
 import { uniqueBy } from "../../model/base/collections.ts";
 import { type Mode, weakerOf } from "../../model/base/mode.ts";
 import { valueAt } from "../../model/object/json.ts";
-import type { ChildInfo, SourceConfig, StackConfig } from "../agent-config.ts";
+import {
+  type ChildInfo,
+  defaultsOf,
+  type SourceConfig,
+  type StackConfig,
+} from "../agent-config.ts";
 import { parseSshAddress } from "../git/address.ts";
 import { describeRef } from "../git/ref.ts";
 import { repositoryOrFolderKey } from "../values/git.ts";
@@ -30,30 +35,25 @@ export function sets({ declaration }: DeclaredStack, ...path: readonly string[])
  * `kustomize` describe the parent's own files, and are not inherited. `permissions.ts` decides
  * whether the result is allowed.
  */
-export function inherit(parent: StackConfig, declared: DeclaredStack): ChildConfig {
+export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildConfig {
   const { own, declaration } = declared;
+  const parent = baseOf(declarer, declaration);
   function choose<Key extends keyof StackConfig>(key: Key): StackConfig[Key] {
     return sets(declared, key) ? own[key] : parent[key];
   }
   const namespace = choose("namespace");
-  const sharesCommit = followsParent(parent.source, declared);
-  const isChartOnly = own.helm.chart !== undefined && !sets(declared, "source", "path");
-  const source = sharesCommit ? parent.source : otherSource(parent, own.source);
+  const sharesCommit = followsParent(declarer.source, declared);
+  const info = describeChild(declarer, declared, sharesCommit);
+  const source = sharesCommit ? declarer.source : otherSource(parent, own.source);
   return {
     ...parent,
     name: own.name,
-    parent: {
-      name: parent.name,
-      lineage: [...(parent.parent?.lineage ?? []), parent.name],
-      file: declaration.file,
-      sharesCommit,
-      ...(isChartOnly && { isChartOnly }),
-      ...(parent.mode !== "enforce" && { modeMax: parent.mode }),
-    },
+    parent: info,
     renamedFrom: [],
     source: {
       ...source,
-      path: isChartOnly && sharesCommit ? folderOf(declaration.file) : own.source.path,
+      path:
+        info.isChartOnly === true && sharesCommit ? folderOf(declaration.file) : own.source.path,
       conventions: own.source.conventions ?? source.conventions,
     },
     namespace,
@@ -78,11 +78,46 @@ export function inherit(parent: StackConfig, declared: DeclaredStack): ChildConf
     associations: [...parent.associations, ...own.associations],
     health: uniqueBy([...own.health, ...parent.health], ({ kind }) => kind),
     ignore: [...parent.ignore, ...own.ignore],
-    children: mergeChildren(parent.children, own.children),
+    children:
+      info.tool === undefined ? mergeChildren(parent.children, own.children) : parent.children,
     reports: sharesCommit ? parent.reports : withoutValues(parent.reports),
     // The configured stack handles promotion and previews for all its descendants.
     promote: undefined,
     previews: undefined,
+  };
+}
+
+function describeChild(
+  parent: StackConfig,
+  declared: DeclaredStack,
+  sharesCommit: boolean,
+): ChildInfo {
+  const { file, tool } = declared.declaration;
+  const isChartOnly = declared.own.helm.chart !== undefined && !sets(declared, "source", "path");
+  return {
+    name: parent.name,
+    lineage: [...(parent.parent?.lineage ?? []), parent.name],
+    file,
+    ...(tool && { tool, defaults: defaultsOf(parent) }),
+    sharesCommit,
+    ...(isChartOnly && { isChartOnly }),
+    ...(parent.mode !== "enforce" && { modeMax: parent.mode }),
+  };
+}
+
+/**
+ * The settings that a declaration starts from. In Flux and Argo CD, an object takes none from the
+ * one that applied it, and may itself apply more of them.
+ */
+export function baseOf(parent: StackConfig, { tool }: Declaration): StackConfig {
+  if (tool === undefined) return parent;
+  const { children } = parent;
+  return {
+    ...parent,
+    ...defaultsOf(parent),
+    createNamespace: undefined,
+    substitute: undefined,
+    children: children && { ...children, folders: [] },
   };
 }
 

@@ -1,3 +1,4 @@
+import { checksumOf } from "../../model/base/checksum.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import type { StackConfig } from "../agent-config.ts";
 import { rootNameOf } from "./tree.ts";
@@ -18,7 +19,9 @@ export function leaseNameOf(stack: Pick<StackConfig, "name" | "parent">): string
 
 /** The same, from the root that a state ConfigMap records. A configured stack has none. */
 export function recordedLeaseNameOf(stack: string, root: string | undefined): string {
-  return root === undefined ? stackObjectName(stack) : groupName(root, hash(stack) % GROUP_COUNT);
+  return root === undefined
+    ? stackObjectName(stack)
+    : groupName(root, checksumOf(stack) % GROUP_COUNT);
 }
 
 /** The Leases of all stacks below a configured one. */
@@ -32,11 +35,4 @@ export function isGroupLeaseName(name: string): boolean {
 
 function groupName(root: string, index: number): string {
   return `${GROUP_PREFIX}${root}.${index}`;
-}
-
-/** A polynomial hash modulo a prime, so that every character affects every bit. */
-function hash(name: string): number {
-  let value = 0;
-  for (const character of name) value = (value * 257 + (character.codePointAt(0) ?? 0)) % 65_521;
-  return value;
 }

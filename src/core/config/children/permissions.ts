@@ -1,6 +1,7 @@
 import { isWithin } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import type { StackConfig } from "../agent-config.ts";
+import { defaultsOf, type StackConfig } from "../agent-config.ts";
+import { hasSameCommits } from "../tools/repositories.ts";
 import { wildcards } from "./folders.ts";
 import { type ChildConfig, type DeclaredStack, sets } from "./inheritance.ts";
 
@@ -32,6 +33,7 @@ export function findPermissionErrors(request: Request): readonly Problem[] {
 /** Another ref counts too, because it may not be reviewed as the parent's branch is. */
 function checkRepository({ parent, child }: Request): Refusal | undefined {
   if (child.parent.sharesCommit) return undefined;
+  if (hasSameCommits(child.source, defaultsOf(parent).source)) return undefined;
   const url = withoutGitSuffix(child.source.url);
   const isAllowed =
     !url.split(/[/:]/).includes("..") &&
@@ -54,7 +56,7 @@ function withoutGitSuffix(url: string): string {
 
 function checkPath({ child, declared }: Request): Refusal | undefined {
   const { sharesCommit, isChartOnly, file } = child.parent;
-  if (!sharesCommit || isChartOnly === true) return undefined;
+  if (!sharesCommit || isChartOnly === true || child.parent.tool !== undefined) return undefined;
   if (!sets(declared, "source", "path")) {
     return { what: "spec.source.path is missing", expected: "the child's folder, or helm.chart" };
   }

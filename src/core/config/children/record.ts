@@ -1,3 +1,5 @@
+import { z } from "zod";
+import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { type JsonObject, objectAt, parseJson, textAt, valueAt } from "../../model/object/json.ts";
 import {
@@ -8,6 +10,12 @@ import {
 import type { StackConfig } from "../agent-config.ts";
 import type { Declaration } from "./declarations.ts";
 import type { ChildConfig } from "./inheritance.ts";
+
+const toolSchema = z.object({
+  name: z.enum(CONVENTIONS),
+  id: z.object({ group: z.string(), kind: z.string(), namespace: z.string(), name: z.string() }),
+  prunesOnRemoval: z.boolean(),
+});
 
 /**
  * Records the rights that the child has, whether declared or inherited, so that its prune cannot
@@ -21,6 +29,7 @@ export function recordOf(child: ChildConfig, declared: JsonObject | undefined): 
   const { parent, serviceAccount, helm } = child;
   const settings = {
     file: parent.file,
+    tool: parent.tool,
     sharesCommit: parent.sharesCommit,
     spec: {
       // An orphan's mode annotation is read from the commit that it was applied at.
@@ -31,7 +40,7 @@ export function recordOf(child: ChildConfig, declared: JsonObject | undefined): 
       allow: child.allow,
       // The parent's mode at the time of the removal limits it.
       mode: spec["mode"],
-      prune: { enabled: child.prune.isEnabled },
+      prune: { enabled: parent.tool?.prunesOnRemoval ?? child.prune.isEnabled },
       dependsOn: spec["dependsOn"],
       associations: spec["associations"],
     },
@@ -99,6 +108,7 @@ export function declarationOf({ name, settings }: RecordedChild): Declaration {
   const spec = objectAt(json, "spec");
   const where = `ConfigMap ${stackObjectName(name)}`;
   const file = textAt(json, "file") ?? where;
+  const tool = toolSchema.safeParse(valueAt(json, "tool"));
   const damage = { where, what: `${CHILD_SETTINGS_KEY} is damaged`, expected: "a JSON object" };
   return {
     name,
@@ -106,5 +116,6 @@ export function declarationOf({ name, settings }: RecordedChild): Declaration {
     file,
     where: file,
     problems: spec === undefined ? [damage] : [],
+    ...(tool.success && { tool: tool.data }),
   };
 }

@@ -5,6 +5,7 @@ import type { Parsed, Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
 import type { ChildInfo, StackConfig } from "../agent-config.ts";
+import { type ConvertedDeclarations, convertDeclarations } from "./conversion.ts";
 import {
   type ChildOrigin,
   type Declaration,
@@ -14,17 +15,18 @@ import {
   scanUnreadDeclaration,
 } from "./declarations.ts";
 import { isFolderDeclaration } from "./folders.ts";
-import { type ChildConfig, inherit } from "./inheritance.ts";
+import { baseOf, type ChildConfig, inherit } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
 import { findPermissionErrors } from "./permissions.ts";
 import { declarationOf, recordOf, restoreDeclaration } from "./record.ts";
+import { ToolObjects } from "./references.ts";
 import { indexFormerNames } from "./renames.ts";
 import { parseSpec } from "./spec.ts";
 
 export { declaresChildren, rootNameOf } from "./names.ts";
 
 /** The children of one parent. */
-export interface Children {
+export interface Children extends Pick<ConvertedDeclarations, "leftOut" | "warnings"> {
   /** Those with a usable name. An invalid one has `parent.invalid`, and a removed one `parent.isRemoved`. */
   readonly stacks: readonly ChildConfig[];
   /** Declarations that produce no stack: their name is invalid or in use, or a limit is reached. */
@@ -47,6 +49,8 @@ export interface StackTree {
   readonly byName: ReadonlyMap<string, StackConfig>;
   /** The last valid declaration of each child. */
   readonly lastGood: ReadonlyMap<string, Declaration>;
+  /** The objects of Flux and Argo CD that the declarations were converted with. */
+  readonly toolObjects?: ToolObjects;
 }
 
 interface TreeInput extends NameInput {
@@ -58,8 +62,26 @@ interface TreeInput extends NameInput {
 }
 
 export function buildStackTree(input: TreeInput): StackTree {
-  return new TreeBuilder(input).build();
+  const { configured, previous, declarationsOf } = input;
+  function index(stacks: readonly StackConfig[], last: ToolObjects | undefined): ToolObjects {
+    const found = new ToolObjects(
+      stacks.filter((each) => declaresChildren(each) && each.parent?.isRemoved !== true),
+      declarationsOf,
+    );
+    return last?.equals(found) === true ? last : found;
+  }
+  // An object may refer to one in a stack that the same build adds or removes.
+  let toolObjects = index(previous?.stacks ?? configured, previous?.toolObjects);
+  for (let round = 1; ; round += 1) {
+    const tree = new TreeBuilder(input, toolObjects).build();
+    const found = index(tree.stacks, toolObjects);
+    if (found === toolObjects || round === ROUNDS_MAX) return { ...tree, toolObjects };
+    toolObjects = found;
+  }
 }
+
+/** Each round finds at least one more level of stacks, and `children.limit.depth` is at most 32. */
+const ROUNDS_MAX = 33;
 
 const NO_DECLARATIONS: Declarations = { children: [], isComplete: true };
 
@@ -70,17 +92,19 @@ interface FoundChildren extends Children {
 
 class TreeBuilder {
   readonly #input: TreeInput;
+  readonly #toolObjects: ToolObjects;
   readonly #names: StackNames;
   readonly #stacks: StackConfig[];
   readonly #children = new Map<string, FoundChildren>();
   readonly #lastGood = new Map<string, Declaration>();
   readonly #recordsByParent: ReadonlyMap<string, readonly RecordedChild[]>;
 
-  constructor(input: TreeInput) {
+  constructor(input: TreeInput, toolObjects: ToolObjects) {
     const { configured, previous, states } = input;
     const configuredByName = new Map(configured.map((each) => [each.name, each]));
     const records = [...(states?.values() ?? [])].filter((each) => each !== "foreign");
     this.#input = input;
+    this.#toolObjects = toolObjects;
     this.#names = new StackNames(
       input,
       (name) => configuredByName.get(name) ?? previous?.byName.get(name),
@@ -106,8 +130,7 @@ class TreeBuilder {
 
   #addDeclared(parent: StackConfig): void {
     if (!declaresChildren(parent)) return;
-    const declarations =
-      parent.parent?.isRemoved === true ? NO_DECLARATIONS : this.#input.declarationsOf(parent);
+    const declarations = this.#declarationsOf(parent);
     if (declarations === undefined) return;
     const names = this.#names;
     const groups = groupBy(
@@ -143,11 +166,19 @@ class TreeBuilder {
     }
     const isComplete = declarations.isComplete && rejected.length === 0;
     const isUndeclared = this.#buildUndeclaredCheck(declarations, unusable);
-    const children = { stacks: [], rejected, isComplete, isUndeclared };
+    const { leftOut = [], warnings = [] } = declarations;
+    const children = { stacks: [], rejected, isComplete, isUndeclared, leftOut, warnings };
     this.#children.set(parent.name, children);
     for (const child of found.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
       this.#add(child, children);
     }
+  }
+
+  #declarationsOf(parent: StackConfig): ConvertedDeclarations | undefined {
+    if (parent.parent?.isRemoved === true) return NO_DECLARATIONS;
+    const { declarationsOf, memos } = this.#input;
+    const found = declarationsOf(parent);
+    return found && memos.call(convertDeclarations, found, parent, this.#toolObjects);
   }
 
   /** A folder does not fall back to its default settings while its document may only be unreadable. */
@@ -313,7 +344,12 @@ function configure(
   if (!own.ok) return own;
   const declared = { declaration, own: own.value };
   const child = inherit(parent, declared);
-  const problems = findPermissionErrors({ parent, child, declared, agentNamespace });
+  const problems = findPermissionErrors({
+    parent: baseOf(parent, declaration),
+    child,
+    declared,
+    agentNamespace,
+  });
   return problems.length > 0
     ? { ok: false, problems }
     : { ok: true, value: withRecord(child, declaration.spec) };
@@ -331,7 +367,12 @@ export function configureRecorded(
 ): ChildConfig {
   const declaration = declarationOf(recorded);
   const result = configure(declaration, parent, agentNamespace);
-  if (result.ok) return result.value;
+  if (result.ok) {
+    // Flux and Argo CD never delete the object of a child whose parent does not prune.
+    const { prune } = result.value;
+    const isEnabled = prune.isEnabled && parent.prune.isEnabled;
+    return { ...result.value, prune: { ...prune, isEnabled } };
+  }
   const child = placeholderOf(parent, declaration);
   const invalid = { problems: result.problems, hasLastGood: false };
   return withChildInfo(child, { invalid });

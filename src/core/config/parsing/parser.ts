@@ -1,4 +1,5 @@
 import type { FightRules } from "../../drift/fights/fight.ts";
+import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import type { Warning } from "../../manifests/manifest.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
@@ -78,9 +79,14 @@ export function normaliseStack(input: ConfigFileStack, cluster: string): StackCo
   const { every, offer, ...reports } = input.reports;
   const { takeOverCrds, wait, ...helm } = input.helm;
   const { allowHosts, credentials, ...source } = input.source;
+  const conventions = CONVENTIONS.find((each) => input.children?.from.includes(each));
   return {
     ...input,
-    source: { ...source, githubApp: normaliseGitHubApp(input) },
+    source: {
+      ...(conventions && { conventions }),
+      ...source,
+      githubApp: normaliseGitHubApp(input),
+    },
     helm: {
       ...helm,
       releaseName: input.helm.releaseName ?? input.name,

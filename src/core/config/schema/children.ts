@@ -1,15 +1,20 @@
 import { z } from "zod";
+import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import { type Checked, invalid } from "../values/checked.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { section, text, wholeNumber } from "./fields.ts";
 
 /** The formats in which rendered manifests may declare child stacks. */
-const DECLARATION_FORMATS = ["lockstep"] as const;
+const DECLARATION_FORMATS = ["lockstep", ...CONVENTIONS] as const;
 
 /** `stacks[].children`. */
 export const childrenConfig = section({
   folders: z.array(text(checkFolderPattern)).default([]),
   from: z.array(z.enum(DECLARATION_FORMATS)).default([]),
+  /** Other URLs of the stack's repository, as the objects of Flux or Argo CD name it. */
+  aliases: z.array(text(STRING_CHECKS.plain)).optional(),
+  /** The unsupported fields of those objects to ignore. */
+  accept: z.array(text(checkFieldName)).optional(),
   allow: section({
     repositories: z.array(text(STRING_CHECKS.plain)).default([]),
     serviceAccounts: z.array(text(checkAccountPattern)).default([]),
@@ -30,6 +35,11 @@ export function checkFolderPattern(pattern: string): Checked<string> {
     "is not a valid folder pattern",
     'a path in which * matches within one name, such as /apps/*, or "!/apps/draft" to exclude',
   );
+}
+
+function checkFieldName(name: string): Checked<string> {
+  if (/^[A-Z]\w*\.\S{1,300}$/.test(name)) return { ok: true, value: name };
+  return invalid("is not a valid field", "a kind and a path, such as OCIRepository.spec.verify");
 }
 
 function checkAccountPattern(pattern: string): Checked<string> {

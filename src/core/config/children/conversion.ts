@@ -1,0 +1,183 @@
+import { dequal } from "dequal";
+import { normalizeFolder } from "../../manifests/files/source-tree.ts";
+import type { Warning } from "../../manifests/manifest.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { type JsonObject, textAt, valueAt } from "../../model/object/json.ts";
+import type { ObjectId } from "../../model/object/object-id.ts";
+import type { StackConfig } from "../agent-config.ts";
+import type { FieldFinding } from "../tools/fields.ts";
+import { locateSource } from "../tools/repositories.ts";
+import { describeToolObject, type Mapping, type ToolObject } from "../tools/tool.ts";
+import { type Declaration, type Declarations, declaredPathOf } from "./declarations.ts";
+import type { ToolObjects } from "./references.ts";
+import { TOOLS } from "./tools.ts";
+
+/** An object of a tool that becomes no stack. */
+export interface LeftOutObject {
+  readonly id: ObjectId;
+  readonly where: string;
+  /** Continues the sentence "it is left out, because". */
+  readonly reason: string;
+  /** Set if it declares the configured stack itself: the settings that the tool renders it with. */
+  readonly ownSpec?: JsonObject;
+}
+
+/** A parent's declarations, with the settings of those that come from a tool's objects. */
+export interface ConvertedDeclarations extends Declarations {
+  readonly leftOut?: readonly LeftOutObject[];
+  readonly warnings?: readonly Warning[];
+}
+
+interface Conversion {
+  readonly declaration?: Declaration;
+  readonly leftOut?: LeftOutObject;
+  readonly warnings: readonly Warning[];
+}
+
+/** The last conversion of each declaration. An equal one keeps its identity, which later memos rely on. */
+const conversions = new WeakMap<Declaration, Conversion>();
+
+export function convertDeclarations(
+  declarations: Declarations,
+  parent: StackConfig,
+  objects: ToolObjects,
+): ConvertedDeclarations {
+  const { toolObjects: siblings = [] } = declarations;
+  if (siblings.length === 0) return declarations;
+  const results = declarations.children.map((declaration): Conversion => {
+    const { object } = declaration;
+    if (object === undefined) return { declaration, warnings: [] };
+    const result = convert(declaration, object, { parent, siblings, objects });
+    const last = conversions.get(declaration);
+    if (last !== undefined && dequal(last, result)) return last;
+    conversions.set(declaration, result);
+    return result;
+  });
+  return {
+    ...declarations,
+    children: results.flatMap(({ declaration }) => declaration ?? []),
+    leftOut: results.flatMap(({ leftOut }) => leftOut ?? []),
+    warnings: results.flatMap(({ warnings }) => warnings),
+  };
+}
+
+interface Surroundings {
+  readonly parent: StackConfig;
+  readonly siblings: readonly ToolObject[];
+  readonly objects: ToolObjects;
+}
+
+function convert(
+  declaration: Declaration,
+  object: ToolObject,
+  surroundings: Surroundings,
+): Conversion {
+  const { id, where } = object;
+  const { parent } = surroundings;
+  if (dequal(id, parent.parent?.tool?.id)) {
+    return { leftOut: { id, where, reason: `it is stack ${parent.name} itself` }, warnings: [] };
+  }
+  const { mapping, used, conflicts } = mapObject(declaration.name, object, surroundings);
+  if (mapping.type === "left-out") {
+    return { leftOut: { id, where, reason: mapping.reason }, warnings: [] };
+  }
+  if (mapping.type === "stack" && isConfiguredStack(mapping.spec, parent)) {
+    const reason = `it is stack ${parent.name} itself`;
+    return { leftOut: { id, where, reason, ownSpec: mapping.spec }, warnings: [] };
+  }
+  return withFindings(declaration, object, { mapping, used, conflicts }, parent.children?.accept);
+}
+
+function withFindings(
+  declaration: Declaration,
+  object: ToolObject,
+  { mapping, used, conflicts }: MappingResult,
+  accepted: readonly string[] = [],
+): Conversion {
+  const findings = used.flatMap((each) =>
+    each.findings
+      .filter(({ field }) => !accepted.includes(field))
+      .map((finding) => ({ ...finding, problem: describeFinding(finding, each) })),
+  );
+  const problems = [
+    ...declaration.problems,
+    ...conflicts,
+    ...findings.flatMap(({ status, problem }) => (status === "warns" ? [] : problem)),
+    ...(mapping.type === "invalid" ? mapping.problems : []),
+  ];
+  const stack = mapping.type === "stack" ? mapping : undefined;
+  const tool = {
+    name: object.tool,
+    id: object.id,
+    prunesOnRemoval: stack?.prunesOnRemoval ?? false,
+  };
+  return {
+    declaration: { ...declaration, spec: stack?.spec ?? {}, problems, tool },
+    warnings: [
+      ...findings
+        .filter(({ status }) => status === "warns")
+        .map(({ field, problem }) => ({ where: problem.where, what: problem.what, topic: field })),
+      ...(stack?.warnings ?? []),
+    ],
+  };
+}
+
+interface MappingResult {
+  readonly mapping: Mapping;
+  /** The object, and those that it refers to. */
+  readonly used: readonly ToolObject[];
+  readonly conflicts: readonly Problem[];
+}
+
+/** Maps an object, and records the objects that it refers to. */
+function mapObject(
+  name: string,
+  object: ToolObject,
+  { parent, siblings, objects }: Surroundings,
+): MappingResult {
+  const used = new Set([object]);
+  const conflicts: Problem[] = [];
+  function find(id: ObjectId): ToolObject | undefined {
+    const [found, ...others] = objects.find(id, parent);
+    if (found === undefined) return undefined;
+    const other = others.find(({ body }) => !dequal(body["spec"], found.body["spec"]));
+    if (other !== undefined && !used.has(found)) {
+      const what = `${describeToolObject(found.id)} differs from the one in ${other.where}`;
+      conflicts.push({ where: found.where, what, expected: "one definition" });
+    }
+    used.add(found);
+    return found;
+  }
+  const mapping = TOOLS[object.tool].map(object, name, {
+    parent,
+    siblings,
+    find,
+    locate: (source) => locateSource(source, parent),
+  });
+  return { mapping, used: [...used], conflicts };
+}
+
+/** Whether the settings are for the folder that a configured parent reads, as after `flux bootstrap`. */
+function isConfiguredStack(spec: JsonObject, { parent, source }: StackConfig): boolean {
+  const path = textAt(spec, "source", "url") === undefined ? declaredPathOf({ spec }) : undefined;
+  return (
+    parent === undefined &&
+    path !== undefined &&
+    valueAt(spec, "applicationSet") === undefined &&
+    normalizeFolder(path) === normalizeFolder(source.path)
+  );
+}
+
+function describeFinding(
+  { field, status, note, where }: FieldFinding,
+  object: ToolObject,
+): Problem {
+  const path = field.slice(field.indexOf(".") + 1);
+  const verdict = { warns: "is ignored", unsupported: "is not supported", unknown: "is unknown" };
+  const reason = note === undefined ? "" : `: ${note}`;
+  return {
+    where: where ?? object.where,
+    what: `${path} of ${describeToolObject(object.id)} ${verdict[status]}${reason}`,
+    expected: `the field to be removed, or ${field} in children.accept, in the agent's configuration`,
+  };
+}

@@ -1,0 +1,80 @@
+import { dequal } from "dequal";
+import { groupBy } from "../../model/base/group-by.ts";
+import { haveSameItems } from "../../model/base/memoize.ts";
+import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
+import { defaultsOf, type StackConfig } from "../agent-config.ts";
+import type { ToolObject } from "../tools/tool.ts";
+import type { Declarations } from "./declarations.ts";
+import { rootNameOf } from "./names.ts";
+
+interface Entry {
+  readonly object: ToolObject;
+  readonly stack: StackConfig;
+}
+
+/** The tools' objects in all stacks. One often refers to another in a different stack, such as its source. */
+export class ToolObjects {
+  readonly #entries: readonly Entry[];
+  readonly #byName: ReadonlyMap<string, readonly Entry[]>;
+
+  constructor(
+    stacks: readonly StackConfig[],
+    declarationsOf: (stack: StackConfig) => Declarations | undefined,
+  ) {
+    this.#entries = stacks.flatMap((stack) =>
+      (declarationsOf(stack)?.toolObjects ?? []).map((object) => ({ object, stack })),
+    );
+    this.#byName = groupBy(this.#entries, ({ object }) => keyOf(object.id));
+  }
+
+  equals(other: ToolObjects): boolean {
+    return (
+      haveSameItems(
+        this.#entries.map(({ object }) => object),
+        other.#entries.map(({ object }) => object),
+      ) &&
+      this.#entries.every(({ stack }, index) => {
+        const otherStack = other.#entries[index]?.stack ?? stack;
+        return stack === otherStack || dequal(rightsOf(stack), rightsOf(otherStack));
+      })
+    );
+  }
+
+  /**
+   * The objects of this id that a stack may use: that of the nearest stack in its lineage, or else
+   * those of all other stacks that it can trust. A namespace of `*` matches any.
+   */
+  find(id: ObjectId, user: StackConfig): readonly ToolObject[] {
+    const entries = (this.#byName.get(keyOf(id)) ?? []).filter(({ object }) =>
+      ["*", object.id.namespace].includes(id.namespace),
+    );
+    const nearest = [...(user.parent?.lineage ?? []), user.name].findLast((name) =>
+      entries.some(({ stack }) => stack.name === name),
+    );
+    return entries
+      .filter(({ stack }) => (nearest === undefined ? trusts(user, stack) : stack.name === nearest))
+      .map(({ object }) => object);
+  }
+}
+
+function keyOf(id: ObjectId): string {
+  return `${kindKey(id)}/${id.name}`;
+}
+
+function rightsOf(stack: StackConfig): Pick<StackConfig, "allow" | "serviceAccount"> & {
+  readonly root: string;
+  readonly name: string;
+} {
+  const { name, serviceAccount } = stack;
+  return { name, root: rootNameOf(stack), serviceAccount, allow: defaultsOf(stack).allow };
+}
+
+/** A tenant must not choose the source of a stack that has more rights than the tenant. */
+function trusts(user: StackConfig, other: StackConfig): boolean {
+  const [own, others] = [rightsOf(user), rightsOf(other)];
+  return (
+    own.root === others.root &&
+    (others.serviceAccount === undefined || dequal(own.serviceAccount, others.serviceAccount)) &&
+    (others.allow === undefined || dequal(own.allow, others.allow))
+  );
+}

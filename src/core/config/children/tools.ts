@@ -1,0 +1,48 @@
+import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
+import { kindKey } from "../../model/object/object-id.ts";
+import { ARGO_CD } from "../tools/argocd/argocd.ts";
+import { checkFields } from "../tools/fields.ts";
+import { FLUX } from "../tools/flux/flux.ts";
+import type { Tool, ToolName, ToolObject } from "../tools/tool.ts";
+import type { Declaration } from "./declarations.ts";
+
+export const TOOLS: Readonly<Record<ToolName, Tool>> = { flux: FLUX, argocd: ARGO_CD };
+
+/** The tools among the entries of `children.from`. */
+export function toolsIn(from: readonly string[] = []): readonly Tool[] {
+  return Object.values(TOOLS).filter(({ name }) => from.includes(name));
+}
+
+/** Whether an object belongs to one of the tools, and so is never applied. */
+export function belongsToTool(manifest: ParsedManifest, tools: readonly Tool[]): boolean {
+  return tools.some(
+    ({ tables, isInstallation }) => tables.has(kindKey(manifest.id)) || isInstallation(manifest),
+  );
+}
+
+/** `undefined` unless one of the tools has a table for the object's kind. */
+export function readToolObject(
+  { id, body, location }: ParsedManifest,
+  tools: readonly Tool[],
+  defaultNamespace: string,
+): ToolObject | undefined {
+  const tool = tools.find(({ tables }) => tables.has(kindKey(id)));
+  const table = tool?.tables.get(kindKey(id));
+  if (tool === undefined || table === undefined) return undefined;
+  return {
+    tool: tool.name,
+    id: { ...id, namespace: id.namespace || defaultNamespace },
+    body,
+    file: location.file,
+    where: formatLocation(location),
+    findings: checkFields(id.kind, body, table),
+  };
+}
+
+/** The object's stacks, without their settings. Those may depend on objects of other stacks. */
+export function declareToolObject(object: ToolObject): readonly Declaration[] {
+  const { file, where } = object;
+  return TOOLS[object.tool]
+    .namesOf(object)
+    .map((name) => ({ name, spec: {}, file, where, problems: [], object }));
+}

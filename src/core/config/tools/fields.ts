@@ -1,0 +1,85 @@
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type Step,
+} from "../../model/object/json.ts";
+
+/** What Lockstep does with a field of another tool's object. */
+export interface FieldRule {
+  /**
+   * - `honoured`: it has the effect that it has in the tool.
+   * - `no-effect`: it cannot change the result here.
+   * - `warns`: it is ignored with a warning, because it only changes how the tool handles a failure.
+   * - `unsupported`: it holds the child, unless the administrator accepts it.
+   */
+  readonly status: "honoured" | "no-effect" | "warns" | "unsupported";
+  /** For the manual and for messages: the key that the field becomes, or why it does not. */
+  readonly note?: string;
+  /** For an honoured field of which only these values are supported. */
+  readonly values?: readonly Json[];
+  /** Set if an empty mapping already switches a feature on. */
+  readonly countsWhenEmpty?: true;
+}
+
+/**
+ * The rules for one kind, by dotted path without list indexes, such as `spec.chart.spec.verify`. A
+ * rule covers everything below its path, unless there are rules for longer paths.
+ */
+export type FieldTable = Readonly<Record<string, FieldRule>>;
+
+/** A field that is set, and that Lockstep does not honour. */
+export interface FieldFinding {
+  /** As in `children.accept`: `HelmRelease.spec.chart.spec.verify`. */
+  readonly field: string;
+  readonly steps: readonly Step[];
+  readonly status: "warns" | "unsupported" | "unknown";
+  readonly note: string | undefined;
+  /** The field's own file and line, if they are known. */
+  readonly where?: string;
+}
+
+/** Checks an object's `spec` against the table of its kind. */
+export function checkFields(
+  kind: string,
+  body: JsonObject,
+  table: FieldTable,
+): readonly FieldFinding[] {
+  const paths = Object.keys(table);
+  function visit(value: Json, path: string, steps: readonly Step[]): readonly FieldFinding[] {
+    const rule = Object.hasOwn(table, path) ? table[path] : undefined;
+    const field = `${kind}.${path}`;
+    if (paths.some((each) => each.startsWith(`${path}.`)) && !isFinding(value, rule)) {
+      if (isJsonList(value)) {
+        return value.flatMap((item, index) => visit(item, path, [...steps, index]));
+      }
+      if (isJsonObject(value)) {
+        return Object.entries(value).flatMap(([key, member]) =>
+          visit(member, `${path}.${key}`, [...steps, key]),
+        );
+      }
+    }
+    if (rule === undefined) {
+      return isUnset(value) ? [] : [{ field, steps, status: "unknown", note: undefined }];
+    }
+    if (!isFinding(value, rule)) return [];
+    const status = rule.status === "warns" ? "warns" : "unsupported";
+    return [{ field, steps, status, note: rule.note }];
+  }
+  return visit(body["spec"] ?? null, "spec", ["spec"]);
+}
+
+function isFinding(value: Json, rule: FieldRule | undefined): boolean {
+  if (rule === undefined || rule.status === "no-effect") return false;
+  if (isUnset(value) && !(rule.countsWhenEmpty === true && isJsonObject(value))) return false;
+  if (rule.status !== "honoured") return true;
+  const { values } = rule;
+  return values !== undefined && ![value].flat().every((each) => values.includes(each));
+}
+
+/** Whether Go reads the value as the zero value of its field. */
+function isUnset(value: Json): boolean {
+  if (isJsonObject(value) || isJsonList(value)) return Object.keys(value).length === 0;
+  return value === null || value === false || value === "";
+}

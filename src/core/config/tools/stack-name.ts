@@ -1,0 +1,14 @@
+import { checksumOf } from "../../model/base/checksum.ts";
+import { dnsLabelOf } from "../../model/object/resource-names.ts";
+
+const LENGTH_MAX = 40;
+
+/**
+ * Turns text into a stack's name. A text that has to be shortened or changed gets a checksum, so
+ * that different texts keep different names.
+ */
+export function toStackName(text: string): string {
+  if (dnsLabelOf(text, LENGTH_MAX) === text) return text;
+  const checksum = checksumOf(text).toString(16).padStart(4, "0");
+  return `${dnsLabelOf(text, LENGTH_MAX - checksum.length - 1) || "stack"}-${checksum}`;
+}

@@ -1,0 +1,82 @@
+import type { Conventions } from "../../manifests/files/conventions.ts";
+import type { ParsedManifest, Warning } from "../../manifests/manifest.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import type { ObjectId } from "../../model/object/object-id.ts";
+import type { StackConfig } from "../agent-config.ts";
+import type { FieldFinding, FieldTable } from "./fields.ts";
+
+export type ToolName = Conventions;
+
+/** Another GitOps tool, whose objects Lockstep reads as declarations of child stacks. */
+export interface Tool {
+  readonly name: ToolName;
+  /** The name in messages. */
+  readonly title: string;
+  /** The kinds that Lockstep reads, by `Kind.group`. */
+  readonly tables: ReadonlyMap<string, FieldTable>;
+  /** Whether an object of any other kind belongs to the tool's own installation, and is left out. */
+  readonly isInstallation: (manifest: ParsedManifest) => boolean;
+  /** The stacks that an object declares; none for one that others refer to, such as a source. */
+  readonly namesOf: (object: ToolObject) => readonly string[];
+  /** Converts an object to the stack of this name. */
+  readonly map: (object: ToolObject, name: string, context: MappingContext) => Mapping;
+}
+
+/** An object of a tool among a stack's rendered manifests. */
+export interface ToolObject {
+  readonly tool: ToolName;
+  /** The namespace defaults to the stack's. */
+  readonly id: ObjectId;
+  readonly body: JsonObject;
+  readonly file: string;
+  /** The location for errors. */
+  readonly where: string;
+  /** The fields that are set, and that Lockstep does not honour. */
+  readonly findings: readonly FieldFinding[];
+}
+
+export interface MappingContext {
+  /** The stack that declares the object. */
+  readonly parent: StackConfig;
+  /** The tool's objects in that stack. */
+  readonly siblings: readonly ToolObject[];
+  /**
+   * Finds an object in any stack of the same configured stack. Its findings then count as the
+   * caller's own. A namespace of `*` matches any.
+   */
+  readonly find: (id: ObjectId) => ToolObject | undefined;
+  /**
+   * Converts the keys of `source` for a Git repository. The result is empty for the parent's own
+   * repository and ref. Without `url`, it stands for the configured stack's.
+   */
+  readonly locate: (source: JsonObject) => JsonObject;
+}
+
+export type Mapping = MappedStack | LeftOut | Unmapped;
+
+export interface MappedStack {
+  readonly type: "stack";
+  /** The keys of a stack, as in a Stack document. */
+  readonly spec: JsonObject;
+  /** Whether the tool deletes the application's objects when this object is deleted. */
+  readonly prunesOnRemoval: boolean;
+  readonly warnings?: readonly Warning[];
+}
+
+/** An object that is not meant to run here, such as one for another cluster. */
+interface LeftOut {
+  readonly type: "left-out";
+  /** Continues the sentence "it is left out, because". */
+  readonly reason: string;
+}
+
+interface Unmapped {
+  readonly type: "invalid";
+  readonly problems: readonly Problem[];
+}
+
+/** Names an object in a message: `HelmRelease shop/web`. */
+export function describeToolObject({ kind, namespace, name }: ObjectId): string {
+  return `${kind} ${namespace}/${name}`;
+}
