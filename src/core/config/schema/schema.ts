@@ -39,6 +39,7 @@ import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations
 import { kustomizeConfig } from "./kustomize.ts";
 import { receiverConfig } from "./notifications.ts";
 import { substituteConfig } from "./substitution.ts";
+import { valuesFromConfig } from "./values-from.ts";
 
 const serviceAccountConfig = text(checkServiceAccount);
 
@@ -116,6 +117,7 @@ const helm = section({
   releaseName: dnsLabel.optional(),
   valuesFiles: z.array(plainString).default([]),
   values: z.record(z.string(), z.json()).default({}),
+  valuesFrom: valuesFromConfig.optional(),
   skipCrds: z.boolean().optional(),
   takeOverCrds: z.boolean().optional(),
   wait: z.boolean().default(true),
