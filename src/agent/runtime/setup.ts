@@ -128,9 +128,17 @@ interface SetupOptions {
   readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
 }
 
-function compileIgnoreRule({ manager, until, ...rule }: IgnoreRuleConfig): IgnoreRule {
+function compileIgnoreRule({
+  manager,
+  until,
+  path,
+  pointer,
+  ...rule
+}: IgnoreRuleConfig): IgnoreRule {
   return {
     ...rule,
+    path: path ?? pointer ?? "",
+    ...(pointer !== undefined && { isPointer: true }),
     manager: manager === undefined ? undefined : compilePattern(manager),
     untilMs: until === undefined ? undefined : Date.parse(until),
   };
@@ -234,6 +242,8 @@ function compileRules(
     associations: stack.associations,
     ...compileHealth(stack.health),
     autoscalers: stack.ownership.autoscalers,
+    isForced: stack.apply.force,
+    selfHeals: stack.apply.selfHeal,
     neverRecreate: stack.apply.neverRecreate,
     skipsCrds: stack.helm.skipCrds,
     takesOverCrds: stack.takesOverCrds,

@@ -124,12 +124,14 @@ export interface ChildInfo {
 /** The settings that an object of Flux or Argo CD does not pass on to those that it applies. */
 export type ChildDefaults = Pick<
   StackConfig,
-  "allow" | "gates" | "health" | "ignore" | "namespace" | "prune" | "source"
+  "allow" | "apply" | "gates" | "health" | "ignore" | "namespace" | "prune" | "source"
 >;
 
 export function defaultsOf(stack: StackConfig): ChildDefaults {
-  const { allow, gates, health, ignore, namespace, prune, source } = stack;
-  return stack.parent?.defaults ?? { allow, gates, health, ignore, namespace, prune, source };
+  const { allow, apply, gates, health, ignore, namespace, prune, source } = stack;
+  return (
+    stack.parent?.defaults ?? { allow, apply, gates, health, ignore, namespace, prune, source }
+  );
 }
 
 /** The object of Flux or Argo CD that a child stack was converted from. */

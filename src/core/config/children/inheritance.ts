@@ -68,6 +68,7 @@ export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildCo
     allow: narrowAllow(parent.allow, own.allow),
     ...limitModes(parent, own.mode),
     dependsOn: mergeLists(parent.dependsOn, own.dependsOn),
+    apply: mergeApply(parent.apply, own.apply, declarer.apply),
     gates: {
       ...own.gates,
       progressDeadlineMs: (sets(declared, "gates", "progressDeadline") ? own : parent).gates
@@ -208,6 +209,20 @@ function limitModes(parent: StackConfig, wanted: Mode): Pick<StackConfig, "mode"
 /** Reports go to the configured stack's repository, whose readers may not be those of another source. */
 function withoutValues(reports: StackConfig["reports"]): StackConfig["reports"] {
   return { ...reports, values: false, pullRequest: undefined };
+}
+
+/** Below a manual stack, every stack is manual, because its declaration is a change of that stack. */
+function mergeApply(
+  base: StackConfig["apply"],
+  { force, selfHeal, manual }: StackConfig["apply"],
+  declarer: StackConfig["apply"],
+): StackConfig["apply"] {
+  return {
+    ...base,
+    ...(force !== undefined && { force }),
+    ...(selfHeal !== undefined && { selfHeal }),
+    ...((manual === true || declarer.manual === true) && { manual: true }),
+  };
 }
 
 function mergeChildren(

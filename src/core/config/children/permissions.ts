@@ -22,6 +22,7 @@ const CHECKS: readonly ((request: Request) => Refusal | undefined)[] = [
   checkKinds,
   checkVariableSources,
   checkIgnore,
+  checkSelfHeal,
 ];
 
 /** What a declaration asks for that its parent does not have, or may not pass on. */
@@ -124,6 +125,15 @@ function checkVariableSources({ child, declared, agentNamespace }: Request): Ref
       expected: "an object that the stack's allow permits, outside the agent's namespace",
     }
   );
+}
+
+function checkSelfHeal({ parent, declared }: Request): Refusal | undefined {
+  const isAllowed = parent.allowSkip || parent.apply.selfHeal === false;
+  if (isAllowed || declared.own.apply.selfHeal !== false) return undefined;
+  return {
+    what: "spec.apply.selfHeal may not be false, because the parent has allowSkip: false",
+    expected: "self-healing, or allowSkip: true in the agent's configuration",
+  };
 }
 
 function checkIgnore({ parent, declared }: Request): Refusal | undefined {

@@ -25,16 +25,15 @@ import {
   checkDottedPath,
   checkExpression,
   checkFieldPath,
-  checkIgnoredPath,
   checkManagerPattern,
-  checkNamePattern,
-  checkTime,
 } from "../values/rules.ts";
 import { checkSchedule } from "../values/schedule.ts";
 import { checkFieldPattern, STRING_CHECKS } from "../values/text.ts";
 import { chartConfig } from "./chart.ts";
 import { childrenConfig } from "./children.ts";
 import { boundedList, section, text, wholeNumber } from "./fields.ts";
+import { celConfig, healthChecksConfig } from "./health-checks.ts";
+import { ignoreConfig } from "./ignore.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
 import { kustomizeConfig } from "./kustomize.ts";
 import { receiverConfig } from "./notifications.ts";
@@ -174,6 +173,7 @@ const health = section({
   ready: text(checkExpression).optional(),
   progressing: text(checkExpression).optional(),
   failed: text(checkExpression).optional(),
+  cel: celConfig.optional(),
   observedGeneration: z.enum(["required", "optional", "ignored"]).optional(),
   workloads: z.enum(["required", "ignored"]).optional(),
   version: section({
@@ -207,14 +207,6 @@ const ownership = section({
   autoscalers: z.array(autoscalerConfig).optional(),
   revert: z.array(pathPattern).default([]),
   strict: z.boolean().default(false),
-});
-
-const ignore = section({
-  kinds: z.array(kind).default([]),
-  names: z.array(text(checkNamePattern)).default([]),
-  path: text(checkIgnoredPath),
-  manager: text(checkManagerPattern).optional(),
-  until: text(checkTime).optional(),
 });
 
 const prune = section({
@@ -323,10 +315,14 @@ const stack = section({
   apply: section({
     preflight: z.boolean().default(true),
     neverRecreate: z.array(recreateConfig).optional(),
+    force: z.boolean().optional(),
+    selfHeal: z.boolean().optional(),
+    manual: z.boolean().optional(),
   }).prefault({}),
   gates: section({
     progressDeadline: text(checkDuration("1s", "168h")).default(600_000),
     unknownVersion,
+    healthChecks: healthChecksConfig.optional(),
   }).prefault({}),
   dependsOn: z.array(text(STRING_CHECKS.stackName)).optional(),
   children: childrenConfig.optional(),
@@ -336,7 +332,7 @@ const stack = section({
   external: external.prefault({}),
   prune: prune.prefault({}),
   ownership: ownership.prefault({}),
-  ignore: z.array(ignore).default([]),
+  ignore: z.array(ignoreConfig).default([]),
   fights: fights.prefault({}),
   skipLabels: z.array(text(STRING_CHECKS.skipLabel)).default([]),
   secrets: secrets.prefault({}),

@@ -86,6 +86,14 @@ export function checkManagerPattern(text: string): Checked<string> {
   return error === undefined ? { ok: true, value: text } : invalid(error, EXPECTED_MANAGER_PATTERN);
 }
 
+/** Validates a regular expression, within the same subset. The empty one matches everything. */
+export function checkRegex(text: string): Checked<string> {
+  const error = text.length > 512 ? "is too long" : findRegexError(text);
+  return error === undefined
+    ? { ok: true, value: text }
+    : invalid(error, "a regular expression such as web-.*, without nested quantifiers");
+}
+
 function findPatternError(text: string): string | undefined {
   if (text === "" || text.length > 256 || /\p{C}/u.test(text)) {
     return "is empty, too long or unprintable";

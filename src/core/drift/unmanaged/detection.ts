@@ -11,6 +11,7 @@ import {
   unionSets,
 } from "../ownership/fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
+import { shapeOf } from "../ownership/fields/merge-shape.ts";
 import { formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern, matchesSegment } from "../ownership/fields/pattern.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
@@ -18,6 +19,7 @@ import { isOfMainResource, type OwnershipRules } from "../ownership/rules/allow-
 import { matchesManager } from "../ownership/rules/field-managers.ts";
 import { findAutoscaledPaths, type Scaler } from "./autoscalers.ts";
 import { findReplacedPorts } from "./flagger-ports.ts";
+import { resolvePointer, selectsObject } from "./ignore-scope.ts";
 import { findProtectedPaths } from "./live-protections.ts";
 import {
   findFilledPlaceholders,
@@ -57,6 +59,8 @@ interface AtomicAncestor {
 export interface UnmanagedPaths {
   readonly paths: readonly UnmanagedPath[];
   readonly atomicAncestors: readonly AtomicAncestor[];
+  /** A rule covers the whole object. Its edits are not drift, but changes in Git are applied. */
+  readonly ignoresDrift?: true;
   /** Autoscaled paths that Lockstep reverts anyway, because `ownership.strict` is set. */
   readonly strictlyReverted?: readonly UnmanagedPath[];
 }
@@ -89,7 +93,9 @@ export function findUnmanagedPaths(
   object: UnmanagedSubject,
   inputs: UnmanagedPathInputs,
 ): UnmanagedPaths {
-  const rules = inputs.ignore.filter((rule) => appliesTo(rule, object.id, inputs.nowMs));
+  const rules = inputs.ignore.filter(
+    (rule) => inputs.nowMs < (rule.untilMs ?? Infinity) && selectsObject(rule, object),
+  );
   const scalers = inputs.autoscalers.get(objectKey(object.id)) ?? [];
   const autoscalerListFailed = inputs.autoscalerListErrors.has(object.id.namespace);
   const controllerPaths = [
@@ -116,7 +122,14 @@ export function findUnmanagedPaths(
 function unmanagedPathsOf(object: UnmanagedSubject, objectInputs: ObjectInputs): UnmanagedPaths {
   const { rules, controllerPaths } = objectInputs;
   const entries = object.live === undefined ? [] : readManagerEntries(object.live).entries;
-  const ignored = rules.flatMap((rule) => pathsIgnoredBy(rule, entries));
+  const ignored = rules.flatMap((rule) => {
+    if (rule.isPointer !== true) return pathsIgnoredBy(rule, rule.path, entries);
+    if (ignoresObject(rule)) return [];
+    const shape = shapeOf(entries.map(({ fields }) => fields));
+    return resolvePointer(rule.path, [object.body, object.live ?? {}], shape).flatMap((path) =>
+      pathsIgnoredBy(rule, path, entries),
+    );
+  });
   const owned = entries.map((entry) => entry.fields).reduce(unionSets, EMPTY_SET);
   const atomic = ignored.flatMap((each) => findAtomicAncestors(each, { owned, body: object.body }));
   const effectiveIgnored = ignored.flatMap((each): readonly UnmanagedPath[] => {
@@ -138,16 +151,13 @@ function unmanagedPathsOf(object: UnmanagedSubject, objectInputs: ObjectInputs):
   return {
     paths: [...effectiveIgnored, ...effectiveAutoscaled, ...controllerPaths],
     ...(strictlyReverted.length > 0 && { strictlyReverted }),
+    ...(rules.some(ignoresObject) && { ignoresDrift: true }),
     atomicAncestors: atomic.filter(({ hasNamedItems }) => !hasNamedItems),
   };
 }
 
-function appliesTo({ kinds, names, untilMs }: IgnoreRule, id: ObjectId, nowMs: number): boolean {
-  return (
-    (kinds.length === 0 || kinds.includes(kindKey(id))) &&
-    (names.length === 0 || names.some((name) => matchesSegment(name, id.name))) &&
-    (untilMs === undefined || nowMs < untilMs)
-  );
+function ignoresObject({ path, manager }: IgnoreRule): boolean {
+  return path === "" && manager === undefined;
 }
 
 function findAutoscaled(
@@ -190,11 +200,15 @@ function findAutoscaled(
  */
 function pathsIgnoredBy(
   rule: IgnoreRule,
+  path: string,
   entries: readonly ManagerEntry[],
 ): readonly UnmanagedPath[] {
-  const { path, manager } = rule;
+  const { manager } = rule;
   const ignoreCause = { by: "ignore", controllerOrRule: describeIgnoreRule(rule) } as const;
-  if (manager === undefined) return [{ kind: "pattern", path, ...ignoreCause }];
+  if (manager === undefined) {
+    const hasLiteralStar = rule.isPointer === true && path.includes("*");
+    return [{ kind: hasLiteralStar ? "path" : "pattern", path, ...ignoreCause }];
+  }
   return entries
     .filter(isOfMainResource)
     .filter((entry) => matchesManager(manager, entry.manager))

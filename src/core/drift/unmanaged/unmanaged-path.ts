@@ -95,14 +95,28 @@ function isItemKey(path: FieldPath): boolean {
   return item?.kind === "key" && field?.kind === "field" && item.keys.has(field.name);
 }
 
+type TargetField =
+  | "group"
+  | "version"
+  | "kind"
+  | "name"
+  | "namespace"
+  | "labelSelector"
+  | "annotationSelector";
+
 /** A configured rule that lets others set a path, regardless of Git. */
 export interface IgnoreRule {
   /** Kinds such as `Deployment.apps`. Empty means every kind. */
   readonly kinds: readonly string[];
   /** Object names, with `*` as a wildcard. Empty means every name. */
   readonly names: readonly string[];
-  /** A pattern for `matchesPattern`. */
+  /** Namespaces, with `*` as a wildcard. */
+  readonly namespaces?: readonly string[] | undefined;
+  /** Kustomize's selector: two label selectors, and regular expressions for the rest. */
+  readonly target?: { readonly [Field in TargetField]?: string | undefined } | undefined;
+  /** A pattern for `matchesPattern`, or a JSON pointer if `isPointer` is set. */
   readonly path: string;
+  readonly isPointer?: true;
   /**
    * Limits the rule to the paths that this manager currently owns. `undefined` means any manager.
    */
@@ -116,5 +130,5 @@ export interface IgnoreRule {
  * tuner*`.
  */
 export function describeIgnoreRule({ path, manager }: IgnoreRule): string {
-  return `ignore ${path}${manager === undefined ? "" : ` of ${formatManagerPattern(manager)}`}`;
+  return `ignore ${path === "" ? "every field" : path}${manager === undefined ? "" : ` of ${formatManagerPattern(manager)}`}`;
 }

@@ -23,7 +23,8 @@ export function mayRecreate(item: ObjectState, write: CandidateWrite, rules: Sta
   return (
     write.kind === "change" &&
     item.live !== undefined &&
-    annotationOf(item.manifest.body, CONTROL_KEYS.recreate) === "allowed" &&
+    (rules.isForced === true ||
+      annotationOf(item.manifest.body, CONTROL_KEYS.recreate) === "allowed") &&
     findProtection(item, rules) === undefined
   );
 }

@@ -40,7 +40,10 @@ export function decideObject(item: ObjectState, context: PlanContext): ObjectPla
     const held = { ...NOTHING_DECIDED, ...hold, untilMs };
     return completePlan(item, context, withHeldStep(item, held, context));
   }
-  const drift = item.live === undefined ? NO_DRIFT : decideDrift(item, item.live, context);
+  const drift =
+    item.live === undefined || item.unmanaged.ignoresDrift === true
+      ? NO_DRIFT
+      : decideDrift(item, item.live, context);
   requestQueries(context, drift.queries);
   if (item.skipStatus.skip !== undefined) {
     const skipped = { ...NOTHING_DECIDED, drift, hasQueries: drift.hasQueries, isSkipped: true };

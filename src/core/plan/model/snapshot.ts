@@ -60,6 +60,10 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly health: HealthRules;
   readonly versionPaths: VersionPaths;
   readonly autoscalers?: readonly AutoscalerEntry[] | undefined;
+  /** `apply.force`: every object may be recreated as if it had the annotation. */
+  readonly isForced?: boolean | undefined;
+  /** `apply.selfHeal`. If `false`, drift is reported and not reverted. */
+  readonly selfHeals?: boolean | undefined;
   readonly neverRecreate?: readonly RecreateEntry[] | undefined;
   /** `helm.skipCrds`: the charts' CRDs are not rendered, so a CRD that is gone from Git is kept. */
   readonly skipsCrds?: boolean | undefined;

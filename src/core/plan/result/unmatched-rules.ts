@@ -1,10 +1,11 @@
 import { escapePathComponent } from "fast-json-patch";
 import { matchesSegment } from "../../drift/ownership/fields/pattern.ts";
 import { describeAllowRule } from "../../drift/ownership/rules/allow-rules.ts";
+import { selectsObject } from "../../drift/unmanaged/ignore-scope.ts";
 import { describeIgnoreRule } from "../../drift/unmanaged/unmanaged-path.ts";
 import type { Warning } from "../../manifests/manifest.ts";
 import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
-import { kindKey, type ObjectId, type ObjectKey } from "../../model/object/object-id.ts";
+import { type ObjectKey } from "../../model/object/object-id.ts";
 import { escapedSegments } from "../../model/object/pointer.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { StackRules } from "../model/snapshot.ts";
@@ -51,7 +52,10 @@ export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
 
 function listRules(rules: StackRules): readonly PathRule[] {
   return [
-    ...rules.ignore.map((rule) => ({ ...rule, where: describeIgnoreRule(rule) })),
+    // Flux and Argo CD repositories give the same pointers to many stacks, of which few have them.
+    ...rules.ignore
+      .filter(({ isPointer }) => isPointer !== true)
+      .map((rule) => ({ ...rule, where: describeIgnoreRule(rule) })),
     ...rules.allow.flatMap((rule) =>
       rule.paths.map((path) => ({
         kinds: rule.kinds,
@@ -72,7 +76,7 @@ function selectMatches(key: ObjectKey, { states, snapshot }: PlanContext): Match
   const item = states.get(key);
   if (item === undefined) return undefined;
   const matches = snapshot.memos.call(listRules, snapshot.rules).map((rule) => {
-    if (!appliesTo(rule, item.manifest.id)) return undefined;
+    if (!selectsObject(rule, item.manifest)) return undefined;
     const segments = escapedSegments(rule.path);
     return (
       hasMatchingPath(item.manifest.body, segments) || hasMatchingPath(item.live ?? null, segments)
@@ -101,13 +105,6 @@ function warnAboutRules(
       },
     ];
   });
-}
-
-function appliesTo({ kinds, names }: PathRule, id: ObjectId): boolean {
-  return (
-    (kinds.length === 0 || kinds.includes(kindKey(id))) &&
-    (names.length === 0 || names.some((name) => matchesSegment(name, id.name)))
-  );
 }
 
 /** Whether the body has a path that matches the pattern. Any item of a list matches. */

@@ -1,0 +1,103 @@
+import {
+  isJsonList,
+  type Json,
+  type JsonObject,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
+import { parseLabelSelector } from "../../model/object/label-selector.ts";
+import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
+import { pointerSegments } from "../../model/object/pointer.ts";
+import { elementOf } from "../ownership/fields/diff.ts";
+import type { MergeShape } from "../ownership/fields/merge-shape.ts";
+import { formatPath, type PathElement } from "../ownership/fields/path.ts";
+import { matchesSegment } from "../ownership/fields/pattern.ts";
+import type { IgnoreRule } from "./unmanaged-path.ts";
+
+/** Whether a rule is for this manifest. Like Flux, it reads the labels in Git, not the live ones. */
+export function selectsObject(
+  {
+    kinds,
+    names,
+    namespaces = [],
+    target,
+  }: Pick<IgnoreRule, "kinds" | "names" | "namespaces" | "target">,
+  { id, body }: { readonly id: ObjectId; readonly body: JsonObject },
+): boolean {
+  return (
+    (kinds.length === 0 || kinds.includes(kindKey(id))) &&
+    matchesAny(names, id.name) &&
+    matchesAny(namespaces, id.namespace) &&
+    (target === undefined || matchesTarget(target, id, body))
+  );
+}
+
+function matchesAny(patterns: readonly string[], value: string): boolean {
+  return patterns.length === 0 || patterns.some((each) => matchesSegment(each, value));
+}
+
+/** @see https://github.com/fluxcd/pkg/blob/main/ssa/jsondiff/selector.go */
+function matchesTarget(
+  target: NonNullable<IgnoreRule["target"]>,
+  id: ObjectId,
+  body: JsonObject,
+): boolean {
+  const values = { ...id, version: textAt(body, "apiVersion")?.split("/").at(-1) ?? "" };
+  function matchesMap(selector: string | undefined, field: string): boolean {
+    return parseLabelSelector(selector ?? "")?.(objectAt(body, "metadata", field)) === true;
+  }
+  return (
+    (["kind", "name", "namespace", "group", "version"] as const).every((field) => {
+      const pattern = target[field] ?? "";
+      return pattern === "" || new RegExp(`^(?:${pattern})$`).test(values[field]);
+    }) &&
+    matchesMap(target.labelSelector, "labels") &&
+    matchesMap(target.annotationSelector, "annotations")
+  );
+}
+
+/**
+ * The paths, as `formatPath` writes them, that a JSON pointer stands for. The object's identity and
+ * status are never ignored, so pointers to them stand for nothing.
+ *
+ * @param objects A list index names the item of the first of these that has one there.
+ */
+export function resolvePointer(
+  pointer: string,
+  objects: readonly Json[],
+  shape: MergeShape | undefined,
+): readonly string[] {
+  if (pointer === "/metadata") return ["/metadata/labels", "/metadata/annotations"];
+  if (/^\/(?:apiVersion|kind|status|metadata\/name(?:space)?)(?:\/|$)/.test(pointer)) return [];
+  return [formatPath(elementsOf(pointerSegments(pointer), objects, shape))];
+}
+
+function elementsOf(
+  [segment, ...others]: readonly string[],
+  values: readonly Json[],
+  shape: MergeShape | undefined,
+): readonly PathElement[] {
+  if (segment === undefined) return [];
+  const items = /^\d+$/.test(segment)
+    ? values.filter(isJsonList).map((list) => list[Number(segment)])
+    : [];
+  const item = items.find((each) => each !== undefined);
+  const field: PathElement = { kind: "field", name: segment };
+  if (item === undefined) {
+    const below = values.map((each) => valueAt(each, segment) ?? null);
+    return [field, ...elementsOf(others, below, shape?.fields.get(segment))];
+  }
+  const name = textAt(item, "name");
+  const byName: PathElement =
+    name === undefined ? field : { kind: "key", keys: new Map([["name", name]]) };
+  const element = (shape && elementOf(item, shape)) ?? byName;
+  return [
+    element,
+    ...elementsOf(
+      others,
+      items.map((each) => each ?? null),
+      shape?.item,
+    ),
+  ];
+}
