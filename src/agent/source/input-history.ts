@@ -1,5 +1,8 @@
 import { z } from "zod";
+import { kustomizeConfig } from "../../core/config/schema/kustomize.ts";
+import { commonMetadataConfig, helmRenderKeys } from "../../core/config/schema/render.ts";
 import type { KustomizeSettings } from "../../core/manifests/files/overlay.ts";
+import type { CommonMetadata } from "../../core/manifests/inputs/common-metadata.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
 import type { Capabilities } from "../../core/manifests/render/rendered-file.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
@@ -24,6 +27,7 @@ import { releaseSchema, type StoredRelease } from "./release/release.ts";
 export interface Inputs {
   readonly helm: HelmSettings;
   readonly kustomize?: KustomizeSettings | undefined;
+  readonly commonMetadata?: CommonMetadata | undefined;
   readonly variables?: Variables | undefined;
   readonly capabilities?: Capabilities | undefined;
   /**
@@ -40,8 +44,6 @@ const BYTES_MAX = 900_000;
 
 const HISTORY_KEY = "inputs.json";
 
-const kustomizeFields = z.record(z.string(), z.string().optional());
-
 const historySchema = z.array(
   z.object({
     helm: z.object({
@@ -50,15 +52,10 @@ const historySchema = z.array(
       valuesFiles: z.array(z.string()),
       values: z.record(z.string(), z.json()),
       skipCrds: z.boolean().optional(),
+      ...helmRenderKeys,
     }),
-    kustomize: z
-      .object({
-        namespace: z.string().optional(),
-        components: z.array(z.string()),
-        patches: z.array(z.object({ patch: z.string(), target: kustomizeFields.optional() })),
-        images: z.array(kustomizeFields),
-      })
-      .optional(),
+    kustomize: kustomizeConfig.optional(),
+    commonMetadata: commonMetadataConfig.optional(),
     variables: z
       .object({ values: z.record(z.string(), z.string()), secretNames: z.array(z.string()) })
       .optional(),

@@ -61,6 +61,7 @@ export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildCo
     helm: own.helm,
     takesOverCrds: own.takesOverCrds,
     kustomize: own.kustomize,
+    commonMetadata: own.commonMetadata,
     substitute: mergeVariables(parent, own),
     serviceAccount: sets(declared, "serviceAccount")
       ? accountOf(declared, namespace)

@@ -55,14 +55,16 @@ export function recordOf(child: ChildConfig, declared: JsonObject | undefined): 
  * Secret has them.
  */
 function withoutInputs(spec: JsonObject): JsonObject {
-  const { helm: _, substitute: __, kustomize, ...keys } = spec;
-  const { values, ...helm } = objectAt(spec, "helm") ?? {};
+  const { helm: _, substitute: __, kustomize, commonMetadata, ...keys } = spec;
+  const { values, parameters, postRenderers, ...helm } = objectAt(spec, "helm") ?? {};
   const { vars, ...substitute } = objectAt(spec, "substitute") ?? {};
   // Its children inherit the variables, and would render a new commit without them.
   if (vars !== undefined && "children" in spec) return {};
   return {
     declared: { ...keys, helm, ...("substitute" in spec && { substitute }) },
-    isPartial: (values ?? vars ?? kustomize) !== undefined,
+    isPartial: [values, parameters, postRenderers, vars, kustomize, commonMetadata].some(
+      (each) => each !== undefined,
+    ),
   };
 }
 

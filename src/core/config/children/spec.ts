@@ -22,6 +22,7 @@ const CHILD_KEYS: ReadonlyMap<string, readonly string[] | "all"> = new Map<
   ["createNamespace", "all"],
   ["helm", "all"],
   ["kustomize", "all"],
+  ["commonMetadata", "all"],
   ["substitute", "all"],
   ["serviceAccount", "all"],
   ["allow", "all"],

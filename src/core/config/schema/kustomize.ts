@@ -1,14 +1,16 @@
 import { z } from "zod";
 import { type Checked, invalid } from "../values/checked.ts";
 import { STRING_CHECKS } from "../values/text.ts";
-import { boundedList, section, text } from "./fields.ts";
+import { boundedList, section, text, wholeNumber } from "./fields.ts";
 
 const ENTRIES_MAX = 200;
 const PATCH_LENGTH_MAX = 65_536;
 
 const plainString = text(STRING_CHECKS.plain);
 
-const patch = section({
+export const stringMap = z.record(z.string(), z.string());
+
+export const patch = section({
   patch: text(checkPatch),
   target: section({
     group: z.string().optional(),
@@ -21,21 +23,42 @@ const patch = section({
   }).optional(),
 });
 
-const image = section({
+export const image = section({
   name: plainString,
   newName: plainString.optional(),
   newTag: plainString.optional(),
   digest: plainString.optional(),
 });
 
-const atMost = `at most ${ENTRIES_MAX} entries`;
+export function entries<Item extends z.ZodType>(item: Item): z.ZodArray<Item> {
+  return boundedList(item, ENTRIES_MAX, `at most ${ENTRIES_MAX} entries`);
+}
+
+const patchOptions = section({
+  allowNameChange: z.boolean().optional(),
+  allowKindChange: z.boolean().optional(),
+});
+
+const labels = section({
+  pairs: stringMap,
+  includeSelectors: z.boolean().optional(),
+  includeTemplates: z.boolean().optional(),
+});
+
+const replicas = section({ name: plainString, count: wholeNumber({ min: 0, max: 2 ** 31 - 1 }) });
 
 /** `stacks[].kustomize`. */
 export const kustomizeConfig = section({
   namespace: text(STRING_CHECKS.label).optional(),
-  components: boundedList(text(checkComponent), ENTRIES_MAX, atMost).default([]),
-  patches: boundedList(patch, ENTRIES_MAX, atMost).default([]),
-  images: boundedList(image, ENTRIES_MAX, atMost).default([]),
+  components: entries(text(checkComponent)).default([]),
+  patches: entries(section({ ...patch.shape, options: patchOptions.optional() })).default([]),
+  images: entries(image).default([]),
+  ignoreMissingComponents: z.boolean().optional(),
+  namePrefix: plainString.optional(),
+  nameSuffix: plainString.optional(),
+  labels: entries(labels).optional(),
+  commonAnnotations: stringMap.optional(),
+  replicas: entries(replicas).optional(),
 });
 
 function checkPatch(value: string): Checked<string> {

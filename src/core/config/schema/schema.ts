@@ -37,6 +37,7 @@ import { ignoreConfig } from "./ignore.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
 import { kustomizeConfig } from "./kustomize.ts";
 import { receiverConfig } from "./notifications.ts";
+import { commonMetadataConfig, helmRenderKeys } from "./render.ts";
 import { substituteConfig } from "./substitution.ts";
 import { valuesFromConfig } from "./values-from.ts";
 
@@ -120,6 +121,7 @@ const helm = section({
   skipCrds: z.boolean().optional(),
   takeOverCrds: z.boolean().optional(),
   wait: z.boolean().default(true),
+  ...helmRenderKeys,
 });
 
 const source = section({
@@ -304,6 +306,7 @@ const stack = section({
   createNamespace: z.boolean().optional(),
   helm: helm.prefault({}),
   kustomize: kustomizeConfig.optional(),
+  commonMetadata: commonMetadataConfig.optional(),
   decryption: section({ ageKeyFile: plainString.optional() }).optional(),
   substitute: substituteConfig.optional(),
   serviceAccount: serviceAccountConfig.optional(),

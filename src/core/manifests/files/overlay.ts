@@ -1,16 +1,33 @@
 /** The fields of an image or of a patch's target, as in a kustomization. */
 export type KustomizeFields = Readonly<Record<string, string | undefined>>;
 
+export type StringMap = Readonly<Record<string, string>>;
+
+export interface Patch {
+  readonly patch: string;
+  readonly target?: KustomizeFields | undefined;
+  readonly options?: Readonly<Record<string, boolean | undefined>> | undefined;
+}
+
 /** `stacks[].kustomize`. */
 export interface KustomizeSettings {
   readonly namespace?: string | undefined;
   /** Relative to the stack's folder. */
   readonly components: readonly string[];
-  readonly patches: readonly {
-    readonly patch: string;
-    readonly target?: KustomizeFields | undefined;
-  }[];
+  readonly patches: readonly Patch[];
   readonly images: readonly KustomizeFields[];
+  readonly ignoreMissingComponents?: boolean | undefined;
+  readonly namePrefix?: string | undefined;
+  readonly nameSuffix?: string | undefined;
+  readonly labels?: readonly Labels[] | undefined;
+  readonly commonAnnotations?: StringMap | undefined;
+  readonly replicas?: readonly { readonly name: string; readonly count: number }[] | undefined;
+}
+
+interface Labels {
+  readonly pairs: StringMap;
+  readonly includeSelectors?: boolean | undefined;
+  readonly includeTemplates?: boolean | undefined;
 }
 
 export interface StackOverlay {

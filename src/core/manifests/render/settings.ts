@@ -1,4 +1,5 @@
 import type { JsonObject } from "../../model/object/json.ts";
+import type { HelmOptions } from "./helm-options.ts";
 
 /** A chart in an HTTP repository or an OCI registry. */
 export interface PublishedChart {
@@ -9,7 +10,7 @@ export interface PublishedChart {
 }
 
 /** `stacks[].helm`, with defaults filled in. */
-export interface HelmSettings {
+export interface HelmSettings extends HelmOptions {
   readonly chart?: PublishedChart | undefined;
   readonly releaseName: string;
   /**
