@@ -152,6 +152,7 @@ function mapObject(
     parent,
     siblings,
     find,
+    peek: (id) => objects.find(id, parent)[0],
     locate: (source) => locateSource(source, parent),
   });
   return { mapping, used: [...used], conflicts };

@@ -6,6 +6,7 @@ import { defaultsOf, type StackConfig } from "../agent-config.ts";
 import type { ToolObject } from "../tools/tool.ts";
 import type { Declarations } from "./declarations.ts";
 import { rootNameOf } from "./names.ts";
+import { TOOLS } from "./tools.ts";
 
 interface Entry {
   readonly object: ToolObject;
@@ -24,7 +25,11 @@ export class ToolObjects {
     this.#entries = stacks.flatMap((stack) =>
       (declarationsOf(stack)?.toolObjects ?? []).map((object) => ({ object, stack })),
     );
-    this.#byName = groupBy(this.#entries, ({ object }) => keyOf(object.id));
+    const named = this.#entries.flatMap(({ object, stack }) => {
+      const ids = [object.id, ...(TOOLS[object.tool].generatedIdsOf?.(object) ?? [])];
+      return ids.map((id) => ({ object, stack, key: keyOf(id) }));
+    });
+    this.#byName = groupBy(named, ({ key }) => key);
   }
 
   equals(other: ToolObjects): boolean {

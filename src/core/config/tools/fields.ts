@@ -3,6 +3,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
+  objectAt,
   type Step,
 } from "../../model/object/json.ts";
 
@@ -17,8 +18,12 @@ export interface FieldRule {
   readonly status: "honoured" | "no-effect" | "warns" | "unsupported";
   /** For the manual and for messages: the key that the field becomes, or why it does not. */
   readonly note?: string;
-  /** For an honoured field of which only these values are supported. */
+  /** The only values that an honoured field supports, or that need no warning. */
   readonly values?: readonly Json[];
+  /** For an honoured field that is supported only together with others. */
+  readonly isSupportedIn?: (spec: JsonObject) => boolean;
+  /** Set if only older API versions have the field. */
+  readonly isFormer?: true;
   /** Set if an empty mapping already switches a feature on. */
   readonly countsWhenEmpty?: true;
 }
@@ -47,10 +52,11 @@ export function checkFields(
   table: FieldTable,
 ): readonly FieldFinding[] {
   const paths = Object.keys(table);
+  const spec = objectAt(body, "spec") ?? {};
   function visit(value: Json, path: string, steps: readonly Step[]): readonly FieldFinding[] {
     const rule = Object.hasOwn(table, path) ? table[path] : undefined;
     const field = `${kind}.${path}`;
-    if (paths.some((each) => each.startsWith(`${path}.`)) && !isFinding(value, rule)) {
+    if (paths.some((each) => each.startsWith(`${path}.`)) && !isFinding(value, rule, spec)) {
       if (isJsonList(value)) {
         return value.flatMap((item, index) => visit(item, path, [...steps, index]));
       }
@@ -63,19 +69,19 @@ export function checkFields(
     if (rule === undefined) {
       return isUnset(value) ? [] : [{ field, steps, status: "unknown", note: undefined }];
     }
-    if (!isFinding(value, rule)) return [];
+    if (!isFinding(value, rule, spec)) return [];
     const status = rule.status === "warns" ? "warns" : "unsupported";
     return [{ field, steps, status, note: rule.note }];
   }
   return visit(body["spec"] ?? null, "spec", ["spec"]);
 }
 
-function isFinding(value: Json, rule: FieldRule | undefined): boolean {
+function isFinding(value: Json, rule: FieldRule | undefined, spec: JsonObject): boolean {
   if (rule === undefined || rule.status === "no-effect") return false;
   if (isUnset(value) && !(rule.countsWhenEmpty === true && isJsonObject(value))) return false;
-  if (rule.status !== "honoured") return true;
   const { values } = rule;
-  return values !== undefined && ![value].flat().every((each) => values.includes(each));
+  if (values !== undefined) return ![value].flat().every((each) => values.includes(each));
+  return rule.status !== "honoured" || rule.isSupportedIn?.(spec) === false;
 }
 
 /** Whether Go reads the value as the zero value of its field. */

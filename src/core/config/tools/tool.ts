@@ -19,6 +19,8 @@ export interface Tool {
   readonly isInstallation: (manifest: ParsedManifest) => boolean;
   /** The stacks that an object declares; none for one that others refer to, such as a source. */
   readonly namesOf: (object: ToolObject) => readonly string[];
+  /** The objects in its namespace that the tool creates for an object. Finding one finds that object. */
+  readonly generatedIdsOf?: (object: ToolObject) => readonly ObjectId[];
   /** Converts an object to the stack of this name. */
   readonly map: (object: ToolObject, name: string, context: MappingContext) => Mapping;
 }
@@ -46,6 +48,8 @@ export interface MappingContext {
    * caller's own. A namespace of `*` matches any.
    */
   readonly find: (id: ObjectId) => ToolObject | undefined;
+  /** Like `find`, for an object whose findings do not concern the caller, such as a dependency. */
+  readonly peek: (id: ObjectId) => ToolObject | undefined;
   /**
    * Converts the keys of `source` for a Git repository. The result is empty for the parent's own
    * repository and ref. Without `url`, it stands for the configured stack's.

@@ -1,10 +1,29 @@
-import type { Tool } from "../tool.ts";
+import type { Mapping, MappingContext, Tool, ToolObject } from "../tool.ts";
+import { generatedIdsOf } from "./artifact-generator.ts";
+import { mapHelmRelease } from "./helm-release.ts";
+import { mapKustomization } from "./kustomization.ts";
+import { findLeftOutReason, isInstallation } from "./left-out.ts";
+import { stackNameOf } from "./names.ts";
+import { FLUX_TABLES } from "./tables.ts";
 
 export const FLUX: Tool = {
   name: "flux",
   title: "Flux",
-  tables: new Map(),
-  isInstallation: () => false,
-  namesOf: () => [],
-  map: () => ({ type: "invalid", problems: [] }),
+  tables: FLUX_TABLES,
+  isInstallation,
+  namesOf: ({ id }) => [stackNameOf(id) ?? []].flat(),
+  generatedIdsOf,
+  map,
 };
+
+function map(object: ToolObject, _name: string, context: MappingContext): Mapping {
+  const reason = findLeftOutReason(object, context);
+  if (reason !== undefined) return { type: "left-out", reason };
+  if (object.id.kind === "Kustomization") return mapKustomization(object, context);
+  if (object.id.kind === "HelmRelease") return mapHelmRelease(object, context);
+  // A ResourceSet. Its table makes it an error, until the administrator accepts that it does not run.
+  const accepted = context.parent.children?.accept ?? [];
+  return object.findings.every(({ field }) => accepted.includes(field))
+    ? { type: "left-out", reason: "Lockstep does not run ResourceSets" }
+    : { type: "invalid", problems: [] };
+}

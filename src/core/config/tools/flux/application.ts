@@ -1,0 +1,133 @@
+// What Kustomizations and HelmReleases have in common.
+
+import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import { type JsonObject, textAt } from "../../../model/object/json.ts";
+import type { ObjectId } from "../../../model/object/object-id.ts";
+import { defaultsOf } from "../../agent-config.ts";
+import type { MappingContext, ToolObject } from "../tool.ts";
+import { withoutUnset } from "./keys.ts";
+import { findLeftOutReason } from "./left-out.ts";
+import { FLUX_SYSTEM, GROUPS, stackNameOf } from "./names.ts";
+import { locateFolder } from "./sources.ts";
+import {
+  type ApplicationSpec,
+  type IgnoreRules,
+  KUSTOMIZATION_SPEC,
+  type Overlay,
+  readSpec,
+} from "./specs.ts";
+
+export interface Application<Spec extends ApplicationSpec = ApplicationSpec> {
+  readonly object: ToolObject;
+  readonly spec: Spec;
+  readonly context: MappingContext;
+}
+
+export function commonKeysOf(application: Application, isSourceSuspended: boolean): JsonObject {
+  const { object, spec, context } = application;
+  const { id } = object;
+  const isPaused = spec.suspend === true || isSourceSuspended || isNotApplied(object);
+  const dependencies = spec.dependsOn.flatMap(
+    ({ name, namespace = id.namespace }) => findStack({ ...id, namespace, name }, context) ?? [],
+  );
+  return withoutUnset({
+    commonMetadata: spec.commonMetadata,
+    serviceAccount: spec.serviceAccountName && `${id.namespace}/${spec.serviceAccountName}`,
+    mode: isPaused ? "observe" : undefined,
+    dependsOn: [...new Set(dependencies)],
+    health: spec.healthCheckExprs.map(({ apiVersion, kind = "*", ...cel }) => ({
+      kind: [kind, groupOf(apiVersion)].filter(Boolean).join("."),
+      cel: withoutUnset(cel),
+    })),
+  });
+}
+
+/** The stack to wait for in place of a Kustomization or HelmRelease; none if that is left out. */
+export function findStack(id: ObjectId, context: MappingContext): string | undefined {
+  const object = context.peek(id);
+  if (object !== undefined && findLeftOutReason(object, context) !== undefined) return undefined;
+  const { parent } = context;
+  return isConfiguredStack(id, object, context)
+    ? (parent.parent?.lineage[0] ?? parent.name)
+    : stackNameOf(id);
+}
+
+function isConfiguredStack(
+  { kind, namespace, name }: ObjectId,
+  user: ToolObject | undefined,
+  context: MappingContext,
+): boolean {
+  if (kind !== "Kustomization") return false;
+  if (user === undefined) return namespace === FLUX_SYSTEM && name === FLUX_SYSTEM;
+  const { url, path } = defaultsOf(context.parent).source;
+  const spec = readSpec(user, KUSTOMIZATION_SPEC);
+  if (!spec.ok || normalizeFolder(spec.value.path) !== normalizeFolder(path)) return false;
+  const reference = spec.value.sourceRef;
+  const folder = locateFolder(
+    { user, reference, context: { ...context, find: context.peek } },
+    path,
+  );
+  return (
+    folder.ok &&
+    reference.kind === "GitRepository" &&
+    (textAt(folder.value.source, "url") ?? url) === url
+  );
+}
+
+/** Whether Flux would act on the removal of the object from Git. */
+export function isRemovable({ object, spec }: Application): boolean {
+  const isKept =
+    hasMark(object, "prune", "disabled") ||
+    textAt(object.body, "metadata", "annotations", "helm.sh/resource-policy") === "keep";
+  return spec.suspend !== true && !isKept && !isNotApplied(object);
+}
+
+/** Flux ignores such an object in Git, so the one in the cluster may differ. */
+function isNotApplied(object: ToolObject): boolean {
+  return hasMark(object, "reconcile", "disabled") || hasMark(object, "ssa", "ignore");
+}
+
+function hasMark({ body }: ToolObject, name: string, value: string): boolean {
+  return ["labels", "annotations"].some(
+    (field) =>
+      textAt(body, "metadata", field, `${GROUPS.kustomize}/${name}`)?.toLowerCase() === value,
+  );
+}
+
+export function groupOf(apiVersion: string): string {
+  return apiVersion.includes("/") ? apiVersion.slice(0, apiVersion.indexOf("/")) : "";
+}
+
+/** The `patches` and `images`, with the two kinds of patches that older API versions have. */
+export function overlayKeysOf(overlay: Overlay): JsonObject {
+  return withoutUnset({
+    patches: [
+      ...overlay.patches,
+      ...overlay.patchesStrategicMerge.map((patch) => ({ patch: JSON.stringify(patch) })),
+      ...overlay.patchesJson6902.map((each) => ({ ...each, patch: JSON.stringify(each.patch) })),
+    ],
+    images: overlay.images,
+  });
+}
+
+export function ignoreKeysOf(rules: IgnoreRules): readonly JsonObject[] {
+  return rules.flatMap(({ paths, target }) =>
+    paths.map((pointer) => withoutUnset({ pointer, target })),
+  );
+}
+
+const UNIT_SECONDS: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1, ms: 0.001 };
+
+/** Parses a duration in Go's format. */
+export function secondsOf(duration: string): number {
+  return [...duration.matchAll(/([\d.]+)([a-z]+)/g)].reduce(
+    (sum, [, count, unit = ""]) => sum + Number(count) * (UNIT_SECONDS[unit] ?? 0),
+    0,
+  );
+}
+
+const DEADLINE_SECONDS_MAX = 168 * 3600;
+
+export function toProgressDeadline(seconds: number): string {
+  return `${Math.min(Math.max(Math.ceil(seconds), 1), DEADLINE_SECONDS_MAX)}s`;
+}

@@ -1,0 +1,102 @@
+import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import type { Parsed } from "../../../model/base/problem.ts";
+import type { JsonObject } from "../../../model/object/json.ts";
+import type { Application } from "./application.ts";
+import { ifAny, refuse, withoutUnset } from "./keys.ts";
+import {
+  findSource,
+  locateFolder,
+  ociRefOf,
+  refuseKind,
+  type Source,
+  type SourceRequest,
+  secretsOf,
+} from "./sources.ts";
+import type { ChartTemplate, HelmReleaseSpec } from "./specs.ts";
+
+/** The keys of a stack that say where its chart is. */
+interface Chart {
+  readonly source?: JsonObject;
+  readonly helm: JsonObject;
+  readonly isSuspended: boolean;
+}
+
+export function locateChart({
+  object,
+  spec,
+  context,
+}: Application<HelmReleaseSpec>): Parsed<Chart> {
+  const template = spec.chart?.spec;
+  const reference = template?.sourceRef ?? spec.chartRef;
+  if (reference === undefined || (template !== undefined && spec.chartRef !== undefined)) {
+    return refuse(object, "does not name one chart", "either spec.chart or spec.chartRef");
+  }
+  const request = { user: object, reference, context };
+  if (template === undefined) {
+    return reference.kind === "OCIRepository"
+      ? locateArtifact(request)
+      : refuseKind(request, "an OCIRepository, or spec.chart");
+  }
+  if (reference.kind === "HelmRepository") return locateInRepository(request, template);
+  return reference.kind === "GitRepository"
+    ? locateInGit(request, template)
+    : refuseKind(request, "a HelmRepository or GitRepository");
+}
+
+function locateArtifact(request: SourceRequest): Parsed<Chart> {
+  const found = findSource(request);
+  if (!found.ok) return found;
+  const { spec } = found.value;
+  const { digest, semver, tag } = ociRefOf(spec);
+  const chart = withoutUnset({
+    ...addressOf(found.value, spec.url),
+    version: semver ?? tag ?? spec.ref.tag,
+    digest,
+  });
+  const helm = { chart, versionSuffix: "digest" };
+  return { ok: true, value: { helm, isSuspended: spec.suspend === true } };
+}
+
+function locateInRepository(request: SourceRequest, template: ChartTemplate): Parsed<Chart> {
+  const found = findSource(request);
+  if (!found.ok) return found;
+  const { url, suspend, type } = found.value.spec;
+  const chart = {
+    ...addressOf(found.value, `${url.replace(/\/$/, "")}/${template.chart}`),
+    version: template.version,
+  };
+  const helm = { chart, ...valuesFilesOf(template, "chart:") };
+  // Flux does not reconcile a HelmRepository of this type, so it cannot be suspended.
+  return { ok: true, value: { helm, isSuspended: suspend === true && type !== "oci" } };
+}
+
+/** @param url The repository's URL, followed by the chart's name. */
+function addressOf(source: Source, url: string): JsonObject {
+  const [, repository, name] = /^(.*)\/([^/]+)\/?$/.exec(url) ?? [];
+  const insecure = ifAny(source.spec.insecure);
+  return withoutUnset({ repository, name, insecure, ...secretsOf(source) });
+}
+
+function locateInGit(request: SourceRequest, template: ChartTemplate): Parsed<Chart> {
+  if (template.chart.endsWith(".tgz")) {
+    return refuse(request.user, "names a packaged chart in Git", "the folder of a chart");
+  }
+  const folder = locateFolder(request, template.chart);
+  if (!folder.ok) return folder;
+  const helm = {
+    ...valuesFilesOf(template, "/"),
+    ...(template.reconcileStrategy === "Revision" && { versionSuffix: "commit" }),
+  };
+  return { ok: true, value: { ...folder.value, helm } };
+}
+
+/** These files are relative to the source's root, and replace the chart's `values.yaml`. */
+function valuesFilesOf(template: ChartTemplate, prefix: string): JsonObject {
+  const files = [template.valuesFile ?? [], template.valuesFiles].flat();
+  if (files.length === 0) return {};
+  return withoutUnset({
+    valuesFiles: files.map((file) => prefix + normalizeFolder(file)),
+    replacesDefaultValues: true,
+    ignoreMissingValuesFiles: ifAny(template.ignoreMissingValuesFiles),
+  });
+}

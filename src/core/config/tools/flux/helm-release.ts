@@ -1,0 +1,59 @@
+// Source: api/v2/helmrelease_types.go and internal/action in github.com/fluxcd/helm-controller.
+
+import type { JsonObject } from "../../../model/object/json.ts";
+import type { Mapping, MappingContext, ToolObject } from "../tool.ts";
+import {
+  type Application,
+  commonKeysOf,
+  ignoreKeysOf,
+  isRemovable,
+  overlayKeysOf,
+  secondsOf,
+  toProgressDeadline,
+} from "./application.ts";
+import { locateChart } from "./charts.ts";
+import { ifAny, withoutUnset } from "./keys.ts";
+import { shortenReleaseName } from "./names.ts";
+import { HELM_RELEASE_SPEC, type HelmReleaseSpec, readSpec } from "./specs.ts";
+
+const CRD_POLICIES = { Skip: "skip", Create: "create", CreateReplace: "replace" } as const;
+
+export function mapHelmRelease(object: ToolObject, context: MappingContext): Mapping {
+  const read = readSpec(object, HELM_RELEASE_SPEC);
+  if (!read.ok) return { type: "invalid", problems: read.problems };
+  const spec = read.value;
+  const release = { object, spec, context };
+  const chart = locateChart(release);
+  if (!chart.ok) return { type: "invalid", problems: chart.problems };
+  const { targetNamespace, install, upgrade, driftDetection, timeout = "5m" } = spec;
+  const seconds = Math.max(...[install, upgrade].map((each) => secondsOf(each.timeout ?? timeout)));
+  const keys = withoutUnset({
+    source: chart.value.source,
+    namespace: targetNamespace ?? object.id.namespace,
+    createNamespace: targetNamespace === undefined ? undefined : ifAny(install.createNamespace),
+    helm: { ...chart.value.helm, ...helmKeysOf(release) },
+    ...commonKeysOf(release, chart.value.isSuspended),
+    apply: (driftDetection.mode ?? "enabled") === "enabled" ? undefined : { selfHeal: false },
+    gates: { progressDeadline: toProgressDeadline(seconds) },
+    ignore: ignoreKeysOf(driftDetection.ignore),
+  });
+  const prunesOnRemoval = isRemovable(release) && spec.uninstall.deletionPropagation !== "orphan";
+  return { type: "stack", spec: keys, prunesOnRemoval };
+}
+
+function helmKeysOf({ object: { id }, spec }: Application<HelmReleaseSpec>): JsonObject {
+  const { install, upgrade } = spec;
+  const defaultName = [spec.targetNamespace ?? [], id.name].flat().join("-");
+  return withoutUnset({
+    releaseName: shortenReleaseName(spec.releaseName ?? defaultName),
+    values: spec.values,
+    valuesFrom: spec.valuesFrom.map((each) => ({ ...each, namespace: id.namespace })),
+    postRenderers: spec.postRenderers.flatMap(({ kustomize }) =>
+      kustomize === undefined ? [] : overlayKeysOf(kustomize),
+    ),
+    crds: { install: CRD_POLICIES[install.crds], upgrade: CRD_POLICIES[upgrade.crds] },
+    wait: ifAny(install.disableWait, upgrade.disableWait) === true ? false : undefined,
+    skipHooks: ifAny(install.disableHooks === true && upgrade.disableHooks),
+    skipSchemaValidation: ifAny(install.disableSchemaValidation, upgrade.disableSchemaValidation),
+  });
+}

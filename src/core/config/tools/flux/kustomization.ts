@@ -1,0 +1,97 @@
+// Source: internal/controller/kustomization_controller.go in github.com/fluxcd/kustomize-controller.
+
+import type { JsonObject } from "../../../model/object/json.ts";
+import type { Mapping, MappingContext, ToolObject } from "../tool.ts";
+import {
+  type Application,
+  commonKeysOf,
+  findStack,
+  groupOf,
+  ignoreKeysOf,
+  isRemovable,
+  overlayKeysOf,
+  secondsOf,
+  toProgressDeadline,
+} from "./application.ts";
+import { ifAny, withoutUnset } from "./keys.ts";
+import { isFluxGroup } from "./names.ts";
+import { locateFolder } from "./sources.ts";
+import { KUSTOMIZATION_SPEC, type KustomizationSpec, readSpec } from "./specs.ts";
+
+type Kustomization = Application<KustomizationSpec>;
+
+export function mapKustomization(object: ToolObject, context: MappingContext): Mapping {
+  const read = readSpec(object, KUSTOMIZATION_SPEC);
+  if (!read.ok) return { type: "invalid", problems: read.problems };
+  const spec = read.value;
+  const folder = locateFolder({ user: object, reference: spec.sourceRef, context }, spec.path);
+  if (!folder.ok) return { type: "invalid", problems: folder.problems };
+  const kustomization = { object, spec, context };
+  const keys = withoutUnset({
+    source: folder.value.source,
+    namespace: spec.targetNamespace,
+    kustomize: withoutUnset({
+      namespace: spec.targetNamespace,
+      namePrefix: spec.namePrefix,
+      nameSuffix: spec.nameSuffix,
+      components: spec.components,
+      ignoreMissingComponents: ifAny(spec.ignoreMissingComponents),
+      ...overlayKeysOf(spec),
+    }),
+    ...commonKeysOf(kustomization, folder.value.isSuspended),
+    prune: spec.prune === true ? undefined : { enabled: false },
+    apply: withoutUnset({ force: ifAny(spec.force) }),
+    gates: gatesOf(kustomization),
+    ignore: ignoreKeysOf(spec.ignore),
+  });
+  const { deletionPolicy = "MirrorPrune" } = spec;
+  const deletes = deletionPolicy === "MirrorPrune" ? spec.prune : deletionPolicy !== "Orphan";
+  return {
+    type: "stack",
+    spec: { ...keys, ...variablesOf(kustomization), ...decryptionOf(kustomization) },
+    prunesOnRemoval: deletes === true && isRemovable(kustomization),
+  };
+}
+
+function variablesOf({ object, spec }: Kustomization): JsonObject {
+  const { namespace } = object.id;
+  const substitute = withoutUnset({
+    vars: spec.postBuild.substitute,
+    from: spec.postBuild.substituteFrom.map((each) => ({ ...each, namespace })),
+  });
+  const isAlways = spec.postBuild.substituteStrategy === "Always";
+  return isAlways || Object.keys(substitute).length > 0 ? { substitute } : {};
+}
+
+function decryptionOf({ object, spec: { decryption } }: Kustomization): JsonObject {
+  if (decryption === undefined) return {};
+  const secretRef = decryption.secretRef && {
+    ...decryption.secretRef,
+    namespace: object.id.namespace,
+  };
+  return { decryption: withoutUnset({ secretRef }) };
+}
+
+/** Flux's timeout limits the wait for health only if there is one, and `wait` replaces the list. */
+function gatesOf(kustomization: Kustomization): JsonObject {
+  const { wait = false, healthChecks, timeout, interval = "10m" } = kustomization.spec;
+  if (!wait && healthChecks.length === 0) return {};
+  const seconds = timeout === undefined ? secondsOf(interval) - 30 : secondsOf(timeout);
+  return withoutUnset({
+    progressDeadline: toProgressDeadline(Math.max(seconds, 30)),
+    healthChecks: wait ? undefined : healthChecksOf(kustomization),
+  });
+}
+
+/** Flux's own objects are not in the cluster, so a check of one is a check of its stack. */
+function healthChecksOf({ object, spec, context }: Kustomization): readonly JsonObject[] {
+  return spec.healthChecks.flatMap(({ apiVersion = "apps/v1", kind, namespace, name }) => {
+    const group = groupOf(apiVersion);
+    if (!isFluxGroup(group)) return [withoutUnset({ apiVersion, kind, namespace, name })];
+    const stack = findStack(
+      { group, kind, namespace: namespace ?? object.id.namespace, name },
+      context,
+    );
+    return stack === undefined ? [] : [{ stack }];
+  });
+}

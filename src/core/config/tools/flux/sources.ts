@@ -1,0 +1,151 @@
+import { isWithin, normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import type { Parsed } from "../../../model/base/problem.ts";
+import { type JsonObject, textAt } from "../../../model/object/json.ts";
+import type { ObjectId } from "../../../model/object/object-id.ts";
+import { defaultsOf } from "../../agent-config.ts";
+import { describeToolObject, type MappingContext, type ToolObject } from "../tool.ts";
+import { findOrigin } from "./artifact-generator.ts";
+import { refuse, withoutUnset } from "./keys.ts";
+import { FLUX_SYSTEM, GROUPS } from "./names.ts";
+import { readSpec, SOURCE_SPEC, type SourceSpec, type TypedReference } from "./specs.ts";
+
+/** A reference from one object to its source. */
+export interface SourceRequest {
+  readonly user: ToolObject;
+  readonly reference: TypedReference;
+  readonly context: MappingContext;
+}
+
+export interface Source {
+  readonly object: ToolObject;
+  readonly spec: SourceSpec;
+}
+
+/** A folder of a Git repository or an OCI artifact. */
+interface Folder {
+  /** The keys of `source`. */
+  readonly source: JsonObject;
+  /** Flux then fetches nothing new, so the source may be ahead of the cluster. */
+  readonly isSuspended: boolean;
+}
+
+export function findSource(request: SourceRequest): Parsed<Source> {
+  const object = request.context.find(idOfSource(request));
+  if (object === undefined) return missing(request);
+  const spec = readSpec(object, SOURCE_SPEC);
+  return spec.ok ? { ok: true, value: { object, spec: spec.value } } : spec;
+}
+
+export function refuseKind({ user, reference }: SourceRequest, expected: string): Parsed<never> {
+  return refuse(
+    user,
+    `has a source of the kind ${reference.kind}, which is not supported`,
+    expected,
+  );
+}
+
+export function locateFolder(request: SourceRequest, rawPath: string): Parsed<Folder> {
+  const path = normalizeFolder(rawPath);
+  const { kind } = request.reference;
+  if (kind === "GitRepository") return locateInGit(request, path);
+  if (kind === "OCIRepository") return locateInArtifact(request, path);
+  if (kind !== "ExternalArtifact") return refuseKind(request, "a GitRepository or OCIRepository");
+  const { context } = request;
+  const generator = context.find(idOfSource(request));
+  if (generator === undefined) return missing(request, "an ArtifactGenerator for it");
+  const origin = findOrigin(generator, request.reference.name, path);
+  if (!origin.ok) return origin;
+  const { reference } = origin.value;
+  return locateInGit({ user: generator, reference, context }, origin.value.path);
+}
+
+function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
+  const { context } = request;
+  const id = idOfSource(request);
+  const folder = { path, conventions: "flux" };
+  // The Flux Operator and Terraform create this object outside Git.
+  if (id.name === FLUX_SYSTEM && id.namespace === FLUX_SYSTEM && context.find(id) === undefined) {
+    return {
+      ok: true,
+      value: { source: { ...context.locate({}), ...folder }, isSuspended: false },
+    };
+  }
+  const found = findSource(request);
+  if (!found.ok) return found;
+  const { object, spec } = found.value;
+  const ref = gitRefOf(spec);
+  if (ref === undefined) {
+    return refuse(object, "follows an unsupported spec.ref.name", "refs/heads/… or refs/tags/…");
+  }
+  const { sparseCheckout: folders } = spec;
+  if (folders.length > 0 && !folders.some((each) => isWithin(path, normalizeFolder(each)))) {
+    return refuse(object, `does not check out all of ${path}`, "it in spec.sparseCheckout");
+  }
+  const located = context.locate({ url: spec.url, ...ref });
+  const hasCredentials = [undefined, defaultsOf(context.parent).source.url].includes(
+    textAt(located, "url"),
+  );
+  const source = withoutUnset({
+    ...located,
+    ...folder,
+    ignore: spec.ignore,
+    ...(!hasCredentials && secretsOf(found.value)),
+  });
+  return { ok: true, value: { source, isSuspended: spec.suspend === true } };
+}
+
+/** Source: `Client.clone` in git/gogit/client.go of github.com/fluxcd/pkg. */
+function gitRefOf({ ref }: SourceSpec): JsonObject | undefined {
+  const { commit, name, tag, semver, branch = "master" } = ref;
+  if (commit !== undefined) return { commit };
+  if (name !== undefined) {
+    const [, type, short] = /^refs\/(heads|tags)\/(.+)$/.exec(name) ?? [];
+    return short === undefined ? undefined : { [type === "tags" ? "tag" : "branch"]: short };
+  }
+  if (tag !== undefined) return { tag };
+  return semver === undefined ? { branch } : { semver };
+}
+
+function locateInArtifact(request: SourceRequest, path: string): Parsed<Folder> {
+  const found = findSource(request);
+  if (!found.ok) return found;
+  const { spec } = found.value;
+  const artifact = withoutUnset({
+    url: spec.url,
+    ...ociRefOf(spec),
+    mediaType: spec.layerSelector.mediaType,
+    insecure: spec.insecure,
+    ...secretsOf(found.value),
+  });
+  const source = withoutUnset({ artifact, path, conventions: "flux", ignore: spec.ignore });
+  return { ok: true, value: { source, isSuspended: spec.suspend === true } };
+}
+
+/** Source: `getArtifactRef` in github.com/fluxcd/source-controller. */
+export function ociRefOf({ ref }: SourceSpec): SourceSpec["ref"] {
+  const { digest, semver, tag = "latest" } = ref;
+  if (digest !== undefined) return { digest };
+  return semver === undefined ? { tag } : { semver };
+}
+
+/** The Secrets of a source, which are in its own namespace. */
+export function secretsOf({ object, spec }: Source): JsonObject {
+  const { namespace } = object.id;
+  return withoutUnset({
+    secretRef: spec.secretRef && { ...spec.secretRef, namespace },
+    certSecretRef: spec.certSecretRef && { ...spec.certSecretRef, namespace },
+  });
+}
+
+export function idOfSource({ user, reference }: Omit<SourceRequest, "context">): ObjectId {
+  const { kind, name, namespace = user.id.namespace } = reference;
+  return { group: GROUPS.source, kind, namespace, name };
+}
+
+function missing(request: SourceRequest, wanted = "that object"): Parsed<never> {
+  return refuse(
+    request.user,
+    `refers to ${describeToolObject(idOfSource(request))}, which no stack declares`,
+    `${wanted} among the manifests of a stack`,
+  );
+}

@@ -1,0 +1,169 @@
+// The types of the fields that Lockstep reads. A value that a stack takes unchanged is validated there.
+
+import { z } from "zod";
+import type { Parsed } from "../../../model/base/problem.ts";
+import { isJsonList, isJsonObject, type Json } from "../../../model/object/json.ts";
+import { describeToolObject, type ToolObject } from "../tool.ts";
+
+const text = z.string().optional();
+const flag = z.boolean().optional();
+const unchanged = z.custom<Json>().optional();
+const mapping = z.record(z.string(), z.custom<Json>());
+const local = z.object({ name: z.string() });
+const reference = local.extend({ namespace: text });
+const typedReference = reference.extend({ kind: z.string(), apiVersion: text });
+const duration = z
+  .string()
+  .regex(/^(?:\d+(?:\.\d+)?(?:ms|s|m|h))+$/, "expected a duration such as 5m")
+  .optional();
+
+function list<Item extends z.ZodType>(item: Item) {
+  return z.array(item).default([]);
+}
+
+const overlay = z.object({
+  patches: list(mapping),
+  patchesStrategicMerge: list(mapping),
+  patchesJson6902: list(z.object({ patch: z.array(mapping), target: mapping })),
+  images: list(mapping),
+});
+
+const ignoreRules = list(z.object({ paths: z.array(z.string()), target: mapping.optional() }));
+
+const application = z.object({
+  commonMetadata: unchanged,
+  dependsOn: list(reference),
+  healthCheckExprs: list(
+    z.object({
+      apiVersion: z.string(),
+      kind: text,
+      current: z.string(),
+      inProgress: text,
+      failed: text,
+    }),
+  ),
+  serviceAccountName: text,
+  suspend: flag,
+  targetNamespace: text,
+  timeout: duration,
+});
+
+export const KUSTOMIZATION_SPEC = application.extend({
+  ...overlay.shape,
+  components: unchanged,
+  decryption: z.object({ secretRef: local.optional() }).optional(),
+  deletionPolicy: z.enum(["MirrorPrune", "Delete", "WaitForTermination", "Orphan"]).optional(),
+  force: flag,
+  healthChecks: list(typedReference),
+  ignore: ignoreRules,
+  ignoreMissingComponents: flag,
+  interval: duration,
+  namePrefix: text,
+  nameSuffix: text,
+  path: z.string().default("."),
+  postBuild: z
+    .object({ substitute: unchanged, substituteFrom: list(mapping), substituteStrategy: text })
+    .prefault({}),
+  prune: flag,
+  sourceRef: typedReference,
+  wait: flag,
+});
+
+const action = z.object({
+  crds: z.enum(["Skip", "Create", "CreateReplace"]).default("Create"),
+  disableHooks: flag,
+  disableSchemaValidation: flag,
+  disableWait: flag,
+  timeout: duration,
+});
+
+const chartTemplate = z.object({
+  chart: z.string(),
+  ignoreMissingValuesFiles: flag,
+  reconcileStrategy: z.enum(["ChartVersion", "Revision"]).optional(),
+  sourceRef: typedReference,
+  valuesFile: text,
+  valuesFiles: list(z.string()),
+  version: z.string().default("*"),
+});
+
+export const HELM_RELEASE_SPEC = application.extend({
+  chart: z.object({ spec: chartTemplate }).optional(),
+  chartRef: typedReference.optional(),
+  driftDetection: z
+    .object({ mode: z.enum(["enabled", "warn", "disabled"]).optional(), ignore: ignoreRules })
+    .prefault({}),
+  install: action.extend({ createNamespace: flag }).prefault({}),
+  postRenderers: list(z.object({ kustomize: overlay.optional() })),
+  releaseName: text,
+  storageNamespace: text,
+  uninstall: z.object({ deletionPropagation: text }).prefault({}),
+  upgrade: action.prefault({}),
+  values: unchanged,
+  valuesFrom: list(mapping),
+});
+
+/** A GitRepository, HelmRepository or OCIRepository. */
+export const SOURCE_SPEC = z.object({
+  certSecretRef: local.optional(),
+  ignore: text,
+  insecure: flag,
+  layerSelector: z.object({ mediaType: text }).prefault({}),
+  ref: z
+    .object({ branch: text, commit: text, digest: text, name: text, semver: text, tag: text })
+    .prefault({}),
+  secretRef: local.optional(),
+  sparseCheckout: list(z.string()),
+  suspend: flag,
+  type: text,
+  url: z.string(),
+});
+
+export const ARTIFACT_GENERATOR_SPEC = z.object({
+  sources: z.array(typedReference.extend({ alias: z.string() })),
+  artifacts: z.array(
+    local.extend({ copy: z.array(z.object({ from: z.string(), to: z.string() })) }),
+  ),
+});
+
+export type ApplicationSpec = z.output<typeof application>;
+export type ChartTemplate = z.output<typeof chartTemplate>;
+export type HelmReleaseSpec = z.output<typeof HELM_RELEASE_SPEC>;
+export type IgnoreRules = z.output<typeof ignoreRules>;
+export type KustomizationSpec = z.output<typeof KUSTOMIZATION_SPEC>;
+export type Overlay = z.output<typeof overlay>;
+export type SourceSpec = z.output<typeof SOURCE_SPEC>;
+export type TypedReference = z.output<typeof typedReference>;
+
+/** Reads an object's `spec`. A field of the wrong type is an error, as it is for the API server. */
+export function readSpec<Spec>(object: ToolObject, schema: z.ZodType<Spec>): Parsed<Spec> {
+  const result = schema.safeParse(withoutEmpty(object.body["spec"] ?? {}));
+  if (result.success) return { ok: true, value: result.data };
+  const problems = result.error.issues.map(({ path, message }) => ({
+    where: object.where,
+    what: `${["spec", ...path.map(String)].join(".")} of ${describeToolObject(object.id)} is missing or invalid`,
+    expected: message.replace(/^.*?expected |, received .*$/g, ""),
+  }));
+  return { ok: false, problems };
+}
+
+/** The fields that hold the user's own data, in which `null` and `""` have a meaning. */
+const DATA_FIELDS: ReadonlySet<string> = new Set([
+  "annotations",
+  "labels",
+  "patchesJson6902",
+  "patchesStrategicMerge",
+  "substitute",
+  "values",
+]);
+
+/** Go reads a field that is `null` or `""` as one that is not set. */
+function withoutEmpty(value: Json): Json {
+  if (isJsonList(value)) return value.map((each) => withoutEmpty(each));
+  if (!isJsonObject(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value)
+      .filter(([, member]) => member !== null && member !== "")
+      .map(([key, member]) => [key, DATA_FIELDS.has(key) ? member : withoutEmpty(member)]),
+  );
+}

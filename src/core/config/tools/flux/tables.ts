@@ -1,0 +1,216 @@
+import { type JsonObject, valueAt } from "../../../model/object/json.ts";
+import type { FieldRule, FieldTable } from "../fields.ts";
+import { GROUPS } from "./names.ts";
+
+function honoured(key?: string): FieldRule {
+  return { status: "honoured", ...(key !== undefined && { note: `\`${key}\`` }) };
+}
+
+function unsupported(note: string): FieldRule {
+  return { status: "unsupported", note };
+}
+
+/** The same rule for each of the fields below a path. */
+function each(path: string, fields: string, rule = honoured()): FieldTable {
+  return Object.fromEntries(fields.split(" ").map((field) => [`${path}.${field}`, rule]));
+}
+
+/** Marks the fields that only older API versions have. */
+function former(table: FieldTable): FieldTable {
+  return Object.fromEntries(
+    Object.entries(table).map(([path, rule]) => [path, { ...rule, isFormer: true }]),
+  );
+}
+
+const NO_EFFECT: FieldRule = { status: "no-effect" };
+const ON_FAILURE: FieldRule = { status: "warns", note: "Lockstep retries, and never rolls back" };
+const VERIFY: FieldRule = {
+  ...unsupported("Lockstep cannot check this signature"),
+  countsWhenEmpty: true,
+};
+const OWN_IDENTITY: FieldRule = {
+  status: "warns",
+  note: "Lockstep does not log in with this cloud or app identity",
+};
+const PROXY = unsupported("only the agent's own proxy is used");
+const REFERENCE = "apiVersion kind name namespace";
+
+const APPLICATION: FieldTable = {
+  ...each("spec.commonMetadata", "annotations labels", honoured("commonMetadata")),
+  ...each("spec.dependsOn", "name namespace", honoured("dependsOn")),
+  "spec.dependsOn.readyExpr": unsupported("a stack has no Flux status to evaluate"),
+  ...each("spec.healthCheckExprs", "apiVersion current failed inProgress kind", honoured("health")),
+  "spec.interval": NO_EFFECT,
+  "spec.kubeConfig": { status: "honoured", note: "the object is left out" },
+  "spec.serviceAccountName": honoured("serviceAccount"),
+  "spec.suspend": honoured("mode: observe"),
+  "spec.timeout": honoured("gates.progressDeadline"),
+};
+
+const KUSTOMIZATION: FieldTable = {
+  ...APPLICATION,
+  "spec.buildMetadata": unsupported("Lockstep adds no annotations about the build"),
+  ...each(
+    "spec",
+    "components ignoreMissingComponents images namePrefix nameSuffix patches targetNamespace",
+    honoured("kustomize"),
+  ),
+  "spec.decryption.provider": { ...honoured("decryption"), values: ["sops"] },
+  "spec.decryption.secretRef.name": honoured("decryption"),
+  "spec.decryption.serviceAccountName": OWN_IDENTITY,
+  ...each("spec", "deletionPolicy prune", honoured("prune.enabled")),
+  "spec.force": honoured("apply.force"),
+  ...each("spec.healthChecks", REFERENCE, honoured("gates.healthChecks")),
+  ...each("spec.ignore", "paths target", honoured("ignore")),
+  "spec.path": honoured("source"),
+  ...each("spec.postBuild", "substitute substituteFrom", honoured("substitute")),
+  "spec.postBuild.substituteStrategy": {
+    ...honoured("substitute"),
+    values: ["WithVariables", "Always"],
+  },
+  "spec.retryInterval": NO_EFFECT,
+  ...each("spec.sourceRef", REFERENCE, honoured("source")),
+  "spec.wait": { status: "honoured", note: "dependents always wait for every object" },
+  ...former({
+    ...each("spec", "patchesJson6902 patchesStrategicMerge", honoured("kustomize")),
+    "spec.validation": NO_EFFECT,
+  }),
+};
+
+function disablesAllHooks(spec: JsonObject): boolean {
+  return ["install", "upgrade"].every((action) => valueAt(spec, action, "disableHooks") === true);
+}
+
+function actionFields(path: string): FieldTable {
+  return {
+    [`${path}.crds`]: honoured("helm.crds"),
+    [`${path}.disableHooks`]: {
+      status: "honoured",
+      note: "hooks can only be disabled for both install and upgrade",
+      isSupportedIn: disablesAllHooks,
+    },
+    [`${path}.disableSchemaValidation`]: honoured("helm.skipSchemaValidation"),
+    [`${path}.disableTakeOwnership`]: unsupported("Lockstep adopts objects that exist"),
+    [`${path}.disableWait`]: honoured("helm.wait"),
+    [`${path}.disableWaitForJobs`]: { status: "warns", note: "Lockstep always waits for Jobs" },
+    [`${path}.timeout`]: honoured("gates.progressDeadline"),
+    ...each(path, "disableOpenAPIValidation serverSideApply", NO_EFFECT),
+    ...each(path, "remediation strategy", ON_FAILURE),
+  };
+}
+
+const HELM_RELEASE: FieldTable = {
+  ...APPLICATION,
+  ...each("spec.chart", "metadata spec.interval", NO_EFFECT),
+  ...each("spec.chart.spec", "chart version", honoured("helm.chart")),
+  ...each("spec.chart.spec", "ignoreMissingValuesFiles valuesFiles", honoured("helm.valuesFiles")),
+  "spec.chart.spec.reconcileStrategy": {
+    status: "honoured",
+    note: "`helm.versionSuffix`; a change to a chart in Git applies even without a new version",
+  },
+  ...each("spec.chart.spec.sourceRef", REFERENCE, honoured("helm.chart")),
+  "spec.chart.spec.verify": VERIFY,
+  ...each("spec.chartRef", REFERENCE, honoured("helm.chart")),
+  ...each("spec.driftDetection.ignore", "paths target", honoured("ignore")),
+  "spec.driftDetection.mode": {
+    status: "honoured",
+    note: "`apply.selfHeal`; if it is not set, drift is reverted",
+  },
+  ...actionFields("spec.install"),
+  "spec.install.createNamespace": honoured("createNamespace"),
+  // The controller no longer reads `skipCRDs`.
+  ...each("spec.install", "replace skipCRDs", NO_EFFECT),
+  ...each("spec", "maxHistory persistentClient storageNamespace waitStrategy", NO_EFFECT),
+  "spec.postRenderStrategy": { ...honoured("helm.postRenderers"), values: ["combined"] },
+  ...each("spec.postRenderers.kustomize", "images patches", honoured("helm.postRenderers")),
+  "spec.releaseName": honoured("helm.releaseName"),
+  "spec.rollback": ON_FAILURE,
+  "spec.targetNamespace": honoured("namespace"),
+  "spec.test": { status: "warns", note: "Lockstep runs no Helm tests" },
+  "spec.uninstall.deletionPropagation": { status: "honoured", note: "`orphan` deletes nothing" },
+  ...each("spec.uninstall", "disableHooks disableWait keepHistory timeout", NO_EFFECT),
+  ...actionFields("spec.upgrade"),
+  "spec.upgrade.chartNameChangeStrategy": {
+    status: "warns",
+    note: "Lockstep always updates in place",
+    values: ["InPlaceUpdate"],
+  },
+  "spec.upgrade.cleanupOnFail": ON_FAILURE,
+  "spec.upgrade.force": NO_EFFECT,
+  "spec.upgrade.preserveValues": unsupported("the values of earlier releases are not in Git"),
+  "spec.values": honoured("helm.values"),
+  "spec.valuesFrom": honoured("helm.valuesFrom"),
+  ...former({
+    "spec.chart.spec.valuesFile": honoured("helm.valuesFiles"),
+    ...each(
+      "spec.postRenderers.kustomize",
+      "patchesJson6902 patchesStrategicMerge",
+      honoured("helm.postRenderers"),
+    ),
+  }),
+};
+
+const SOURCE: FieldTable = {
+  ...each("spec", "interval timeout", NO_EFFECT),
+  "spec.provider": { ...OWN_IDENTITY, values: ["generic"] },
+  ...each("spec", "secretRef.name url"),
+  "spec.suspend": honoured("mode: observe"),
+};
+
+const GIT_REPOSITORY: FieldTable = {
+  ...SOURCE,
+  "spec.ignore": honoured("source.ignore"),
+  "spec.include": unsupported("a stack reads one repository"),
+  "spec.proxySecretRef": PROXY,
+  "spec.recurseSubmodules": unsupported("a stack reads one repository"),
+  ...each("spec.ref", "branch commit name semver tag"),
+  "spec.serviceAccountName": OWN_IDENTITY,
+  "spec.sparseCheckout": honoured(),
+  "spec.verify": VERIFY,
+  ...former(each("spec", "accessFrom gitImplementation", NO_EFFECT)),
+};
+
+const HELM_REPOSITORY: FieldTable = {
+  ...SOURCE,
+  "spec.accessFrom": NO_EFFECT,
+  ...each("spec", "certSecretRef.name insecure"),
+  "spec.passCredentials": { status: "warns", note: "credentials go only to the repository's host" },
+  "spec.type": honoured(),
+};
+
+const OCI_REPOSITORY: FieldTable = {
+  ...SOURCE,
+  ...each("spec", "certSecretRef.name insecure layerSelector.mediaType"),
+  "spec.ignore": honoured("source.ignore"),
+  "spec.layerSelector.operation": NO_EFFECT,
+  "spec.proxySecretRef": PROXY,
+  ...each("spec.ref", "digest semver tag"),
+  "spec.ref.semverFilter": unsupported("a range is matched against all tags"),
+  "spec.serviceAccountName": OWN_IDENTITY,
+  "spec.verify": VERIFY,
+};
+
+const WHOLE_FOLDERS = "only whole folders of one GitRepository can be copied";
+
+const ARTIFACT_GENERATOR: FieldTable = {
+  ...each("spec.artifacts", "copy.from copy.to name"),
+  "spec.artifacts.copy.exclude": unsupported(WHOLE_FOLDERS),
+  "spec.artifacts.copy.strategy": {
+    status: "honoured",
+    note: WHOLE_FOLDERS,
+    values: ["Overwrite"],
+  },
+  ...each("spec", "artifacts.originRevision artifacts.revision commonMetadata", NO_EFFECT),
+  "spec.pathPattern": unsupported(WHOLE_FOLDERS),
+  ...each("spec.sources", "alias kind name namespace"),
+};
+
+export const FLUX_TABLES: ReadonlyMap<string, FieldTable> = new Map([
+  [`Kustomization.${GROUPS.kustomize}`, KUSTOMIZATION],
+  [`HelmRelease.${GROUPS.helm}`, HELM_RELEASE],
+  [`GitRepository.${GROUPS.source}`, GIT_REPOSITORY],
+  [`HelmRepository.${GROUPS.source}`, HELM_REPOSITORY],
+  [`OCIRepository.${GROUPS.source}`, OCI_REPOSITORY],
+  [`ArtifactGenerator.${GROUPS.extensions}`, ARTIFACT_GENERATOR],
+  [`ResourceSet.${GROUPS.operator}`, { spec: unsupported("Lockstep does not run its templates") }],
+]);

@@ -1,0 +1,39 @@
+import { readFileSync } from "node:fs";
+import { describe, expect, test } from "vitest";
+import { TOOLS } from "../../../../../src/core/config/children/tools.ts";
+
+const TABLES = Object.values(TOOLS)
+  .flatMap(({ tables }) => [...tables])
+  // A kind that is refused as a whole has no fields to compare.
+  .filter(([, table]) => table["spec"]?.status !== "unsupported");
+
+function readPublished(kind: string): readonly string[] {
+  const file = new URL(`../../../../fixtures/tool-fields/${kind}.txt`, import.meta.url);
+  return readFileSync(file, "utf8")
+    .split("\n")
+    .filter((line) => line.startsWith("spec"));
+}
+
+function isAtOrBelow(path: string, other: string): boolean {
+  return `${path}.`.startsWith(`${other}.`);
+}
+
+describe.each(TABLES)("the table of %s", (kind, table) => {
+  const paths = Object.keys(table);
+
+  test("has a rule for each published field", () => {
+    const leaves = paths.filter((path) => !paths.some((each) => each.startsWith(`${path}.`)));
+    const uncovered = readPublished(kind).filter(
+      (field) => !leaves.some((path) => isAtOrBelow(field, path) || isAtOrBelow(path, field)),
+    );
+    expect(uncovered).toEqual([]);
+  });
+
+  test("marks exactly the other fields as those of older API versions", () => {
+    const published = readPublished(kind);
+    const unpublished = paths.filter(
+      (path) => !published.some((field) => isAtOrBelow(field, path) || isAtOrBelow(path, field)),
+    );
+    expect(unpublished).toEqual(paths.filter((path) => table[path]?.isFormer === true));
+  });
+});
