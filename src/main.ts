@@ -11,6 +11,7 @@ import { digests, sha256Base64Url } from "./adapters/digest/digests.ts";
 import { createExternalClient } from "./adapters/external/client.ts";
 import { createConfigFile, readConfigFile, watchConfigFile } from "./adapters/files/config-file.ts";
 import {
+  FolderReads,
   openFolder,
   openFolderRevision,
   withoutLostCommitWarnings,
@@ -219,8 +220,13 @@ function createCommandContext(
     sha256: sha256Base64Url,
     isInPod: process.env["KUBERNETES_SERVICE_HOST"] !== undefined,
     version,
-    openRenderers: (config, stack) =>
-      openRenderers(stack, sourceOptionsOf(config, stack, configFolder), process.env),
+    openRenderers: (config, stack, onDeniedHost) =>
+      openRenderers(
+        stack,
+        { ...sourceOptionsOf(config, stack, configFolder), onDeniedHost },
+        process.env,
+      ),
+    renders: new Map(),
     openFolder,
     openWorkTree: async (stacks, argument) =>
       chooseWorkTree(stacks, argument, configFolder, process.cwd()),
@@ -286,11 +292,13 @@ function homeFolder(): string {
   }
 }
 
+const workingTrees = new FolderReads();
+
 function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSource): SourcePort {
   const { source } = stack;
   if (stack.parent?.isRemoved === true) return sources.openForRemoval(source, options);
-  return preview.adHoc === "working-tree"
-    ? openFolderRevision(source.url, source.path)
+  return (preview.byStack?.get(stack.name) ?? preview).adHoc === "working-tree"
+    ? openFolderRevision(source.url, source.path, workingTrees)
     : openPinned(stack, preview, (own) => sources.openPreviewed(source, options, own));
 }
 

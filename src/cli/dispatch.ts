@@ -12,10 +12,11 @@ import { runUntilStopped } from "./commands/run.ts";
 import { showStatus } from "./commands/status.ts";
 import { suspendStacks } from "./commands/suspend.ts";
 import { syncStacks } from "./commands/sync/command.ts";
-import { validateManifests } from "./commands/validate.ts";
+import { validateManifests } from "./commands/validate/command.ts";
 import { waitForStacks } from "./commands/wait.ts";
-import { loadAdHocConfig } from "./context/ad-hoc-stack.ts";
-import { type ChildSearch, withSelection } from "./context/children/selection.ts";
+import { loadAdHocConfig, printTarget } from "./context/ad-hoc-stack.ts";
+import { type ChildSearch, withChildrenOf, withSelection } from "./context/children/selection.ts";
+import { loadToolRepository } from "./context/children/survey.ts";
 import type { CommandContext } from "./context/command-context.ts";
 import { type LoadedConfig, loadConfig } from "./context/config.ts";
 import { type ObjectCommand, withFullIds } from "./context/object-ids.ts";
@@ -74,6 +75,9 @@ async function runOnSource(
   context: CommandContext,
 ): Promise<number> {
   const { source, mayBeStack } = command;
+  if (command.name === "plan" && command.from !== undefined && source !== undefined) {
+    return planToolRepository({ ...command, source, tool: command.from }, context);
+  }
   const configFileResult =
     mayBeStack === true ? await context.readConfig(command.config) : undefined;
   // An argument that looks like a stack name is one if the configuration file exists.
@@ -90,6 +94,21 @@ async function runOnSource(
   if (isStack) return withSelection(options, searchOf(options), context, run);
   const loaded = await loadAdHocConfig({ ...command, source }, context);
   return loaded.ok ? run(loaded.value) : showValidationErrors(command, loaded.problems, context);
+}
+
+async function planToolRepository(
+  command: CommandOf<"plan"> & Parameters<typeof loadToolRepository>[0],
+  context: CommandContext,
+): Promise<number> {
+  const secretHosts = command.allowedHosts ?? [];
+  const loaded = await loadToolRepository({ ...command, secretHosts }, context);
+  if (!loaded.ok) return showValidationErrors(command, loaded.problems, context);
+  await printTarget(loaded.value, context);
+  const search = { git: {}, readsState: true, preview: loaded.value.preview ?? {} };
+  const options = { ...command, namespace: undefined };
+  return withChildrenOf(loaded.value, { options, search, context }, async (selected) =>
+    showPlan(command, selected, context),
+  );
 }
 
 function searchOf(command: RunnableCommand): ChildSearch {

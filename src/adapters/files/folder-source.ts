@@ -21,6 +21,38 @@ const SKIPPED_FOLDERS: ReadonlySet<string> = new Set([".git", "node_modules"]);
 /** The texts of the `.gitignore` files above a path, by folder. */
 type IgnoreFiles = ReadonlyMap<string, string>;
 
+/** Reads of the file system that the stacks of one command share, so that each file is hashed once. */
+export class FolderReads {
+  readonly #stats = new Map<string, Promise<Stats>>();
+  readonly #names = new Map<string, Promise<readonly string[]>>();
+  readonly #ids = new Map<string, Promise<string>>();
+  readonly #limit = pLimit(CONCURRENT_READS_MAX);
+
+  async stat(file: string): Promise<Stats> {
+    return readOnce(this.#stats, file, async () => lstat(file));
+  }
+
+  async list(folder: string): Promise<readonly string[]> {
+    return readOnce(this.#names, folder, async () => (await readdir(folder)).toSorted());
+  }
+
+  async hash(file: string, stats: Stats): Promise<string> {
+    return readOnce(this.#ids, file, async () =>
+      this.#limit(async () => sha256Hex(await hashInputOf(file, stats))),
+    );
+  }
+}
+
+async function readOnce<Value>(
+  results: Map<string, Promise<Value>>,
+  key: string,
+  read: () => Promise<Value>,
+): Promise<Value> {
+  const result = results.get(key) ?? read();
+  results.set(key, result);
+  return result;
+}
+
 /**
  * A source that reads a working tree instead of a commit, for `validate` and `plan` of uncommitted
  * changes. Files are listed as Git would store them. An entry's id is the SHA-256 of its content.
@@ -28,11 +60,12 @@ type IgnoreFiles = ReadonlyMap<string, string>;
 export class FolderSource implements SourcePort {
   readonly #root: string;
   readonly #stackPath: string;
-  readonly #limit = pLimit(CONCURRENT_READS_MAX);
+  readonly #reads: FolderReads;
   readonly #entries = new Map<string, TreeEntry>();
 
   /** `root` is the repository's root folder, and `stackPath` is the stack's path relative to it. */
-  constructor(root: string, stackPath = ".") {
+  constructor(root: string, stackPath = ".", reads = new FolderReads()) {
+    this.#reads = reads;
     this.#root = root;
     this.#stackPath = normalizeFolder(stackPath);
   }
@@ -99,10 +132,10 @@ export class FolderSource implements SourcePort {
   async #list(path: string, ignoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
     const file = join(this.#root, path);
     return await withFileErrors(file, async () => {
-      const stats = await lstat(file);
+      const stats = await this.#reads.stat(file);
       if (path === "." || stats.isDirectory()) return await this.#listFolder(path, ignoreFiles);
       if (!stats.isFile() && !stats.isSymbolicLink()) return [];
-      const oid = await this.#limit(async () => sha256Hex(await hashInputOf(file, stats)));
+      const oid = await this.#reads.hash(file, stats);
       const entry: TreeEntry = { path, kind: stats.isFile() ? "file" : "symlink", oid };
       this.#entries.set(oid, entry);
       return [entry];
@@ -112,7 +145,7 @@ export class FolderSource implements SourcePort {
   async #listFolder(path: string, parentIgnoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
     const isOutsideStack = !isWithin(path, this.#stackPath) && !isWithin(this.#stackPath, path);
     if (isOutsideStack && buildIgnoreMatcher(parentIgnoreFiles)(path, true)) return [];
-    const names = (await readdir(join(this.#root, path))).toSorted();
+    const names = await this.#reads.list(join(this.#root, path));
     if (path !== "." && (await this.#isSubmodule(path, names))) {
       return [{ path, kind: "submodule", oid: sha256Hex(path) }];
     }
@@ -191,6 +224,7 @@ export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
   const folder = isFile ? dirname(resolved) : resolved;
   const root = findWorkTree(folder) ?? folder;
   const path = normalizeFolder(relative(root, resolved).replaceAll(sep, "/"));
+  const reads = new FolderReads();
   function open(stackPath: string | undefined): ReturnType<LocalPath["open"]> {
     // The argument is the stack itself, or else the root that the configured `stackPath` is in.
     const [top, own] =
@@ -198,9 +232,9 @@ export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
         ? [root, path]
         : [resolved, stackPath];
     return {
-      source: new FolderSource(top, own),
+      source: new FolderSource(top, own, reads),
       path: own,
-      openChild: (childPath) => new FolderSource(top, childPath),
+      openChild: (childPath) => new FolderSource(top, childPath, reads),
     };
   }
   return { ok: true, value: { isFile, open } };
@@ -255,8 +289,8 @@ const BUILD_FILE = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization|Chart\.yaml)$/
  * objects record that id, so a later edit of a file is rolled out as a new revision instead of
  * being treated as drift.
  */
-export function openFolderRevision(root: string, path: string): SourcePort {
-  const folder = new FolderSource(root, path);
+export function openFolderRevision(root: string, path: string, reads?: FolderReads): SourcePort {
+  const folder = new FolderSource(root, path, reads);
   let tip: Promise<string> | undefined;
   async function findTip(): Promise<string> {
     tip ??= hashOf(folder);

@@ -33,7 +33,11 @@ const SHARED_MEMORY = "/dev/shm";
 /** The renderers of one stack. Nothing is started or read yet. */
 export function openRenderers(
   stack: StackConfig,
-  options: SourceOptions & { readonly isUnmerged?: boolean; readonly resolveHost?: HostResolver },
+  options: SourceOptions & {
+    readonly isUnmerged?: boolean;
+    readonly resolveHost?: HostResolver;
+    readonly onDeniedHost?: RemoteAccess["onDenied"];
+  },
   variables: Variables,
   timeoutMs = TIMEOUT_MS,
 ): readonly Renderer[] {
@@ -58,6 +62,7 @@ export function openRenderers(
     stack.parent === undefined ? cache : new DownloadCache(sharedFolderOf(stack, workDir));
   function openRemotes(remotes: RemoteSettings): { access: RemoteAccess; downloads: Downloads } {
     const access = new RemoteAccess(remotes, configFolder, variables, options.resolveHost);
+    access.onDenied = options.onDeniedHost;
     const http = new Downloader(access, { httpsProxy, noProxy, timeoutMs });
     const puller = new ChartPuller(HELM, host, access, http);
     return { access, downloads: new Downloads(access, http, fileCache, puller) };

@@ -1,5 +1,6 @@
 import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { listWarnings } from "../../core/config/children/conversion.ts";
 import {
   buildStackTree,
   declaresChildren,
@@ -180,14 +181,19 @@ export class ChildStacks {
   /** `undefined` for a stack without children, and in a process that does not run them. */
   summarize(parent: StackConfig): ChildrenStatus | undefined {
     if (!declaresChildren(parent) || this.onChange === undefined) return undefined;
-    const { stacks = [], rejected = [] } = this.#tree.children.get(parent.name) ?? {};
+    const children = this.#tree.children.get(parent.name);
+    const { stacks = [], rejected = [] } = children ?? {};
     const states = stacks.map((each) => this.#stateOf(each));
     for (const state of states) this.#reportedStates.set(state.name, state);
-    return summarizeChildren(states, [
-      ...rejected,
-      ...this.#findRemovalBlockers(parent, stacks),
-      ...[this.#states?.problem].filter((each) => each !== undefined),
-    ]);
+    return summarizeChildren(
+      states,
+      [
+        ...rejected,
+        ...this.#findRemovalBlockers(parent, stacks),
+        ...[this.#states?.problem].filter((each) => each !== undefined),
+      ],
+      children && listWarnings(children),
+    );
   }
 
   /** The parent's unreadable inputs, if they keep a child that has no declaration from being removed. */

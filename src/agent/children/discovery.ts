@@ -1,3 +1,4 @@
+import pLimit from "p-limit";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
 import {
@@ -18,6 +19,7 @@ export async function discoverChildren(
     stacks,
   }: Pick<AgentConfig, "stacks"> & { readonly agent: { readonly namespace: string } },
   read: (parent: StackConfig) => Promise<Declarations | undefined>,
+  concurrency = 1,
 ): Promise<StackTree> {
   const known = new Map<string, Declarations | undefined>();
   const memos = new Memos();
@@ -32,8 +34,8 @@ export async function discoverChildren(
     if (unread.length === 0) return tree;
     // An invalid declaration may only lack a source that a valid one is about to provide.
     const valid = unread.filter(({ parent }) => parent?.invalid === undefined);
-    for (const parent of valid.length > 0 ? valid : unread) {
+    await pLimit(concurrency).map(valid.length > 0 ? valid : unread, async (parent) => {
       known.set(parent.name, await read(parent));
-    }
+    });
   }
 }

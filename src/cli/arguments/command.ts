@@ -1,3 +1,4 @@
+import type { Conventions } from "../../core/manifests/files/conventions.ts";
 import type { SourceError } from "../../core/model/base/errors.ts";
 import type { SourceArgument } from "../../ports/source-locator.ts";
 
@@ -95,8 +96,8 @@ type SpecificOptions =
     }
   | (SourceOptions & {
       readonly name: "init";
-      /** The tool to import from, if there is no `source`. */
-      readonly from: string | undefined;
+      /** The tool whose objects `source` has. Without `source`, they are imported from the cluster. */
+      readonly from: Conventions | undefined;
       readonly filename: string | undefined;
       /** The patterns for `children.folders`. */
       readonly childFolders: readonly string[];
@@ -154,6 +155,10 @@ type SpecificOptions =
         readonly name: "plan";
         readonly isMarkdown?: true;
         readonly showsContent?: true;
+        /** The tool whose objects `source` has. */
+        readonly from?: Conventions;
+        /** The hosts that those objects may send a Secret to. */
+        readonly allowedHosts?: readonly string[];
       })
   | { readonly name: "graph"; readonly format: Output | "mermaid" }
   | {
@@ -167,4 +172,7 @@ type SpecificOptions =
       readonly isConfigOptional: boolean;
       /** The APIs that charts see besides Helm's built-in ones. */
       readonly apiVersions: readonly string[];
+      /** Set with `--from`: a repository of that tool, instead of `path` and a configuration file. */
+      readonly repository?: { readonly tool: Conventions; readonly source: SourceArgument };
+      readonly isOffline?: true;
     };

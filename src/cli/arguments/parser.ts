@@ -15,6 +15,7 @@ import {
   stackArgumentOf,
   stringOption,
   timeoutOf,
+  toolOf,
 } from "./values.ts";
 
 /**
@@ -269,8 +270,14 @@ function findConflicts(command: Program, values: OptionValues): readonly Problem
   }
   switch (command.name()) {
     case "plan":
+      return [
+        ...findToolConflicts(command, values, ["allowHost"]),
+        ...findSourceConflicts(command, values),
+      ];
     case "sync":
       return findSourceConflicts(command, values);
+    case "validate":
+      return findToolConflicts(command, values, ["path", "ref", "tokenEnv"]);
     case "init":
       return findInitConflicts(command, values);
     case "install":
@@ -316,10 +323,45 @@ function findSourceConflicts(command: Program, values: OptionValues): readonly P
   ];
 }
 
-function findInitConflicts(command: Program, values: OptionValues): readonly Problem[] {
-  if (command.args.length > 0) return findExcludedOptions(values, ["from", "filename"], "a URL");
+/** @param toolKeys The options that have no meaning without `--from`. */
+function findToolConflicts(
+  command: Program,
+  values: OptionValues,
+  toolKeys: readonly string[],
+): readonly Problem[] {
+  if (values["from"] === undefined) {
+    return toolKeys
+      .filter((key) => values[key] !== undefined)
+      .map((key) => ({ where: flagOf(key), what: "needs --from", expected: TOOL_NAMES }));
+  }
+  const expected = `${command.name()} <url or folder> --path <folder> --from <tool>`;
+  return [
+    ...findUnknownTool(values),
+    ...(command.args.length > 0 ? [] : [{ where: "--from", what: "needs a repository", expected }]),
+    ...(command.name() === "validate" && hasConfigOption(command)
+      ? findExcludedOptions(values, ["config"], "--from")
+      : []),
+  ];
+}
+
+const TOOL_NAMES = "--from flux or --from argocd";
+
+function findUnknownTool(values: OptionValues): readonly Problem[] {
   const from = stringOption(values, "from");
-  if (from === "flux" || from === "argocd") {
+  if (from === undefined || toolOf(values) !== undefined) return [];
+  return [{ where: "--from", what: `unknown tool ${JSON.stringify(from)}`, expected: TOOL_NAMES }];
+}
+
+function findInitConflicts(command: Program, values: OptionValues): readonly Problem[] {
+  const from = stringOption(values, "from");
+  if (command.args.length > 0) {
+    return [
+      ...findExcludedOptions(values, ["filename"], "a URL"),
+      ...findExcludedOptions(values, from === undefined ? [] : ["children"], "--from"),
+      ...findUnknownTool(values),
+    ];
+  }
+  if (toolOf(values) !== undefined) {
     const keys = ["ref", "path", "tokenEnv", "sshKey", "knownHosts", "stack", "children"];
     return findExcludedOptions(values, keys, "--from");
   }

@@ -38,6 +38,7 @@ const REF = [
   "the branch, tag or commit of the URL (default: its default branch)",
 ] as const;
 const PATH = ["--path <folder>", "the folder in the repository at the URL"] as const;
+const FROM = ["--from <tool>", "read the URL or folder as a repository of flux or argocd"] as const;
 const EXTRA_REFS = [
   "--ref <ref>",
   "also cover this branch, tag or commit, such as a pull request's; may be repeated",
@@ -110,7 +111,10 @@ function addSetupCommands(program: Program): void {
       'a child stack for each matching folder, such as "/apps/*"; may be repeated',
       collect,
     )
-    .option("--from <tool>", "import the objects of flux or argocd as stacks in observe mode")
+    .option(
+      "--from <tool>",
+      "flux or argocd: run that tool's repository; without a URL, import its objects from the cluster",
+    )
     .option("-f, --filename <file>", "read those objects from a file instead of the cluster")
     .option("--dry-run", "print the configuration instead of writing it");
   program
@@ -190,6 +194,12 @@ function addCommands(program: Program): void {
       "plan a local folder instead of the stack's source; with a URL, the folder in it",
     )
     .option(...TOKEN_ENV)
+    .option(...FROM)
+    .option(
+      "--allow-host <host>",
+      "with --from, a host that a secretRef may be sent to; may be repeated",
+      collect,
+    )
     .option("--show-content", "also print the fields of new objects");
   program
     .command("graph")
@@ -230,6 +240,11 @@ function addControlCommands(program: Program): void {
     .command("validate")
     .description("check the configuration and the manifests; needs no cluster")
     .argument("[path]", "a manifest file or folder to check instead of the stacks' sources")
+    .option(...FROM)
+    .option("--path <folder>", "with --from, the folder that the tool follows")
+    .option("--ref <ref>", "with --from, the branch, tag or commit to read")
+    .option(...TOKEN_ENV)
+    .option("--offline", "do not download the charts and repositories of child stacks")
     .option(
       "--api-versions <list>",
       "APIs that charts may assume, such as monitoring.coreos.com/v1/ServiceMonitor; comma-separated or repeated",

@@ -1,5 +1,6 @@
 import type { Command as Program } from "commander";
 import { parseDuration } from "../../core/config/values/duration.ts";
+import { CONVENTIONS, type Conventions } from "../../core/manifests/files/conventions.ts";
 import type {
   Command,
   CommandOf,
@@ -51,7 +52,7 @@ export function commandOf(command: Program, values: OptionValues): Command {
         ...options,
         name,
         ...sourceOf(command, values),
-        from: stringOption(values, "from"),
+        from: toolOf(values),
         filename: stringOption(values, "filename"),
         childFolders: repeatedOption(values, "children"),
         isDryRun,
@@ -90,7 +91,8 @@ export function stackArgumentOf(command: Program, values: OptionValues): string 
 export function sourceOf(command: Program, values: OptionValues): SourceOptions {
   const [location] = command.args;
   if (location === undefined) return {};
-  const mayBeStack = command.name() !== "init" && STACK_NAME.test(location);
+  const mayBeStack =
+    command.name() !== "init" && values["from"] === undefined && STACK_NAME.test(location);
   if (mayBeStack && (hasConfigOption(command) || values["stack"] !== undefined)) return {};
   const [ref, path, tokenEnv] = ["ref", "path", "tokenEnv"].map((key) => stringOption(values, key));
   const sshKeyFile = stringOption(values, "sshKey");
@@ -130,7 +132,7 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         format: values["output"] === "mermaid" ? "mermaid" : options.output,
       };
     case "validate":
-      return { ...options, name, ...pathOf(command, options), apiVersions: apiVersionsOf(values) };
+      return { ...options, name, ...pathOf(command, options), ...validationOf(command, values) };
     case "wait":
       return {
         ...options,
@@ -148,6 +150,7 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         ...sourceOf(command, values),
         ...(values["output"] === "markdown" ? { isMarkdown: true } : {}),
         ...(values["showContent"] === true ? { showsContent: true } : {}),
+        ...toolOptionsOf(values),
       };
     case "check":
       return {
@@ -177,6 +180,28 @@ function pathOf(
   const [path] = command.args;
   const hasConfig = hasConfigOption(command);
   return { path, isConfigOptional: path !== undefined && !hasConfig && stack === undefined };
+}
+
+export function toolOf(values: OptionValues): Conventions | undefined {
+  return CONVENTIONS.find((each) => each === values["from"]);
+}
+
+function toolOptionsOf(values: OptionValues): Pick<CommandOf<"plan">, "from" | "allowedHosts"> {
+  const from = toolOf(values);
+  return from === undefined ? {} : { from, allowedHosts: repeatedOption(values, "allowHost") };
+}
+
+function validationOf(
+  command: Program,
+  values: OptionValues,
+): Pick<CommandOf<"validate">, "apiVersions" | "repository" | "isOffline"> {
+  const tool = toolOf(values);
+  const { source } = sourceOf(command, values);
+  return {
+    apiVersions: apiVersionsOf(values),
+    ...(tool && source && { repository: { tool, source } }),
+    ...(values["offline"] === true && { isOffline: true }),
+  };
 }
 
 /** The value of `--api-versions`. A kind implies its API version, as in a cluster. */

@@ -1,4 +1,5 @@
 import { previewStack } from "../../agent/operations/preview.ts";
+import { listWarnings } from "../../core/config/children/conversion.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
@@ -52,12 +53,13 @@ function withSummaries(
   const byName = new Map(plans.map((each) => [each.name, each]));
   const childrenOf = groupBy(stacks, ({ parent }) => parent?.name);
   for (const plan of plans.toReversed()) {
-    const rejected = children?.get(plan.name)?.rejected;
-    if (rejected === undefined) continue;
+    const declared = children?.get(plan.name);
+    if (declared === undefined) continue;
     const states = (childrenOf.get(plan.name) ?? []).map(({ name }) =>
       childStateOf(name, byName.get(name)),
     );
-    byName.set(plan.name, withChildren(plan, summarizeChildren(states, rejected)));
+    const summary = summarizeChildren(states, declared.rejected, listWarnings(declared));
+    byName.set(plan.name, withChildren(plan, summary));
   }
   return [...byName.values()];
 }

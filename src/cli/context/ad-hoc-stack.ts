@@ -19,10 +19,11 @@ export async function buildAdHocConfig(
   stack: JsonObject,
   options: CommandOptions,
   commandContext: CommandContext,
+  workDir?: string,
 ): Promise<Parsed<AgentConfig>> {
   const rawConfig = {
     cluster: { name: "default", connect: "kubeconfig" },
-    agent: { workDir: await commandContext.temporaryFolder() },
+    agent: { workDir: workDir ?? (await commandContext.temporaryFolder()) },
     stacks: [stack],
   };
   const parsed = parseConfig(JSON.stringify(rawConfig), "", "the stack's ");
@@ -83,7 +84,14 @@ export async function loadAdHocConfig(
 ): Promise<Parsed<LoadedConfig>> {
   const adHocStack = await resolveAdHocStack(options, "working-tree", commandContext);
   if (!adHocStack.ok) return adHocStack;
-  const { loaded } = adHocStack.value;
+  await printTarget(adHocStack.value.loaded, commandContext);
+  return { ok: true, value: adHocStack.value.loaded };
+}
+
+export async function printTarget(
+  loaded: LoadedConfig,
+  commandContext: CommandContext,
+): Promise<void> {
   const { server, context = "" } = await (await commandContext.inspect(loaded.config)).findTarget();
   const lines = loaded.stacks.map(({ name, namespace }) => [
     `stack ${name} on context ${context} (${server}), default namespace ${namespace}, pruning off`,
@@ -91,11 +99,10 @@ export async function loadAdHocConfig(
   const text = paintLines(lines, commandContext.stderr.palette);
   if (commandContext.stderr.log === undefined) commandContext.stderr.write(text);
   else commandContext.stderr.log.info(text.trim());
-  return { ok: true, value: loaded };
 }
 
 async function readAdHocStack(
-  options: CommandOptions & { readonly source: SourceArgument },
+  options: CommandOptions & { readonly source: SourceArgument; readonly hasNoCluster?: true },
   folderMode: "working-tree" | "committed",
   commandContext: CommandContext,
 ): Promise<Parsed<AdHocStack>> {
@@ -112,13 +119,15 @@ async function readAdHocStack(
   };
   const initialConfig = await buildAdHocConfig(withoutUnset(adHocStack), options, commandContext);
   if (!initialConfig.ok) return initialConfig;
-  const target = await (await commandContext.inspect(initialConfig.value)).findTarget();
+  const target = options.hasNoCluster
+    ? undefined
+    : await (await commandContext.inspect(initialConfig.value)).findTarget();
   const located = await commandContext.locateSource(options.source, folderMode);
   const { url, path, ref } = located;
   const settings = {
     name: options.stack ?? stackNameOf(url, path),
     source: withoutUnset({ url, ...ref, path, ...credentials }),
-    namespace: options.namespace ?? (target.namespace || "default"),
+    namespace: options.namespace ?? (target?.namespace || "default"),
   };
   // Pruning is off, because two sources can get the same stack name and must not delete each
   // other's objects.
@@ -138,5 +147,5 @@ async function readAdHocStack(
       await source.close();
     }
   }
-  return { ok: true, value: { located, settings, context: target.context, loaded } };
+  return { ok: true, value: { located, settings, context: target?.context, loaded } };
 }

@@ -26,6 +26,9 @@ interface OfflineOptions {
   readonly apiVersions?: readonly string[] | undefined;
 }
 
+export const UNREAD_VARIABLES =
+  "substitute.from is not read without a cluster; run lockstep plan to check for unset variables";
+
 /** Checks out each stack's tip without a cluster. */
 export async function checkOutAll(
   stacks: readonly StackConfig[],
@@ -35,11 +38,9 @@ export async function checkOutAll(
 ): Promise<readonly CheckOutResult[]> {
   return Promise.all(
     stacks.map(async (stack) => {
-      if (configuredVariables(stack)?.isIncomplete === true) {
-        context.log.warn(
-          "substitute.from is not read without a cluster; run lockstep plan to check for unset variables",
-          { stack: stack.name },
-        );
+      // Whole repositories of Flux use variables, and are warned of once.
+      if (configuredVariables(stack)?.isIncomplete === true && stack.parent?.tool === undefined) {
+        context.log.warn(UNREAD_VARIABLES, { stack: stack.name });
       }
       return checkOutOffline(stack, config, context, options);
     }),
@@ -63,23 +64,25 @@ export async function checkOutOffline(
     assumedApiVersions: apiVersions,
     findScopes: async () => () => undefined,
   });
-  return withTip(source, async (tip) =>
-    reportMissingFolder(stack, async () => checkOut(tip, options)),
+  return reportMissingFolder(stack, async () =>
+    withTip(source, async (tip) => checkOut(tip, options)),
   );
 }
 
 /**
  * Reports a child's missing folder as a validation error, so that the other children are still
- * checked.
+ * checked. A repository of Flux or Argo CD names so many servers that any failed download counts too.
  */
 async function reportMissingFolder(
   { parent }: StackConfig,
   run: () => Promise<CheckOutResult>,
 ): Promise<CheckOutResult> {
   return run().catch((error: unknown) => {
-    const isMissing = error instanceof SourceError && error.code === "not-found";
-    if (parent === undefined || !isMissing) throw error;
-    const problem = { where: parent.file, what: error.message, expected: "a folder in Git" };
+    if (parent === undefined || !(error instanceof SourceError)) throw error;
+    const isMissing = error.code === "not-found";
+    if (!isMissing && parent.tool === undefined) throw error;
+    const expected = isMissing ? "a folder in Git" : "";
+    const problem = { where: parent.file, what: error.message, expected };
     return { ok: false, problems: [problem], skippedInputs: [] };
   });
 }
@@ -136,9 +139,12 @@ function optionsOf(
     "source" | "variables" | "capabilities" | "assumedApiVersions" | "findScopes"
   >,
 ): CheckOutOptions {
+  const cache = openSourceCache();
+  const renders = context.renders?.get(stack.name) ?? cache.renders;
+  context.renders?.set(stack.name, renders);
   return {
     ...inputs,
-    cache: openSourceCache(),
+    cache: { ...cache, renders },
     renderers: context.openRenderers(config, stack),
     helm: stack.helm,
     kustomize: stack.kustomize,

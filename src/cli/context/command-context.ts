@@ -2,6 +2,7 @@ import type { LiveView } from "../../agent/manager/live-view.ts";
 import type { RunnableStack } from "../../agent/manager/managed-stack.ts";
 import type { ManagerPorts } from "../../agent/manager/manager.ts";
 import type { ConfiguredStacks } from "../../agent/runtime/configured-stacks.ts";
+import type { RenderCache } from "../../agent/source/render/source-cache.ts";
 import type {
   AgentConfig,
   PullRequestConfig,
@@ -91,7 +92,13 @@ export interface CommandContext {
   /** SHA-256 of a text in base64url without padding. */
   readonly sha256: (text: string) => string;
   readonly version: string;
-  readonly openRenderers: (config: AgentConfig, stack: StackConfig) => readonly Renderer[];
+  readonly openRenderers: (
+    config: AgentConfig,
+    stack: StackConfig,
+    onDeniedHost?: (host: string) => void,
+  ) => readonly Renderer[];
+  /** The renders of each stack, for commands that check one out several times. */
+  readonly renders?: Map<string, RenderCache>;
   /** Resolves a local path to use instead of a repository, or returns why it is invalid. */
   readonly openFolder: (folder: string) => Promise<Parsed<LocalPath>>;
   /**

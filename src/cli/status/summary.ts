@@ -74,11 +74,13 @@ const CHILD_NAMES_MAX = 5;
 
 /** A parent's count of its children, and the declarations that it rejects. */
 export function listChildren(
-  { children }: StackStatus,
+  { children, parent }: StackStatus,
   tense: "planned" | "done",
 ): readonly Line[] {
   if (children === undefined) return [];
-  const { total, inSync, notInSync, rejected } = children;
+  const { total, inSync, notInSync, rejected, warnings = [] } = children;
+  // Every stack of Flux or Argo CD may declare children, and most declare none.
+  if (parent !== undefined && total + rejected.length + warnings.length === 0) return [];
   const names = notInSync.slice(0, CHILD_NAMES_MAX).map(nameChild);
   const moreCount = total - inSync - names.length;
   const more = moreCount > 0 ? ` and ${moreCount} more` : "";
@@ -86,6 +88,7 @@ export function listChildren(
   const suffix = names.length === 0 ? "" : `; ${bad} ${names.join(", ")}${more}`;
   return [
     ...rejected.map((each) => findingLine("rejected", describeValidationError(each), "bad")),
+    ...warnings.map(({ where, what }) => findingLine("warning", `${where}: ${what}`, "wait")),
     findingLine(
       "children",
       `${inSync} of ${total} ${good}${suffix}`,

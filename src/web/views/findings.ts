@@ -80,8 +80,8 @@ export function renderFindings(context: StackContext): readonly PageNode[] {
       entries: orphans.map((each) => renderOrphan(each, context)),
     }),
     renderList(context, "Warnings", {
-      entries: lints.map(({ where, what }) =>
-        entry("alert", "quiet", [element("code", {}, where), " ", what]),
+      entries: [...lints, ...(context.stack.status.children?.warnings ?? [])].map(
+        ({ where, what }) => entry("alert", "quiet", [element("code", {}, where), " ", what]),
       ),
     }),
   ].flatMap((each) => each ?? []);

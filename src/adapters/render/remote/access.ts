@@ -23,6 +23,8 @@ export type HostResolver = (host: string) => Promise<readonly PinnedAddress[]>;
 
 /** Which hosts a stack may download from, and with which credentials. */
 export class RemoteAccess {
+  /** Called with each host that `check` refuses. */
+  onDenied: ((host: string) => void) | undefined;
   readonly #settings: RemoteSettings;
   readonly #configFolder: string;
   readonly #variables: Variables;
@@ -83,6 +85,7 @@ export class RemoteAccess {
 
   check(url: URL, where: string, via: readonly URL[] = []): void {
     if (this.allows(url, via)) return;
+    this.onDenied?.(url.host);
     const expected = `${url.host} in the stack's source.allowHosts`;
     throw new RenderError({ where, what: `downloads from ${url.host} are not allowed`, expected });
   }

@@ -1,6 +1,6 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
-import { checkDependsOn } from "../../../core/config/children/dependencies.ts";
+import { buildDependsOnCheck } from "../../../core/config/children/dependencies.ts";
 import { hasPlaceholderSettings } from "../../../core/config/children/record.ts";
 import {
   buildStackTree,
@@ -349,7 +349,7 @@ export class FamilyPreview {
     const known = stacks.filter(
       (each) => findChange(this.#family.tree.byName.get(each.name), each) !== undefined,
     );
-    return checkDependsOn([stack], known, children);
+    return buildDependsOnCheck(known, children)(stack);
   }
 
   #isRejecting(name: string): boolean {

@@ -18,6 +18,7 @@ import type { SourceArgument } from "../../../ports/source-locator.ts";
 import { type CommandOf, DEFAULT_CONFIG } from "../../arguments/command.ts";
 import { invalid } from "../../arguments/problems.ts";
 import { buildAdHocConfig, resolveAdHocStack } from "../../context/ad-hoc-stack.ts";
+import { surveyRepository } from "../../context/children/survey.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { renderJson } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
@@ -56,10 +57,10 @@ export async function initConfig(
   const flag = file === DEFAULT_CONFIG ? "" : ` --config ${shellQuote(file)}`;
   const summary = [
     [
-      `wrote ${file} with ${countText(stacks.length, "stack")}${source === undefined ? " in observe mode" : ""}`,
+      `wrote ${file} with ${countText(stacks.length, "stack")}${command.from === undefined ? "" : " in observe mode"}`,
     ],
     [`next: lockstep check${flag}, then lockstep plan${flag}`],
-    ...(command.childFolders.length === 0
+    ...(command.childFolders.length === 0 && (source === undefined || command.from === undefined)
       ? []
       : [[`then: lockstep install${flag} --rbac cluster, so that a new child needs no new roles`]]),
   ];
@@ -75,7 +76,12 @@ async function draftSource(
   if (problems.length > 0) return { ok: false, problems };
   const adHocStack = await resolveAdHocStack(command, "committed", commandContext);
   if (!adHocStack.ok) return adHocStack;
-  const { settings, located, context } = adHocStack.value;
+  const { located, context } = adHocStack.value;
+  const { from: tool } = command;
+  const survey =
+    tool && (await surveyRepository(adHocStack.value, { ...command, tool }, commandContext));
+  if (survey?.ok === false) return survey;
+  const { settings } = survey?.value ?? adHocStack.value;
   const url = isRemoteUrl(located.url)
     ? located.url
     : relative(dirname(command.config), located.url) || ".";
@@ -89,7 +95,10 @@ async function draftSource(
   const source = withoutUnset({ ...objectAt(settings, "source"), url, sshKeyFile, knownHostsFile });
   const folders = [...command.childFolders];
   const children = folders.length === 0 ? undefined : { folders, from: ["lockstep"] };
-  const stack = withoutUnset({ ...settings, source, mode: "enforce", children });
+  const stack =
+    tool === undefined
+      ? withoutUnset({ ...settings, source, mode: "enforce", children })
+      : { ...settings, source, mode: "observe" };
   return { ok: true, value: { context, stacks: [{ settings: stack, notes: [] }], unmapped: [] } };
 }
 

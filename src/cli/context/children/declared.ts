@@ -31,6 +31,8 @@ export interface GitSearch {
   readonly previewOf?: (configured: StackConfig) => PreviewSource;
 }
 
+const CONCURRENT_PARENTS_MAX = 8;
+
 /** Renders every parent, level by level. @throws {ClusterError} */
 export async function findDeclared(
   config: AgentConfig,
@@ -59,19 +61,23 @@ export async function findDeclared(
       ? checkOutOffline(parent, config, context, { preview, apiVersions })
       : checkOutForCluster(parent, config, context, preview);
   }
-  const tree = await discoverChildren(config, async (parent) => {
-    try {
-      const result = await render(parent);
-      if (result.ok) return result.value.declarations;
-      failures.set(parent.name, result.problems);
-    } catch (error) {
-      if (!(error instanceof SourceError)) throw error;
-      // If a second attempt succeeded, the parent would be shown as if it had no children.
-      previews.set(parent.name, { ...inheritedBy(parent), tip: error });
-      failures.set(parent.name, error);
-    }
-    return undefined;
-  }).catch(async (error: unknown) => {
+  const tree = await discoverChildren(
+    config,
+    async (parent) => {
+      try {
+        const result = await render(parent);
+        if (result.ok) return result.value.declarations;
+        failures.set(parent.name, result.problems);
+      } catch (error) {
+        if (!(error instanceof SourceError)) throw error;
+        // If a second attempt succeeded, the parent would be shown as if it had no children.
+        previews.set(parent.name, { ...inheritedBy(parent), tip: error });
+        failures.set(parent.name, error);
+      }
+      return undefined;
+    },
+    CONCURRENT_PARENTS_MAX,
+  ).catch(async (error: unknown) => {
     await close();
     throw error;
   });

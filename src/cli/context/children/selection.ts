@@ -34,7 +34,23 @@ export async function withSelection(
 ): Promise<number> {
   const parsed = await loadConfig({ ...options, stack: undefined, namespace: undefined }, context);
   if (!parsed.ok) return showValidationErrors(options, parsed.problems, context);
-  const { value: loaded } = parsed;
+  return withChildrenOf(parsed.value, { options, search, context }, use);
+}
+
+/** Like `withSelection`, for a configuration that is loaded already. */
+export async function withChildrenOf(
+  loaded: LoadedConfig,
+  {
+    options,
+    search,
+    context,
+  }: {
+    readonly options: CommandOptions;
+    readonly search: ChildSearch;
+    readonly context: CommandContext;
+  },
+  use: (loaded: LoadedConfig) => Promise<number>,
+): Promise<number> {
   const { config } = loaded;
   const { git, readsState, isOnlyForSelection, preview = {} } = search;
   const named = config.stacks.filter(({ name }) => name === options.stack);

@@ -1,14 +1,16 @@
 import { dequal } from "dequal";
-import { normalizeFolder } from "../../manifests/files/source-tree.ts";
 import type { Warning } from "../../manifests/manifest.ts";
+import { mergeRepeatedWarnings } from "../../manifests/repeated-warnings.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { type JsonObject, textAt, valueAt } from "../../model/object/json.ts";
+import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { StackConfig } from "../agent-config.ts";
 import type { FieldFinding } from "../tools/fields.ts";
 import { locateSource } from "../tools/repositories.ts";
 import { describeToolObject, type Mapping, type ToolObject } from "../tools/tool.ts";
-import { type Declaration, type Declarations, declaredPathOf } from "./declarations.ts";
+import { type Declaration, type Declarations } from "./declarations.ts";
+import { rootNameOf } from "./names.ts";
+import { declaresConfiguredStack, findOwnDifferences } from "./own-declaration.ts";
 import type { ToolObjects } from "./references.ts";
 import { TOOLS } from "./tools.ts";
 
@@ -18,6 +20,8 @@ export interface LeftOutObject {
   readonly where: string;
   /** Continues the sentence "it is left out, because". */
   readonly reason: string;
+  /** Set if it declares a stack that exists already, which needs no mention. */
+  readonly isOwn?: true;
   /** Set if it declares the configured stack itself: the settings that the tool renders it with. */
   readonly ownSpec?: JsonObject;
 }
@@ -31,7 +35,22 @@ export interface ConvertedDeclarations extends Declarations {
 interface Conversion {
   readonly declaration?: Declaration;
   readonly leftOut?: LeftOutObject;
+  /** Errors that concern all of the parent's declarations. */
+  readonly problems?: readonly Problem[];
   readonly warnings: readonly Warning[];
+}
+
+/** What a parent's status says about the objects and fields that have no effect. */
+export function listWarnings({
+  leftOut = [],
+  warnings = [],
+}: Pick<ConvertedDeclarations, "leftOut" | "warnings">): readonly Warning[] {
+  return [
+    ...leftOut.flatMap(({ id, where, reason, isOwn }) =>
+      isOwn ? [] : { where, what: `${describeToolObject(id)} is left out, because ${reason}` },
+    ),
+    ...mergeRepeatedWarnings(warnings),
+  ];
 }
 
 /** The last conversion of each declaration. An equal one keeps its identity, which later memos rely on. */
@@ -53,9 +72,12 @@ export function convertDeclarations(
     conversions.set(declaration, result);
     return result;
   });
+  const problems = results.flatMap((each) => each.problems ?? []);
+  const children = results.flatMap(({ declaration }) => declaration ?? []);
   return {
     ...declarations,
-    children: results.flatMap(({ declaration }) => declaration ?? []),
+    children: problems.length === 0 ? children : children.map((each) => ({ ...each, problems })),
+    problems: [...(declarations.problems ?? []), ...problems],
     leftOut: results.flatMap(({ leftOut }) => leftOut ?? []),
     warnings: results.flatMap(({ warnings }) => warnings),
   };
@@ -75,15 +97,21 @@ function convert(
   const { id, where } = object;
   const { parent } = surroundings;
   if (dequal(id, parent.parent?.tool?.id)) {
-    return { leftOut: { id, where, reason: `it is stack ${parent.name} itself` }, warnings: [] };
+    return {
+      leftOut: { id, where, reason: `it is stack ${parent.name} itself`, isOwn: true },
+      warnings: [],
+    };
   }
   const { mapping, used, conflicts } = mapObject(declaration.name, object, surroundings);
   if (mapping.type === "left-out") {
     return { leftOut: { id, where, reason: mapping.reason }, warnings: [] };
   }
-  if (mapping.type === "stack" && isConfiguredStack(mapping.spec, parent)) {
-    const reason = `it is stack ${parent.name} itself`;
-    return { leftOut: { id, where, reason, ownSpec: mapping.spec }, warnings: [] };
+  if (mapping.type === "stack" && declaresConfiguredStack(mapping.spec, parent)) {
+    const reason = `it is stack ${rootNameOf(parent)} itself`;
+    const leftOut = { id, where, reason, isOwn: true, ownSpec: mapping.spec } as const;
+    const problems =
+      parent.parent === undefined ? findOwnDifferences(object, mapping.spec, parent) : [];
+    return { leftOut, problems, warnings: [] };
   }
   return withFindings(declaration, object, { mapping, used, conflicts }, parent.children?.accept);
 }
@@ -156,17 +184,6 @@ function mapObject(
     locate: (source) => locateSource(source, parent),
   });
   return { mapping, used: [...used], conflicts };
-}
-
-/** Whether the settings are for the folder that a configured parent reads, as after `flux bootstrap`. */
-function isConfiguredStack(spec: JsonObject, { parent, source }: StackConfig): boolean {
-  const path = textAt(spec, "source", "url") === undefined ? declaredPathOf({ spec }) : undefined;
-  return (
-    parent === undefined &&
-    path !== undefined &&
-    valueAt(spec, "applicationSet") === undefined &&
-    normalizeFolder(path) === normalizeFolder(source.path)
-  );
 }
 
 function describeFinding(

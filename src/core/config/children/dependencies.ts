@@ -4,21 +4,20 @@ import type { StackConfig } from "../agent-config.ts";
 import { type Children, declaresChildren } from "./tree.ts";
 
 /**
- * The errors in the `dependsOn` of children, which would hold them forever. A name is unknown only
+ * Finds the errors in the `dependsOn` of a child, which would hold it forever. A name is unknown only
  * if the declarations of all parents are known.
  */
-export function checkDependsOn(
-  checked: readonly StackConfig[],
+export function buildDependsOnCheck(
   all: readonly StackConfig[],
   children: ReadonlyMap<string, Children> | undefined,
-): readonly Problem[] {
+): (stack: StackConfig) => readonly Problem[] {
   const set = new StackSet(all);
   const areAllKnown = all.every(
     (each) =>
       each.parent?.invalid === undefined &&
       (!declaresChildren(each) || children?.get(each.name)?.isComplete === true),
   );
-  return checked.flatMap((stack) => {
+  return (stack) => {
     const { name, parent, dependsOn = [] } = stack;
     if (parent === undefined) return [];
     const inherited = set.get(parent.name)?.dependsOn ?? [];
@@ -26,7 +25,7 @@ export function checkDependsOn(
     const where = parent.file;
     if (own.length > 0 && set.isInCycle(stack)) {
       const what = `spec.dependsOn of stack ${name} forms a cycle`;
-      return { where, what, expected: "stacks that do not depend on it" };
+      return [{ where, what, expected: "stacks that do not depend on it" }];
     }
     return own
       .filter((each) => areAllKnown && set.get(each) === undefined)
@@ -35,5 +34,5 @@ export function checkDependsOn(
         what: `spec.dependsOn of stack ${name} names ${each}, but no stack has this name`,
         expected: "the name of a configured or declared stack",
       }));
-  });
+  };
 }

@@ -29,6 +29,8 @@ export { declaresChildren, rootNameOf } from "./names.ts";
 export interface Children extends Pick<ConvertedDeclarations, "leftOut" | "warnings"> {
   /** Those with a usable name. An invalid one has `parent.invalid`, and a removed one `parent.isRemoved`. */
   readonly stacks: readonly ChildConfig[];
+  /** The declarations, valid or not. */
+  readonly declared: readonly Declaration[];
   /** Declarations that produce no stack: their name is invalid or in use, or a limit is reached. */
   readonly rejected: readonly Problem[];
   /** Whether a stack that is not in `stacks` is certainly not declared. */
@@ -166,8 +168,16 @@ class TreeBuilder {
     }
     const isComplete = declarations.isComplete && rejected.length === 0;
     const isUndeclared = this.#buildUndeclaredCheck(declarations, unusable);
-    const { leftOut = [], warnings = [] } = declarations;
-    const children = { stacks: [], rejected, isComplete, isUndeclared, leftOut, warnings };
+    const { children: declared, leftOut = [], warnings = [] } = declarations;
+    const children = {
+      stacks: [],
+      declared,
+      rejected,
+      isComplete,
+      isUndeclared,
+      leftOut,
+      warnings,
+    };
     this.#children.set(parent.name, children);
     for (const child of found.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
       this.#add(child, children);

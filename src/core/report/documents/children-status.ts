@@ -24,6 +24,8 @@ export const childrenSchema = z.object({
   ),
   /** Declarations whose name is invalid or in use, or that exceed a limit. Bounded. */
   rejected: z.array(z.object({ where: z.string(), what: z.string(), expected: z.string() })),
+  /** The objects of Flux or Argo CD that are left out, and their fields that are ignored. Bounded. */
+  warnings: z.array(z.object({ where: z.string(), what: z.string() })).optional(),
 });
 
 export type ChildrenStatus = Readonly<z.output<typeof childrenSchema>>;

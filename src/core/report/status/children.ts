@@ -1,3 +1,4 @@
+import type { Warning } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type ChildrenStatus, LISTED_CHILDREN_MAX } from "../documents/children-status.ts";
@@ -49,6 +50,7 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
 export function summarizeChildren(
   states: readonly ChildState[],
   rejected: readonly Problem[],
+  warnings: readonly Warning[] = [],
 ): ChildrenStatus {
   const notInSync = states.filter(({ isInSync }) => !isInSync);
   const pruning = states.filter(({ isPruning }) => isPruning).length;
@@ -69,6 +71,7 @@ export function summarizeChildren(
     rejected: rejected
       .slice(0, LISTED_CHILDREN_MAX)
       .map(({ where, what, expected }) => ({ where, what, expected })),
+    ...(warnings.length > 0 && { warnings: warnings.slice(0, LISTED_CHILDREN_MAX) }),
   };
 }
 
@@ -97,7 +100,10 @@ export function withLaggingChildren(statuses: readonly StackStatus[]): readonly 
     const children = byParent.get(parent.name) ?? [];
     const states = children.map(({ name }) => childStateOf(name, byName.get(name)));
     if (states.every(({ isInSync }) => isInSync)) continue;
-    byName.set(parent.name, withChildren(parent, summarizeChildren(states, [])));
+    byName.set(
+      parent.name,
+      withChildren(parent, summarizeChildren(states, [], parent.children?.warnings)),
+    );
   }
   return [...byName.values()];
 }

@@ -1,0 +1,75 @@
+import type { CheckOutResult } from "../../../agent/source/checkout.ts";
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { toolsIn } from "../../../core/config/children/tools.ts";
+import { describeToolObject } from "../../../core/config/tools/tool.ts";
+import { groupBy } from "../../../core/model/base/group-by.ts";
+import type { Problem } from "../../../core/model/base/problem.ts";
+import { countText } from "../../../core/model/base/text.ts";
+import type { LoadedConfig } from "../../context/config.ts";
+import type { Line } from "../../terminal/line.ts";
+
+/** Which applications of Flux or Argo CD can run. Each is named like `HelmRelease shop/web`. */
+export interface Applications {
+  readonly total: number;
+  readonly canRun: number;
+  readonly cannotRun: readonly string[];
+  /** Those that count as able to run, although `--offline` kept them from being rendered. */
+  readonly notRendered: readonly string[];
+  readonly leftOut: readonly { readonly object: string; readonly reason: string }[];
+}
+
+export interface StackResult {
+  readonly stack: StackConfig;
+  readonly problems: readonly Problem[];
+  readonly checkout: CheckOutResult;
+  /** Whether only a download is missing, which `--offline` does not allow. */
+  readonly needsDownload: boolean;
+}
+
+/** `undefined` unless a stack reads the objects of Flux or Argo CD. */
+export function countApplications(
+  results: readonly StackResult[],
+  { stacks, children }: LoadedConfig,
+): Applications | undefined {
+  if (stacks.every((each) => toolsIn(each.children?.from).length === 0)) return undefined;
+  const parents = stacks.flatMap(({ name }) => children?.get(name) ?? []);
+  const running = results.flatMap(({ stack, problems, needsDownload }) => {
+    const id = stack.parent?.tool?.id;
+    const isValid = problems.length === 0;
+    // A valid ApplicationSet counts through its Applications.
+    if (id === undefined || (id.kind === "ApplicationSet" && isValid && !needsDownload)) return [];
+    return { name: describeToolObject(id), isValid, needsDownload };
+  });
+  const rejected = parents.flatMap(({ declared, stacks: accepted }) =>
+    declared.flatMap(({ name, tool }) =>
+      tool === undefined || accepted.some((each) => each.name === name)
+        ? []
+        : { name: describeToolObject(tool.id), isValid: false, needsDownload: false },
+    ),
+  );
+  const all = [...groupBy([...running, ...rejected], ({ name }) => name)];
+  const cannotRun = all.filter(([, parts]) => parts.some(({ isValid }) => !isValid));
+  const notRendered = all.filter(
+    ([, parts]) =>
+      parts.every(({ isValid }) => isValid) && parts.some((each) => each.needsDownload),
+  );
+  return {
+    total: all.length,
+    canRun: all.length - cannotRun.length,
+    cannotRun: cannotRun.map(([name]) => name),
+    notRendered: notRendered.map(([name]) => name),
+    leftOut: parents
+      .flatMap(({ leftOut = [] }) => leftOut)
+      .map(({ id, reason }) => ({ object: describeToolObject(id), reason })),
+  };
+}
+
+export function listApplications(applications: Applications): readonly Line[] {
+  const { total, canRun, cannotRun, notRendered, leftOut } = applications;
+  const offline = notRendered.length === 0 ? "" : `; ${notRendered.length} of them not rendered`;
+  return [
+    ...leftOut.map(({ object, reason }): Line => [`left out: ${object}, because ${reason}`]),
+    ...cannotRun.map((name): Line => [{ text: "cannot run", tone: "bad" }, `: ${name}`]),
+    [`${canRun} of ${countText(total, "application")} can run${offline}`],
+  ];
+}

@@ -1,0 +1,203 @@
+import type { CheckOutResult } from "../../../agent/source/checkout.ts";
+import { buildDependsOnCheck } from "../../../core/config/children/dependencies.ts";
+import { rootNameOf } from "../../../core/config/children/tree.ts";
+import { warnOfAutoscaledReplicas } from "../../../core/drift/unmanaged/warnings.ts";
+import type { Warning } from "../../../core/manifests/manifest.ts";
+import { mergeRepeatedWarnings } from "../../../core/manifests/repeated-warnings.ts";
+import { uniqueBy } from "../../../core/model/base/collections.ts";
+import type { Problem } from "../../../core/model/base/problem.ts";
+import { countText } from "../../../core/model/base/text.ts";
+import type { LeftOutStatus } from "../../../core/report/documents/status-document.ts";
+import { describeSkippedFiles } from "../../../core/report/entries/skipped-files.ts";
+import {
+  describeValidationError,
+  explainSkippedFiles,
+} from "../../../core/report/messages/errors.ts";
+import type { LocalPath } from "../../../ports/source-port.ts";
+import type { CommandOf } from "../../arguments/command.ts";
+import { checkOutAll, UNREAD_VARIABLES } from "../../context/checkouts.ts";
+import { findRejected, withChildrenOf, withSelection } from "../../context/children/selection.ts";
+import { loadToolRepository } from "../../context/children/survey.ts";
+import type { CommandContext } from "../../context/command-context.ts";
+import type { LoadedConfig } from "../../context/config.ts";
+import { renderJson } from "../../output/document.ts";
+import { renderValidationErrors, showValidationErrors } from "../../output/errors.ts";
+import { EXIT_CODES } from "../../output/exit-code.ts";
+import { warningLine } from "../../output/warnings.ts";
+import { paintLines } from "../../terminal/line.ts";
+import { countApplications, listApplications, type StackResult } from "./applications.ts";
+import { withoutDownloads } from "./offline.ts";
+
+/**
+ * Validates the manifests of the stacks, or of a local folder instead. It needs no cluster, so
+ * server-side validation is left to `plan`.
+ *
+ * @returns the exit code.
+ */
+export async function validateManifests(
+  command: CommandOf<"validate">,
+  commandContext: CommandContext,
+): Promise<number> {
+  const { path, apiVersions, repository } = command;
+  const refused = new Set<string>();
+  function restrict(context: CommandContext): CommandContext {
+    return command.isOffline === true ? withoutDownloads(context, refused) : context;
+  }
+  const context = restrict(commandContext);
+  if (repository !== undefined) {
+    const loaded = await loadToolRepository(
+      { ...command, ...repository, hasNoCluster: true },
+      context,
+    );
+    if (!loaded.ok) return showValidationErrors(command, loaded.problems, context);
+    const search = { git: { isOffline: true, apiVersions }, preview: loaded.value.preview ?? {} };
+    const options = { ...command, namespace: undefined };
+    // The survey has also asked for this repository under its other URLs.
+    refused.clear();
+    return withChildrenOf(loaded.value, { options, search, context }, async (selected) =>
+      validateStacks(command, selected, context, refused),
+    );
+  }
+  const folder = path === undefined ? undefined : await context.openFolder(path);
+  if (folder?.ok === false) return showValidationErrors(command, folder.problems, context);
+  const localContext =
+    folder === undefined ? context : restrict(withFolder(folder.value, commandContext));
+  const search = {
+    // A single file is not a parent's whole commit.
+    ...(folder?.value.isFile !== true && { git: { isOffline: true, apiVersions } }),
+    preview: path === undefined ? {} : { folder: path },
+  };
+  return withSelection(command, search, localContext, async (loaded) => {
+    const stacks = loaded.stacks.map((stack) => {
+      if (folder === undefined || stack.parent !== undefined) return stack;
+      const opened = folder.value.open(loaded.isDefault === true ? undefined : stack.source.path);
+      return { ...stack, source: { ...stack.source, path: opened.path } };
+    });
+    return validateStacks(command, { ...loaded, stacks }, localContext, refused);
+  });
+}
+
+/** Reads the folder without opening the repository that it replaces. */
+function withFolder(folder: LocalPath, context: CommandContext): CommandContext {
+  return {
+    ...context,
+    openSource(config, stack, preview = {}) {
+      const own = preview.byStack?.get(stack.name) ?? preview;
+      if (own.folder === undefined) return context.openSource(config, stack, own);
+      if (stack.parent === undefined) return folder.open(stack.source.path).source;
+      const root = config.stacks.find(({ name }) => name === rootNameOf(stack));
+      return folder.open(root?.source.path).openChild(stack.source.path);
+    },
+  };
+}
+
+/** @param refused The stacks that needed a download, which `--offline` does not allow. */
+async function validateStacks(
+  command: CommandOf<"validate">,
+  loaded: LoadedConfig,
+  context: CommandContext,
+  refused: ReadonlySet<string>,
+): Promise<number> {
+  const { config, stacks, preview } = loaded;
+  const { apiVersions } = command;
+  const checkouts = await checkOutAll(stacks, config, context, { preview, apiVersions });
+  const checkDependencies = buildDependsOnCheck(config.stacks, loaded.children);
+  const results = stacks.flatMap((stack, index): StackResult | [] => {
+    const checkout = checkouts[index];
+    if (checkout === undefined) return [];
+    const needsDownload = !checkout.ok && stack.parent !== undefined && refused.has(stack.name);
+    const ownProblems = [
+      ...checkDependencies(stack),
+      ...(needsDownload ? [] : problemsOf(checkout)),
+    ];
+    return { stack, checkout, needsDownload, problems: ownProblems };
+  });
+  const warnings = listWarnings(results, loaded);
+  const problems = uniqueBy(
+    [...findRejected(loaded), ...results.flatMap((each) => each.problems)],
+    describeValidationError,
+  );
+  const applications = countApplications(results, loaded);
+  const leftOut = checkouts.flatMap((each) =>
+    each.ok ? each.value.skippedInputs : each.skippedInputs,
+  );
+  const manifests = checkouts.flatMap((each) => (each.ok ? each.value.desired.manifests : []));
+  const result = {
+    problems,
+    objects: manifests.length,
+    ...describeSkippedFiles(leftOut),
+    ...(applications && { applications }),
+  };
+  if (command.output === "json") {
+    for (const warning of warnings) context.log.warn(warning);
+    // With validation errors, the JSON has the same shape as for every other command.
+    context.stdout(renderJson(problems.length > 0 ? { stacks: [], ...result } : result));
+  } else {
+    showValidationResult({ ...result, warnings }, stacks.length, context);
+    if (applications) context.stdout(paintLines(listApplications(applications), context.palette));
+  }
+  return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.success;
+}
+
+function problemsOf(checkout: CheckOutResult): readonly Problem[] {
+  // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
+  return checkout.ok
+    ? [...checkout.value.desired.graph.refused.values()].flat()
+    : checkout.problems;
+}
+
+function listWarnings(
+  results: readonly StackResult[],
+  { children }: LoadedConfig,
+): readonly string[] {
+  const ofManifests = results.flatMap(({ stack, checkout }) =>
+    checkout.ok
+      ? [
+          ...checkout.value.warnings,
+          ...warnOfAutoscaledReplicas(
+            checkout.value.desired.manifests,
+            stack.ownership.autoscalers,
+          ),
+        ]
+      : [],
+  );
+  const ofDeclarations = results.flatMap(({ stack }): readonly Warning[] => [
+    ...(children?.get(stack.name)?.warnings ?? []),
+    ...(stack.parent?.tool !== undefined && (stack.substitute?.from.length ?? 0) > 0
+      ? [{ where: stack.parent.file, what: UNREAD_VARIABLES }]
+      : []),
+  ]);
+  return [...ofManifests, ...mergeRepeatedWarnings(ofDeclarations)].map(
+    ({ where, what }) => `${where}: ${what}`,
+  );
+}
+
+interface ValidationResult {
+  readonly problems: readonly Problem[];
+  /** The number of objects in the stacks whose commit is valid. */
+  readonly objects: number;
+  /** The skipped files, which yield no Kubernetes objects. */
+  readonly leftOut?: LeftOutStatus;
+  readonly warnings: readonly string[];
+}
+
+function showValidationResult(
+  result: ValidationResult,
+  stacks: number,
+  context: CommandContext,
+): void {
+  const { problems, objects, leftOut } = result;
+  const warnings = result.warnings.map(warningLine);
+  const skippedFileLines = leftOut === undefined ? [] : [[explainSkippedFiles(leftOut)]];
+  if (problems.length > 0) {
+    const { palette } = context.stderr;
+    context.stderr.write(
+      paintLines(warnings, palette) +
+        renderValidationErrors(problems, palette) +
+        paintLines(skippedFileLines, palette),
+    );
+    return;
+  }
+  const counts = `${countText(objects, "object")} in ${countText(stacks, "stack")}, no errors`;
+  context.stdout(paintLines([...warnings, [counts], ...skippedFileLines], context.palette));
+}

@@ -1,0 +1,112 @@
+import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import type { Declaration } from "../../../core/config/children/declarations.ts";
+import type { StackTree } from "../../../core/config/children/tree.ts";
+import { isRemoteUrl } from "../../../core/config/git/address.ts";
+import { findAliases, findNeeds, withNeeds } from "../../../core/config/init/needs.ts";
+import type { ToolName } from "../../../core/config/tools/tool.ts";
+import type { Parsed } from "../../../core/model/base/problem.ts";
+import { isJsonEqual, type JsonObject } from "../../../core/model/object/json.ts";
+import type { CommandOptions, PreviewSource } from "../../arguments/command.ts";
+import { type AdHocStack, buildAdHocConfig, resolveAdHocStack } from "../ad-hoc-stack.ts";
+import type { CommandContext } from "../command-context.ts";
+import type { LoadedConfig } from "../config.ts";
+import { findDeclared } from "./declared.ts";
+
+/** Each round reaches one level further: a repository, then its charts, then their downloads. */
+const ROUNDS_MAX = 12;
+
+export interface SurveyOptions extends CommandOptions {
+  readonly tool: ToolName;
+  /** If set, a host that would be sent a Secret of the cluster is allowed only if it is listed here. */
+  readonly secretHosts?: readonly string[] | undefined;
+}
+
+export interface Survey {
+  /** The keys of the one stack that runs the repository. */
+  readonly settings: JsonObject;
+  readonly config: AgentConfig;
+}
+
+/**
+ * Renders a repository of Flux or Argo CD without a cluster, to find the hosts, repositories and
+ * service accounts that its stack must allow.
+ * @throws {AgentError}
+ */
+export async function surveyRepository(
+  {
+    settings: initial,
+    loaded: {
+      preview = {},
+      config: { agent },
+    },
+  }: AdHocStack,
+  options: SurveyOptions,
+  context: CommandContext,
+): Promise<Parsed<Survey>> {
+  const hosts = new Set<string>();
+  const aliases = new Set<string>();
+  const watchedContext: CommandContext = {
+    ...context,
+    openRenderers: (config, stack) =>
+      context.openRenderers(config, stack, (host) => hosts.add(host)),
+  };
+  const base = { ...initial, children: { from: [options.tool] } };
+  let settings: JsonObject = base;
+  for (let round = 1; ; round += 1) {
+    const config = await buildAdHocConfig(settings, options, context, agent.workDir);
+    if (!config.ok) return config;
+    const search = { isOffline: true, previewOf: () => preview };
+    const { tree, close } = await findDeclared(config.value, search, watchedContext);
+    await close();
+    const found = await findOwnUrls(tree, config.value, preview, context);
+    const isNewAlias = found.some((url) => !aliases.has(url));
+    for (const url of found) aliases.add(url);
+    // What the objects need changes once they are known to name this repository.
+    const needs = findNeeds(isNewAlias ? undefined : tree, [...hosts], options.secretHosts);
+    const next = withNeeds(base, { ...needs, aliases: [...aliases] });
+    if (isJsonEqual(next, settings) || round === ROUNDS_MAX) {
+      for (const url of aliases) context.log.warn(`reading ${url} from the local repository`);
+      return { ok: true, value: { settings, config: config.value } };
+    }
+    settings = next;
+  }
+}
+
+/**
+ * The configuration of `plan` and `validate` for a repository of Flux or Argo CD. Pruning is off, as
+ * for any stack without a configuration file.
+ * @throws {AgentError}
+ */
+export async function loadToolRepository(
+  options: SurveyOptions & Parameters<typeof resolveAdHocStack>[0],
+  context: CommandContext,
+): Promise<Parsed<LoadedConfig>> {
+  const resolved = await resolveAdHocStack(options, "working-tree", context);
+  if (!resolved.ok) return resolved;
+  const { settings, loaded } = resolved.value;
+  const stack = { ...resolved.value, settings: { ...settings, prune: { enabled: false } } };
+  const survey = await surveyRepository(stack, options, context);
+  if (!survey.ok) return survey;
+  const { config } = survey.value;
+  return { ok: true, value: { ...loaded, config, stacks: config.stacks } };
+}
+
+/** The URLs under which the objects name a local repository. */
+async function findOwnUrls(
+  tree: StackTree,
+  config: AgentConfig,
+  preview: PreviewSource,
+  context: CommandContext,
+): Promise<readonly string[]> {
+  const root: StackConfig | undefined = config.stacks[0];
+  if (root === undefined || isRemoteUrl(root.source.url)) return [];
+  const declarations: readonly Declaration[] = [...tree.children.values()].flatMap(
+    ({ declared }) => declared,
+  );
+  const source = context.openSource(config, root, preview);
+  try {
+    return findAliases(declarations, await source.readRepositoryTree(await source.findTip()));
+  } finally {
+    await source.close();
+  }
+}

@@ -1,0 +1,133 @@
+import { ancestorsOf, normalizeFolder, type TreeEntry } from "../../manifests/files/source-tree.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  textAt,
+  textsAt,
+  valueAt,
+} from "../../model/object/json.ts";
+import type { Declaration } from "../children/declarations.ts";
+import { OWN_KEYS } from "../children/own-declaration.ts";
+import type { StackTree } from "../children/tree.ts";
+import { isRemoteUrl } from "../git/address.ts";
+import { repositoryKey } from "../values/git.ts";
+import { withoutUnset } from "./draft.ts";
+
+/** What a stack needs in its configuration to run a repository of Flux or Argo CD. */
+interface Needs {
+  readonly hosts: readonly string[];
+  readonly repositories: readonly string[];
+  readonly serviceAccounts: readonly string[];
+  /** The settings from the object that declares the stack's own folder. */
+  readonly own: JsonObject;
+}
+
+/** Where a declaration names a server, and may name a Secret for it. */
+const REMOTES = [
+  { section: ["source"], key: "url" },
+  { section: ["source", "artifact"], key: "url" },
+  { section: ["helm", "chart"], key: "repository" },
+] as const;
+
+/**
+ * @param deniedHosts The hosts that renders have asked for.
+ * @param secretHosts If set, a host that would be sent a Secret is left out unless it is listed here.
+ */
+export function findNeeds(
+  tree: StackTree | undefined,
+  deniedHosts: readonly string[],
+  secretHosts: readonly string[] | undefined,
+): Needs {
+  const parents = [...(tree?.children.values() ?? [])];
+  const specs = parents.flatMap(({ declared }) => declared).map(({ spec }) => spec);
+  const remotes = specs.flatMap((spec) =>
+    REMOTES.flatMap(({ section, key }) => {
+      const url = textAt(spec, ...section, key);
+      if (url === undefined) return [];
+      const hasSecret = valueAt(spec, ...section, "secretRef") !== undefined;
+      return { url, host: hostOf(url), hasSecret, isGit: section.length === 1 };
+    }),
+  );
+  const withheld = new Set(
+    remotes.flatMap(({ host, hasSecret }) =>
+      hasSecret && secretHosts?.includes(host) === false ? host : [],
+    ),
+  );
+  function isAllowed(host: string): boolean {
+    return host !== "" && !withheld.has(host);
+  }
+  const chartHosts = remotes.flatMap(({ host, isGit }) => (isGit ? [] : host));
+  const repositories = remotes.filter(
+    ({ url, host, isGit }) =>
+      isGit && (isRemoteUrl(url) ? isAllowed(host) : url === tree?.stacks[0]?.source.url),
+  );
+  const ownSpec = parents[0]?.leftOut?.find((each) => each.ownSpec !== undefined)?.ownSpec ?? {};
+  return {
+    hosts: sorted([...deniedHosts, ...chartHosts].filter(isAllowed)),
+    repositories: sorted(repositories.map(({ url }) => url)),
+    serviceAccounts: sorted(specs.flatMap((spec) => textAt(spec, "serviceAccount") ?? [])),
+    own: withoutUnset(Object.fromEntries(OWN_KEYS.map((key) => [key, ownSpec[key]]))),
+  };
+}
+
+export function withNeeds(
+  stack: JsonObject,
+  {
+    hosts,
+    repositories,
+    serviceAccounts,
+    own,
+    aliases,
+  }: Needs & { readonly aliases: readonly string[] },
+): JsonObject {
+  const allow = withoutUnset({ repositories, serviceAccounts });
+  return {
+    ...stack,
+    ...own,
+    source: withoutUnset({ ...objectAt(stack, "source"), allowHosts: hosts }),
+    children: withoutUnset({ ...objectAt(stack, "children"), aliases, allow }),
+  };
+}
+
+/** The URLs of other repositories for which most paths that the declarations name exist in this one. */
+export function findAliases(
+  declarations: readonly Declaration[],
+  entries: readonly TreeEntry[],
+): readonly string[] {
+  const existing = new Set(entries.flatMap(({ path }) => [path, ...ancestorsOf(path)]));
+  const byUrl = groupBy(declarations, ({ spec }) => textAt(spec, "source", "url") ?? "");
+  return [...byUrl].flatMap(([url, group]) => {
+    const paths = group.flatMap(({ spec }) => pathsOf(spec)).filter((path) => path !== ".");
+    const isOwn = paths.filter((path) => existing.has(path)).length > paths.length / 2;
+    return isOwn && isRemoteUrl(url) ? url : [];
+  });
+}
+
+/** The paths that a declaration reads, up to their first wildcard or template. */
+function pathsOf(spec: JsonObject): readonly string[] {
+  return [
+    textAt(spec, "source", "path") ?? ".",
+    ...textsAt(spec, "helm", "valuesFiles").filter((each) => each.startsWith("/")),
+    ...findPathKeys(spec["applicationSet"] ?? null),
+  ].map((path) => normalizeFolder(path.replace(/[^/]*[*?[{].*/s, "")));
+}
+
+function findPathKeys(value: Json): readonly string[] {
+  if (isJsonList(value)) return value.flatMap(findPathKeys);
+  if (!isJsonObject(value)) return [];
+  return [textAt(value, "path") ?? [], ...Object.values(value).map(findPathKeys)].flat();
+}
+
+/** The host of a URL, with its port if it is an HTTP or OCI one. */
+function hostOf(url: string): string {
+  const authority = /^(?:https?|oci):\/\/([^/@]+)(?:\/|$)/.exec(url.toLowerCase())?.[1];
+  return authority ?? repositoryKey(url)?.split("/")[0] ?? "";
+}
+
+function sorted(values: readonly string[]): readonly string[] {
+  return [...new Set(values)].toSorted();
+}
