@@ -81,6 +81,7 @@ export class ChildStacks {
         agentNamespace,
         memos: this.#memos,
         declarationsOf: ({ name }) => this.#relays.get(name)?.declarations,
+        isStarting: ({ name }) => this.#relays.get(name)?.hasStarted !== true,
         states: this.#states?.owners,
         previous,
       });

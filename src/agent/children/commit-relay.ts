@@ -54,6 +54,7 @@ export class CommitRelay {
   #rejectedTip = "";
   readonly #refreshQueue = pLimit(1);
   #queuedRefresh: Promise<void> | undefined;
+  #hasStarted = false;
 
   constructor(name: string, parts: RelayParts) {
     this.#name = name;
@@ -63,6 +64,11 @@ export class CommitRelay {
   /** The declarations of the parent's active revision. They are kept when the parent restarts. */
   get declarations(): Declarations | undefined {
     return this.#declarations;
+  }
+
+  /** Whether the parent has read a commit, or has failed to. */
+  get hasStarted(): boolean {
+    return this.#hasStarted;
   }
 
   /** Whether the declarations and the children's commits are those of the parent's tip. */
@@ -86,11 +92,10 @@ export class CommitRelay {
         ? await this.#readChanges(tip, source)
         : undefined;
     if (this.#parts.running(this.#name) !== parent || parent.source.active !== active) return;
+    if (isValid) [this.#commit, this.#rejectedTip] = [tip, ""];
     // After a restart of the parent, the revision that it falls back to may be older than ours.
-    if (active !== undefined && (isValid || this.#declarations === undefined)) {
-      if (isValid) [this.#commit, this.#rejectedTip] = [tip, ""];
-      this.#declare(active.declarations);
-    }
+    const isNewest = active !== undefined && (isValid || this.#declarations === undefined);
+    this.#declare(isNewest ? active.declarations : this.#declarations, hasFailed(parent));
     if (step !== undefined) this.#forwardCommit(step, isValid);
     if (this.isAtTip) this.#requeueHeld();
   }
@@ -143,8 +148,10 @@ export class CommitRelay {
     }
   }
 
-  #declare(declarations: Declarations | undefined): void {
-    if (areSame(this.#declarations, declarations)) return;
+  #declare(declarations: Declarations | undefined, hasParentFailed: boolean): void {
+    const isFirst = !this.#hasStarted && (declarations !== undefined || hasParentFailed);
+    if (!isFirst && areSame(this.#declarations, declarations)) return;
+    this.#hasStarted = true;
     this.#declarations = declarations;
     this.#parts.onDeclarationsChanged();
   }
@@ -211,6 +218,11 @@ function areSame(a: Declarations | undefined, b: Declarations | undefined): bool
     haveSameItems(a.toolObjects ?? [], b.toolObjects ?? []) &&
     haveSameItems(a.children, b.children)
   );
+}
+
+/** Whether the stack has rejected its newest commit, or cannot read it. */
+export function hasFailed({ source, errors }: RunningStack): boolean {
+  return (source.tip !== "" && source.isTipRejected) || errors.has("source");
 }
 
 function isTipActive({ source, errors }: RunningStack): boolean {

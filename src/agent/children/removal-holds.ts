@@ -6,7 +6,7 @@ import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { descendsFrom, StackSet } from "../../core/plan/stacks/stack-set.ts";
-import type { CommitRelay } from "./commit-relay.ts";
+import { type CommitRelay, hasFailed } from "./commit-relay.ts";
 import type { EndedJobs } from "./ended-jobs.ts";
 import type { RunningStack } from "./running-stack.ts";
 
@@ -105,6 +105,9 @@ function explainPossibleDeclaration(
     .slice(0, ancestors.findIndex((each) => each.parent?.isRemoved !== true) + 1)
     .find((each) => lookup.relayOf(each.name)?.isAtTip !== true);
   const otherParent = lookup.index().parents.find((each) => {
+    // Its files are searched instead, and hold the prunes of the objects that they may concern.
+    const running = each.parent?.tool && lookup.running(each.name);
+    if (running && hasFailed(running)) return false;
     const relay = lookup.relayOf(each.name);
     const isUndeclared =
       relay?.isAtTip === true &&

@@ -402,14 +402,14 @@ export class SourceTracker {
         await this.#tryActivateApplied(this.desired.revision, lastGoodInputs);
       }
     }
-    const { problems } = this.#setup.config.parent?.invalid ?? {};
+    const { problems, isWaiting } = this.#setup.config.parent?.invalid ?? {};
     if (problems === undefined && this.#isTipActive()) {
       // The branch may have been reset from a rejected commit.
       this.#rejectedTip = undefined;
       this.#tipRender = undefined;
       return;
     }
-    if (this.#tip !== "" && !this.chart.isUnresolved) {
+    if (this.#tip !== "" && !this.chart.isUnresolved && !isWaiting) {
       if (problems === undefined) await this.#tryActivateTip(this.#tip, inputs.current);
       else this.#rejectedTip = { commit: this.#tip, problems, retryAtMs: undefined };
     }

@@ -1,6 +1,7 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { type Declaration, declaredPathOf } from "../../core/config/children/declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
+import { isJsonList, isJsonObject, type Json } from "../../core/model/object/json.ts";
 import type { SearchInput } from "./reach-reader.ts";
 import type { SourceView, StackReader } from "./stack-reader.ts";
 
@@ -28,19 +29,22 @@ export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFa
   if (reason === undefined) {
     return reading.isAtTip ? findUnreadParts(stack, reading, reader) : undefined;
   }
-  return declaresChildren(stack) ? { reason } : { reason, search: planSearch(stack, reader) };
+  // Every child of Flux or Argo CD may declare children, and one of many is often broken.
+  const isParent = declaresChildren(stack) && stack.parent?.tool === undefined;
+  return isParent ? { reason } : { reason, search: planSearch(stack, reader) };
 }
 
 /** `undefined` for a configured stack. */
 function planSearch(stack: StackConfig, reader: StackReader): LoadFailure["search"] {
   const parent = reader.parentOf(stack);
   if (stack.parent === undefined || parent === undefined) return undefined;
-  const { invalid, isChartOnly, sharesCommit } = stack.parent;
+  const { invalid, isChartOnly, sharesCommit, tool } = stack.parent;
   const [reading, parentReading] = [reader.read(stack), reader.read(parent)];
   const declared = searchInputOf(
     parentReading.checkout?.declarations?.children.filter(({ name }) => name === stack.name) ?? [],
   );
-  const hasPath = isChartOnly !== true && invalid?.hasLastGood !== false;
+  const hasPath =
+    isChartOnly !== true && invalid?.hasLastGood !== false && tool?.id.kind !== "ApplicationSet";
   const isInParent = sharesCommit || invalid !== undefined;
   const namespaces = reading.checkout?.desired.manifests.map(({ id }) => id.namespace) ?? [];
   const input = {
@@ -96,8 +100,25 @@ function searchInputOf(
 ): Pick<SearchInput, "declarations" | "paths"> {
   return {
     paths: declarations.flatMap((each) =>
-      each.problems.length > 0 ? [each.file] : (declaredPathOf(each) ?? []),
+      each.problems.length > 0 && each.object === undefined
+        ? [each.file]
+        : (declaredPathOf(each) ?? []),
     ),
-    declarations: declarations.map(({ file, spec }) => ({ file, text: JSON.stringify(spec) })),
+    declarations: declarations.map(({ file, spec, object }) => ({
+      file,
+      text: JSON.stringify(object === undefined ? spec : findPlaces(object.body)),
+    })),
   };
+}
+
+/** The paths and namespaces in an object of Flux or Argo CD, apart from those in a chart's values. */
+function findPlaces(value: Json | undefined): readonly string[] {
+  if (isJsonList(value)) return value.flatMap(findPlaces);
+  if (!isJsonObject(value)) return [];
+  return Object.entries(value).flatMap(([key, member]) => {
+    if (/^(?:values|valuesObject|sourceRef|patches)$/.test(key)) return [];
+    const isPlace = typeof member === "string" && /^(?:path|namespace|targetNamespace)$/.test(key);
+    // The fixed part of a generator's pattern is the folder to search.
+    return isPlace ? member.replace(/[^/]*[*{].*/s, "") : findPlaces(member);
+  });
 }

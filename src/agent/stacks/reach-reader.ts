@@ -130,7 +130,10 @@ function entriesAt(tree: SourceTree, path: string): readonly TreeEntry[] {
 
 function referencesOf(file: string, text: string): readonly string[] {
   if (/lockstep\.dev\/v\d/.test(text)) return pathsIn(text, [".", folderOf(file)]);
-  return BUILD_FILE.test(file) ? pathsIn(text.replaceAll("file://", ""), [folderOf(file)]) : [];
+  if (BUILD_FILE.test(file)) return pathsIn(text.replaceAll("file://", ""), [folderOf(file)]);
+  const declaresChild = /kustomize\.toolkit\.fluxcd\.io\/v\d|argoproj\.io\/v\d/.test(text);
+  const paths = declaresChild ? text.match(/(?<=\bpath: +["']?)\.?\/?\w[^\s"'*]*/g) : [];
+  return pathsIn(paths?.join(" ") ?? "", ["."]);
 }
 
 /** Every word as a path from each of the folders. Most of them do not exist. */

@@ -111,6 +111,8 @@ export interface ChildInfo {
   /** Set while the declaration is invalid. No new commit is applied, and nothing is pruned. */
   readonly invalid?: {
     readonly problems: readonly Problem[];
+    /** Set while it only lacks an object of Flux or Argo CD, which a stack that is starting may have. */
+    readonly isWaiting?: true;
     /** Whether the other settings are those of the last valid declaration. */
     readonly hasLastGood: boolean;
     /**

@@ -95,14 +95,15 @@ function convert(
   surroundings: Surroundings,
 ): Conversion {
   const { id, where } = object;
-  const { parent } = surroundings;
+  const { parent, objects } = surroundings;
   if (dequal(id, parent.parent?.tool?.id)) {
     return {
       leftOut: { id, where, reason: `it is stack ${parent.name} itself`, isOwn: true },
       warnings: [],
     };
   }
-  const { mapping, used, conflicts } = mapObject(declaration.name, object, surroundings);
+  const result = mapObject(declaration.name, object, surroundings);
+  const { mapping } = result;
   if (mapping.type === "left-out") {
     return { leftOut: { id, where, reason: mapping.reason }, warnings: [] };
   }
@@ -113,7 +114,9 @@ function convert(
       parent.parent === undefined ? findOwnDifferences(object, mapping.spec, parent) : [];
     return { leftOut, problems, warnings: [] };
   }
-  return withFindings(declaration, object, { mapping, used, conflicts }, parent.children?.accept);
+  const isWaiting = mapping.type === "invalid" && result.hasMissed && !objects.isComplete;
+  const flagged = isWaiting ? { ...declaration, isWaiting } : declaration;
+  return withFindings(flagged, object, result, parent.children?.accept);
 }
 
 function withFindings(
@@ -155,6 +158,8 @@ interface MappingResult {
   /** The object, and those that it refers to. */
   readonly used: readonly ToolObject[];
   readonly conflicts: readonly Problem[];
+  /** Whether an object that it refers to was not found. */
+  readonly hasMissed: boolean;
 }
 
 /** Maps an object, and records the objects that it refers to. */
@@ -165,8 +170,10 @@ function mapObject(
 ): MappingResult {
   const used = new Set([object]);
   const conflicts: Problem[] = [];
+  let hasMissed = false;
   function find(id: ObjectId): ToolObject | undefined {
     const [found, ...others] = objects.find(id, parent);
+    hasMissed ||= found === undefined;
     if (found === undefined) return undefined;
     const other = others.find(({ body }) => !dequal(body["spec"], found.body["spec"]));
     if (other !== undefined && !used.has(found)) {
@@ -183,7 +190,7 @@ function mapObject(
     peek: (id) => objects.find(id, parent)[0],
     locate: (source) => locateSource(source, parent),
   });
-  return { mapping, used: [...used], conflicts };
+  return { mapping, used: [...used], conflicts, hasMissed };
 }
 
 function describeFinding(

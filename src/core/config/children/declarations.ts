@@ -23,6 +23,8 @@ export interface Declaration {
   readonly object?: ToolObject;
   /** Set once that object has been converted. */
   readonly tool?: ToolOrigin;
+  /** Set if it refers to an object that was not found, while some stacks have not been read yet. */
+  readonly isWaiting?: true;
 }
 
 /** The child stacks that one commit of a parent declares. */

@@ -15,13 +15,19 @@ interface Entry {
 
 /** The tools' objects in all stacks. One often refers to another in a different stack, such as its source. */
 export class ToolObjects {
+  /** False while a stack that may have more of them is starting. */
+  readonly isComplete: boolean;
   readonly #entries: readonly Entry[];
   readonly #byName: ReadonlyMap<string, readonly Entry[]>;
 
   constructor(
     stacks: readonly StackConfig[],
     declarationsOf: (stack: StackConfig) => Declarations | undefined,
+    isStarting: (stack: StackConfig) => boolean = () => false,
   ) {
+    this.isComplete = !stacks.some(
+      (each) => each.parent?.invalid === undefined && isStarting(each),
+    );
     this.#entries = stacks.flatMap((stack) =>
       (declarationsOf(stack)?.toolObjects ?? []).map((object) => ({ object, stack })),
     );
@@ -34,6 +40,7 @@ export class ToolObjects {
 
   equals(other: ToolObjects): boolean {
     return (
+      this.isComplete === other.isComplete &&
       haveSameItems(
         this.#entries.map(({ object }) => object),
         other.#entries.map(({ object }) => object),

@@ -61,6 +61,8 @@ interface TreeInput extends NameInput {
   readonly memos: Memos;
   /** A child of the previous tree keeps its name, and its last valid settings. */
   readonly previous?: StackTree | undefined;
+  /** Whether a parent has yet to read its first commit, or to fail. */
+  readonly isStarting?: (parent: StackConfig) => boolean;
 }
 
 export function buildStackTree(input: TreeInput): StackTree {
@@ -69,6 +71,7 @@ export function buildStackTree(input: TreeInput): StackTree {
     const found = new ToolObjects(
       stacks.filter((each) => declaresChildren(each) && each.parent?.isRemoved !== true),
       declarationsOf,
+      input.isStarting,
     );
     return last?.equals(found) === true ? last : found;
   }
@@ -314,16 +317,23 @@ function resolve(
   const hasSameParent = previous?.byName.get(declaration.name)?.parent?.name === parent.name;
   const source = hasSameParent ? previous.lastGood.get(declaration.name) : undefined;
   const kept = source && memos.call(configure, source, parent, agentNamespace);
+  const cause = { problems, ...(isWaiting(declaration, previous) && { isWaiting: true as const }) };
   if (kept?.ok === true) {
     return {
-      child: withChildInfo(kept.value, { invalid: { problems, hasLastGood: true } }),
+      child: withChildInfo(kept.value, { invalid: { ...cause, hasLastGood: true } }),
       source,
     };
   }
   const { child = placeholderOf(parent, declaration), ...origin } =
     restore(parent, declaration.name, input) ?? {};
-  const invalid = { problems, hasLastGood: false, ...origin };
+  const invalid = { ...cause, hasLastGood: false, ...origin };
   return { child: withChildInfo(child, { invalid }), source: undefined };
+}
+
+/** An error that has been reported stays so when a further stack starts. */
+function isWaiting(declaration: Declaration, previous: StackTree | undefined): boolean {
+  const { invalid } = previous?.byName.get(declaration.name)?.parent ?? {};
+  return declaration.isWaiting === true && (invalid === undefined || invalid.isWaiting === true);
 }
 
 /** The settings of a child's last valid declaration, from its state and under its parent's current limits. */

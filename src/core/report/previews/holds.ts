@@ -32,7 +32,9 @@ export function explainHold(child: StackConfig, merged: MergedTree): string | un
     (each) =>
       declaresChildren(each) &&
       each.parent?.isRemoved !== true &&
-      (isInvalid(each.name) || tree.children.get(each.name)?.isUndeclared(origin) === false) &&
+      (isInvalid(each.name)
+        ? each.parent?.tool === undefined
+        : tree.children.get(each.name)?.isUndeclared(origin) === false) &&
       mayExchangeChildren(each, parent),
   );
   return (
