@@ -21,36 +21,12 @@ const SKIPPED_FOLDERS: ReadonlySet<string> = new Set([".git", "node_modules"]);
 /** The texts of the `.gitignore` files above a path, by folder. */
 type IgnoreFiles = ReadonlyMap<string, string>;
 
-/** Reads of the file system that the stacks of one command share, so that each file is hashed once. */
+/** What has been read of working trees. The stacks of one command share it, so that each file is hashed once. */
 export class FolderReads {
-  readonly #stats = new Map<string, Promise<Stats>>();
-  readonly #names = new Map<string, Promise<readonly string[]>>();
-  readonly #ids = new Map<string, Promise<string>>();
-  readonly #limit = pLimit(CONCURRENT_READS_MAX);
-
-  async stat(file: string): Promise<Stats> {
-    return readOnce(this.#stats, file, async () => lstat(file));
-  }
-
-  async list(folder: string): Promise<readonly string[]> {
-    return readOnce(this.#names, folder, async () => (await readdir(folder)).toSorted());
-  }
-
-  async hash(file: string, stats: Stats): Promise<string> {
-    return readOnce(this.#ids, file, async () =>
-      this.#limit(async () => sha256Hex(await hashInputOf(file, stats))),
-    );
-  }
-}
-
-async function readOnce<Value>(
-  results: Map<string, Promise<Value>>,
-  key: string,
-  read: () => Promise<Value>,
-): Promise<Value> {
-  const result = results.get(key) ?? read();
-  results.set(key, result);
-  return result;
+  readonly listings = new Map<string, Promise<readonly TreeEntry[]>>();
+  /** The file of each entry's id. */
+  readonly files = new Map<string, { readonly file: string; readonly isSymlink: boolean }>();
+  readonly limit = pLimit(CONCURRENT_READS_MAX);
 }
 
 /**
@@ -61,7 +37,6 @@ export class FolderSource implements SourcePort {
   readonly #root: string;
   readonly #stackPath: string;
   readonly #reads: FolderReads;
-  readonly #entries = new Map<string, TreeEntry>();
 
   /** `root` is the repository's root folder, and `stackPath` is the stack's path relative to it. */
   constructor(root: string, stackPath = ".", reads = new FolderReads()) {
@@ -97,13 +72,13 @@ export class FolderSource implements SourcePort {
   }
 
   async readBytes(blob: string): Promise<Uint8Array> {
-    const entry = this.#entries.get(blob);
+    const entry = this.#reads.files.get(blob);
     if (entry === undefined) {
       throw new SourceError("not-found", `${this.#root} has no blob ${blob}`);
     }
-    const file = join(this.#root, entry.path);
+    const { file, isSymlink } = entry;
     return await withFileErrors(file, async () => {
-      if (entry.kind === "symlink") return await readlink(file, "buffer");
+      if (isSymlink) return await readlink(file, "buffer");
       checkFileSize((await stat(file)).size);
       return await readFile(file);
     });
@@ -130,14 +105,24 @@ export class FolderSource implements SourcePort {
   }
 
   async #list(path: string, ignoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
+    const isInside = isWithin(path, this.#stackPath);
+    // Only the listing of a folder above the stack's depends on which stack it is for.
+    const viewpoint = !isInside && isWithin(this.#stackPath, path) ? this.#stackPath : isInside;
+    const key = JSON.stringify([this.#root, path, viewpoint]);
+    const listing = this.#reads.listings.get(key) ?? this.#read(path, ignoreFiles);
+    this.#reads.listings.set(key, listing);
+    return listing;
+  }
+
+  async #read(path: string, ignoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
     const file = join(this.#root, path);
     return await withFileErrors(file, async () => {
-      const stats = await this.#reads.stat(file);
+      const stats = await lstat(file);
       if (path === "." || stats.isDirectory()) return await this.#listFolder(path, ignoreFiles);
       if (!stats.isFile() && !stats.isSymbolicLink()) return [];
-      const oid = await this.#reads.hash(file, stats);
+      const oid = await this.#reads.limit(async () => sha256Hex(await hashInputOf(file, stats)));
       const entry: TreeEntry = { path, kind: stats.isFile() ? "file" : "symlink", oid };
-      this.#entries.set(oid, entry);
+      this.#reads.files.set(oid, { file, isSymlink: !stats.isFile() });
       return [entry];
     });
   }
@@ -145,7 +130,7 @@ export class FolderSource implements SourcePort {
   async #listFolder(path: string, parentIgnoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
     const isOutsideStack = !isWithin(path, this.#stackPath) && !isWithin(this.#stackPath, path);
     if (isOutsideStack && buildIgnoreMatcher(parentIgnoreFiles)(path, true)) return [];
-    const names = await this.#reads.list(join(this.#root, path));
+    const names = (await readdir(join(this.#root, path))).toSorted();
     if (path !== "." && (await this.#isSubmodule(path, names))) {
       return [{ path, kind: "submodule", oid: sha256Hex(path) }];
     }
