@@ -97,11 +97,18 @@ export async function readContent(
   const files = parsed.map((each) => options.cache.declarations.split(objectsOf(each), from));
   const objects = files.map((each) => each.objects);
   const documents = files.flatMap((each) => each.documents);
+  const toolDocuments = files.flatMap((each) => each.toolDocuments);
+  await options.cache.declarations.locateFields(
+    commit,
+    toolDocuments,
+    rendered.accessedPaths,
+    options,
+  );
   return {
     children: {
       folders,
       documents,
-      toolDocuments: files.flatMap((each) => each.toolDocuments),
+      toolDocuments,
       unparsed: broken.map(({ path, text }) => scanUnreadDeclaration(path, text)),
       problems: broken.flatMap(({ problems }) => problems),
     },

@@ -33,6 +33,7 @@ import { memoize } from "../../../core/model/base/memoize.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
+import { FieldLocations } from "./field-locations.ts";
 
 export interface ChildOptions extends Partial<Pick<StackConfig, "children" | "allow">> {
   readonly source: Pick<SourcePort, "readRepositoryTree">;
@@ -167,15 +168,32 @@ export class DeclarationCache {
   );
 
   readonly #declareToolObject = memoize(declareToolObject);
+  readonly #locations = new FieldLocations();
+
+  /** Finds the files and lines that `read` gives to the fields that are not honoured. */
+  async locateFields(
+    commit: string,
+    documents: readonly ParsedManifest[],
+    buildPaths: readonly string[],
+    { children, defaultNamespace, source }: ChildOptions & { readonly source: SourcePort },
+  ): Promise<void> {
+    const objects = documents.flatMap(
+      (each) => this.#readToolObject(each, children?.from, defaultNamespace) ?? [],
+    );
+    await this.#locations.search(objects, buildPaths, commit, source);
+  }
 
   read(
     content: ChildContent,
     options: ChildOptions,
     secrets: SecretValues,
   ): Pick<Declarations, "children" | "toolObjects"> {
-    const toolObjects: readonly ToolObject[] = content.toolDocuments.flatMap(
-      (each) => this.#readToolObject(each, options.children?.from, options.defaultNamespace) ?? [],
-    );
+    const toolObjects: readonly ToolObject[] = content.toolDocuments
+      .flatMap(
+        (each) =>
+          this.#readToolObject(each, options.children?.from, options.defaultNamespace) ?? [],
+      )
+      .map((each) => this.#locations.apply(each));
     const children = [
       ...this.#readOwnFormats(content, options, secrets),
       ...toolObjects.flatMap((each) => this.#declareToolObject(each)),

@@ -18,7 +18,7 @@ export function sha256OfName(name: string): string {
       (word, byte) => (word << 8) | (padded.codePointAt(index * 4 + byte) ?? 0),
       0,
     ),
-  ).with(-1, name.length * 8);
+  ).with(wordCount - 1, name.length * 8);
   let state = INITIAL_STATE;
   for (let start = 0; start < wordCount; start += 16) {
     state = compress(state, words.slice(start, start + 16));

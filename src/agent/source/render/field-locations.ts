@@ -1,0 +1,59 @@
+import { findDefinitions, locateFindings } from "../../../core/config/tools/definitions.ts";
+import type { ToolObject } from "../../../core/config/tools/tool.ts";
+import { isManifest } from "../../../core/manifests/files/selection.ts";
+import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+
+/** A build that reads more files keeps its own location for the objects in the others. */
+const FILES_MAX = 2_000;
+
+/** Finds where the fields that Lockstep does not honour are written in Git. */
+export class FieldLocations {
+  readonly #located = new WeakMap<ToolObject, ToolObject>();
+
+  /**
+   * Reads files only if an object has findings and is new.
+   *
+   * @param buildPaths The paths that the commit's builds have read.
+   */
+  async search(
+    objects: readonly ToolObject[],
+    buildPaths: readonly string[],
+    commit: string,
+    source: Pick<SourcePort, "findFile" | "readBytes">,
+  ): Promise<void> {
+    const wanted = objects.filter((each) => each.findings.length > 0 && !this.#located.has(each));
+    if (wanted.length === 0) return;
+    const kinds = [...new Set(wanted.map(({ id }) => id.kind))];
+    const paths = [...new Set([...wanted.map(({ file }) => file), ...buildPaths])]
+      .filter((path) => isManifest({ path }))
+      .slice(0, FILES_MAX);
+    const byFile = [];
+    for (const path of paths) {
+      byFile.push(findDefinitions({ path, text: await readFile(path, commit, source) }, kinds));
+    }
+    const definitions = byFile.flat();
+    for (const object of wanted) this.#located.set(object, locateFindings(object, definitions));
+  }
+
+  /** The object with the locations that `search` has found. */
+  apply(object: ToolObject): ToolObject {
+    return this.#located.get(object) ?? object;
+  }
+}
+
+/** Empty if there is no such file, or if it is too large. */
+async function readFile(
+  path: string,
+  commit: string,
+  source: Pick<SourcePort, "findFile" | "readBytes">,
+): Promise<string> {
+  try {
+    const entry = await source.findFile(commit, path);
+    return entry === undefined ? "" : decodeText(await source.readBytes(entry.oid)).text;
+  } catch (error) {
+    if (error instanceof SourceError && error.code === "too-large") return "";
+    throw error;
+  }
+}

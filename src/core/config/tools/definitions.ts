@@ -1,0 +1,68 @@
+import { formatLocation, type SourceFile } from "../../manifests/manifest.ts";
+import { parseManifestYaml } from "../../manifests/yaml/common-subset.ts";
+import type { YamlDocument } from "../../manifests/yaml/document.ts";
+import { isJsonEqual, type Step, textAt, valueAt } from "../../model/object/json.ts";
+import type { ToolObject } from "./tool.ts";
+
+/** A document in Git that may define a tool's object, before overlays and variables. */
+interface Definition {
+  readonly file: string;
+  readonly document: YamlDocument;
+}
+
+/** A longer file would take seconds to parse, which a line number is not worth. */
+const LENGTH_MAX = 2 ** 20;
+
+export function findDefinitions(
+  { path, text }: SourceFile,
+  kinds: readonly string[],
+): readonly Definition[] {
+  if (text.length > LENGTH_MAX || !kinds.some((kind) => text.includes(kind))) return [];
+  return [...parseManifestYaml(text)]
+    .filter(({ value }) => kinds.includes(textAt(value, "kind") ?? ""))
+    .map((document) => ({ file: path, document }));
+}
+
+/** Adds the file and line of each finding. One that no single definition has keeps the build's location. */
+export function locateFindings(object: ToolObject, all: readonly Definition[]): ToolObject {
+  const definitions = definitionsOf(object, all);
+  const findings = object.findings.map((finding) => {
+    const { steps } = finding;
+    const writers = definitions.filter(
+      ({ document }) => valueAt(document.value, ...steps) !== undefined,
+    );
+    const unchanged = writers.filter(({ document }) =>
+      isJsonEqual(valueAt(document.value, ...steps), valueAt(object.body, ...steps)),
+    );
+    const where = locateIn(unchanged, steps) ?? locateIn(writers, steps) ?? object.where;
+    return { ...finding, where };
+  });
+  return { ...object, findings, where: locateIn(definitions, []) ?? object.where };
+}
+
+function locateIn(definitions: readonly Definition[], steps: readonly Step[]): string | undefined {
+  const [only, other] = definitions;
+  if (only === undefined || other !== undefined) return undefined;
+  return formatLocation({ file: only.file, ...only.document.positionOf(steps) });
+}
+
+/** The best matches. A build may change the namespace, extend the name, or fill in its variables. */
+function definitionsOf({ id }: ToolObject, all: readonly Definition[]): readonly Definition[] {
+  const candidates = all
+    .filter(({ document: { value } }) => textAt(value, "kind") === id.kind)
+    .filter(({ document: { value } }) => textAt(value, "apiVersion")?.startsWith(`${id.group}/`))
+    .map((definition) => ({
+      ...definition,
+      name: textAt(definition.document.value, "metadata", "name"),
+      namespace: textAt(definition.document.value, "metadata", "namespace") ?? id.namespace,
+    }));
+  const named = candidates.filter(({ name }) => name === id.name);
+  const matches = [
+    named.filter(({ namespace }) => namespace === id.namespace),
+    named,
+    candidates.filter(({ name }) =>
+      name?.split(/\$\{[^}]*\}/).every((part) => id.name.includes(part)),
+    ),
+  ];
+  return matches.find((each) => each.length > 0) ?? [];
+}

@@ -1,0 +1,151 @@
+import { describe, expect, test } from "vitest";
+import { stringify } from "yaml";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import type { Renderer } from "../../../../src/ports/renderer.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { fluxObject, kustomization } from "../../../support/stack/flux-objects.ts";
+
+const SETTINGS = { children: { from: ["flux"] } };
+const OBJECTS = ["apps", "team", "web"].map((name) => `ConfigMap/shop/${name}`);
+const ORIGIN = { url: "https://git.example/team/prod.git", ref: { branch: "main" } };
+const FROM_ORIGIN = { sourceRef: { kind: "GitRepository", name: "origin" } };
+
+function yaml(...objects: readonly JsonObject[]): string {
+  return objects.map((each) => stringify(each)).join("---\n");
+}
+
+/** `prod` declares `apps` and a source, `apps` declares `team`, and `team` declares `web`. */
+const REPOSITORY = {
+  "clusters/prod/sync.yaml": yaml(kustomization("flux-system", { path: "./clusters/prod" })),
+  "clusters/prod/origin.yaml": yaml(fluxObject("GitRepository", "origin", ORIGIN)),
+  "clusters/prod/apps.yaml": yaml(kustomization("apps")),
+  "apps/team.yaml": yaml(kustomization("team")),
+  "team/web.yaml": yaml(kustomization("web", FROM_ORIGIN)),
+  "apps/config.yaml": configMapText("apps", "1"),
+  "team/config.yaml": configMapText("team", "1"),
+  "web/config.yaml": configMapText("web", "1"),
+};
+
+type Agent = Awaited<ReturnType<typeof runParent>>;
+
+/** The distinct errors of all stacks. */
+function errorsOf(agent: Agent): readonly string[] {
+  const { stacks, children } = agent.registry.children.tree;
+  const problems = stacks.flatMap(({ name }) => [
+    ...(agent.statusOf(name)?.problems ?? []),
+    ...(children.get(name)?.rejected ?? []),
+  ]);
+  return [...new Set(problems.map(({ where, what }) => `${where}: ${what}`))];
+}
+
+test("runs Kustomizations three levels deep, and applies none of them", async () => {
+  const agent = await runParent(REPOSITORY, SETTINGS);
+  expect(agent.configOf("web")?.parent?.lineage).toEqual(["prod", "apps", "team"]);
+  expect(OBJECTS.filter((id) => agent.has(id))).toEqual(OBJECTS);
+  expect([...agent.cluster.objects.keys()].filter((key) => key.includes("fluxcd"))).toEqual([]);
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
+});
+
+test.each<[JsonObject, boolean]>([
+  [{}, false],
+  [{ prune: false }, true],
+  [{ deletionPolicy: "Orphan" }, true],
+])("removing a Kustomization with %j keeps its objects: %s", async (spec, isKept) => {
+  const files = { ...REPOSITORY, "team/web.yaml": yaml(kustomization("web", spec)) };
+  const agent = await runParent(files, SETTINGS);
+  await agent.push({ "team/web.yaml": null });
+  expect(agent.configOf("web")).toBeUndefined();
+  expect(agent.has("ConfigMap/shop/web")).toBe(isKept);
+});
+
+test.each<[string, Readonly<Record<string, string | null>>, RegExp]>([
+  [
+    "a Kustomization that declares its ancestor",
+    { "web/loop.yaml": yaml(kustomization("apps")) },
+    /^web\/loop.yaml.*apps/,
+  ],
+  [
+    "a missing source",
+    { "clusters/prod/origin.yaml": null },
+    /^team\/web.yaml:1:1: .* refers to GitRepository flux-system\/origin, which no stack declares/,
+  ],
+  [
+    "a signature check",
+    {
+      "clusters/prod/origin.yaml": yaml(
+        fluxObject("GitRepository", "origin", { verify: { mode: "HEAD" }, ...ORIGIN }),
+      ),
+    },
+    /^clusters\/prod\/origin.yaml:7:3: spec.verify of GitRepository flux-system\/origin is not/,
+  ],
+  [
+    "a ResourceSet",
+    { "team/set.yaml": yaml(fluxObject("ResourceSet", "more", { inputs: [{ name: "a" }] })) },
+    /^team\/set.yaml:6:1: spec of ResourceSet flux-system\/more is not supported/,
+  ],
+])("%s is one error, and deletes nothing", async (_, changes, error) => {
+  const agent = await runParent(REPOSITORY, SETTINGS);
+  await agent.push(changes);
+  expect(errorsOf(agent)).toEqual([expect.stringMatching(error)]);
+  expect(agent.statusOf("prod")?.inSync).toBe(false);
+  await agent.restart();
+  expect(agent.deletes()).toEqual([]);
+  expect(OBJECTS.filter((id) => agent.has(id))).toEqual(OBJECTS);
+});
+
+test("a cycle in dependsOn holds its stacks, and deletes nothing", async () => {
+  const agent = await runParent(REPOSITORY, SETTINGS);
+  await agent.push({
+    "team/web.yaml": yaml(
+      kustomization("web", { dependsOn: [{ name: "db" }] }),
+      kustomization("db", { dependsOn: [{ name: "web" }] }),
+    ),
+    "web/config.yaml": configMapText("renamed", "1"),
+    "db/config.yaml": configMapText("db", "1"),
+  });
+  expect(agent.statusOf("db")?.objects[0]?.blockers).toMatchObject([{ reason: "Cycle" }]);
+  expect(agent.statusOf("prod")?.inSync).toBe(false);
+  expect(agent.deletes()).toEqual([]);
+});
+
+test("leaves out a ResourceSet that the administrator accepts", async () => {
+  const set = yaml(fluxObject("ResourceSet", "more", { inputs: [{ name: "a" }] }));
+  const children = { ...SETTINGS.children, accept: ["ResourceSet.spec"] };
+  const agent = await runParent({ ...REPOSITORY, "team/set.yaml": set }, { children });
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
+});
+
+describe("an unknown field in the output of a build", () => {
+  const built = kustomization("shop/a-web", { colour: "red" });
+  const patch = fluxObject("Kustomization", "a-web", { colour: "red" });
+
+  test.each<[string, readonly JsonObject[], string]>([
+    ["its file", [kustomization("a-web", { colour: "red" })], "base/0.yaml:14:3"],
+    ["a file with a shorter name", [kustomization("web", { colour: "red" })], "base/0.yaml:14:3"],
+    ["a patch's file", [kustomization("a-web", { colour: "blue" }), patch], "base/1.yaml:7:3"],
+    [
+      "the build, if no file has it",
+      [kustomization("a-web"), kustomization("db", { colour: "red" })],
+      "clusters/prod/kustomization.yaml (",
+    ],
+  ])("is located in %s", async (_, sources, where) => {
+    const files = Object.fromEntries(
+      sources.map((each, index) => [`base/${index}.yaml`, yaml(each)]),
+    );
+    const renderer: Renderer = {
+      markers: ["kustomization.yaml"],
+      prepare: async ({ path }) => ({
+        key: "build",
+        accessedPaths: new Set([...Object.keys(files), "base/missing.yaml"]),
+        run: async () => [{ path, text: yaml(built), isBuilt: true }],
+      }),
+    };
+    const manager = runFakeManager();
+    manager.hooks.renderers = [renderer];
+    const build = { "clusters/prod/kustomization.yaml": "resources: [../../base]" };
+    const agent = await runParent({ ...files, ...build }, SETTINGS, manager);
+    expect(errorsOf(agent).map((each) => each.slice(0, where.length))).toEqual([where]);
+  });
+});

@@ -1,0 +1,62 @@
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { TOOLS } from "../../../src/core/config/children/tools.ts";
+import type { FieldRule, FieldTable } from "../../../src/core/config/tools/fields.ts";
+import { groupBy } from "../../../src/core/model/base/group-by.ts";
+import { ROOT } from "./manual.ts";
+
+const INTRODUCTION = `# Flux and Argo CD fields
+
+<!-- Generated from src/core/config/tools by npm run docs. -->
+
+What Lockstep does with each field of \`spec\`, and the [setting](configuration.md) that it becomes. An unsupported or unknown
+field holds the children that use it. To ignore one, list it in \`children.accept\`, as in \`OCIRepository.spec.verify\`.`;
+
+const STATUSES = {
+  honoured: "Honoured",
+  "no-effect": "No effect",
+  warns: "Warning",
+  unsupported: "Unsupported",
+} as const;
+
+test("the page of Flux's and Argo CD's fields is up to date (npm run docs)", async () => {
+  const sections = Object.values(TOOLS).flatMap(({ title, tables }) => [
+    `## ${title}`,
+    ...[...tables].map(([kind, table]) => section(kind, table)),
+  ]);
+  await expect(`${[INTRODUCTION, ...sections].join("\n\n")}\n`).toMatchFileSnapshot(
+    join(ROOT, "docs/reference/flux-and-argo-cd-fields.md"),
+  );
+});
+
+/** Fields with the same rule share a row. */
+function section(kind: string, table: FieldTable): string {
+  const entries = Object.entries(table).toSorted(([a], [b]) => a.localeCompare(b, "en"));
+  const rows = Object.entries(STATUSES).flatMap(([status, label]) => {
+    const own = entries.filter(([, rule]) => rule.status === status);
+    return [...groupBy(own, ([, rule]) => noteOf(rule))].map(
+      ([note, fields]) => `| ${listFields(fields.map(([path]) => path))} | ${label} | ${note} |`,
+    );
+  });
+  const header = ["| Fields | Status | Note |", "| --- | --- | --- |"];
+  return [`### ${kind.split(".")[0]}`, "", ...header, ...rows].join("\n");
+}
+
+function noteOf({ status, note, values }: FieldRule): string {
+  const list = values?.map((each) => `\`${JSON.stringify(each).replaceAll('"', "")}\``).join(", ");
+  const limit = list && `${status === "honoured" ? "only" : "except"} ${list}`;
+  return [note, limit].filter(Boolean).join("; ").replaceAll("|", String.raw`\|`);
+}
+
+/** Fields with the same parent are written as `ref.{branch,tag}`. */
+function listFields(paths: readonly string[]): string {
+  const fields = paths.map((path) => path.replace(/^spec\./, ""));
+  return [...groupBy(fields, (field) => field.slice(0, field.lastIndexOf(".") + 1))]
+    .flatMap(([parent, members]) =>
+      parent === "" || members.length === 1
+        ? members
+        : `${parent}{${members.map((each) => each.slice(parent.length)).join(",")}}`,
+    )
+    .map((each) => `\`${each}\``)
+    .join(", ");
+}
