@@ -8,6 +8,7 @@ import { inputsSecretId, isInputsSecret } from "../../core/plan/inventory/inputs
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import { OF_OTHER_TOOL } from "../../core/plan/policy/keep.ts";
 import { findMoves, updateKeptSecrets } from "../../core/plan/prune/removal.ts";
 import { releaseObject } from "../apply/release.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -42,6 +43,9 @@ export async function continueRemoval(
   function mayWrite(): boolean {
     return pass.mayWrite() && state.allowsWrites && source.isCurrent(plan.revision);
   }
+  // The kept orphans of a stack that only observes for now are still to be pruned.
+  if (snapshot.rules.observesBecause !== undefined && plan.orphans.length > 0) return;
+  await releaseToolObjects(setup, { plan, snapshot, mayWrite });
   if (!(await recordKeptSecrets({ plan, snapshot, mayWrite }, stack))) return;
   if (family?.removal === undefined || (family.removal.hold ?? family.unplanned) !== undefined) {
     return;
@@ -52,6 +56,21 @@ export async function continueRemoval(
   for (const { ref } of plan.orphans) if (mayWrite()) await release(ref, setup);
   if (plan.orphans.length === 0 && mayDeleteState(setup, stack)) {
     await deleteState(setup, stack, mayWrite);
+  }
+}
+
+/**
+ * Releases the objects of Flux or Argo CD that the stack applied before it read them as
+ * declarations.
+ * @throws {ClusterError}
+ */
+async function releaseToolObjects(
+  setup: StackSetup,
+  { plan, snapshot, mayWrite }: RemovalPass,
+): Promise<void> {
+  if (["observe", "off"].includes(snapshot.rules.mode)) return;
+  for (const { ref, reason } of plan.orphans) {
+    if (reason === OF_OTHER_TOOL && mayWrite()) await release(ref, setup);
   }
 }
 

@@ -25,6 +25,7 @@ import { WorkQueue } from "../runtime/work-queue.ts";
 import { checkOut, readManifests } from "../source/checkout.ts";
 import { SourceTracker } from "../source/tracker.ts";
 import { StackDependencies } from "../stacks/dependencies.ts";
+import { OtherAgent } from "../stacks/other-agent.ts";
 import { OtherStacks } from "../stacks/other-stacks.ts";
 import { StackRegistry, type StackWaits } from "../stacks/registry.ts";
 import { InheritingStateStore } from "../state/inheriting-store.ts";
@@ -151,6 +152,7 @@ export class Reconciler {
     this.planning = new PlannerState(setup, {
       ...sharedParts,
       family: registry.children.memberOf(setup, this),
+      otherAgent: new OtherAgent(setup, queue, registry.agentActivities),
       dependencies: this.#dependencies,
       planner: overrides.planner ?? new Planner(),
     });
@@ -361,6 +363,7 @@ export class Reconciler {
   async close(): Promise<void> {
     const { config, ports } = this.setup;
     this.cache.close();
+    this.planning.otherAgent.close();
     this.source.inputs.close();
     this.#registry.delete(config.name);
     await this.flush();
@@ -409,7 +412,7 @@ export class Reconciler {
     const rawExecution = await executor.execute(
       planned.plan,
       { scope: planned.index.scope, stacks },
-      () => mayWrite && isLeader(),
+      () => mayWrite && isLeader() && !planning.otherAgent.hasReturned,
     );
     const execution = isPreview ? { ...rawExecution, results: new Map() } : rawExecution;
     const { plan } = execution;

@@ -30,7 +30,7 @@ interface Parts {
   readonly state: Pick<StateStore, "current" | "suspension">;
   readonly errors: Pick<StackErrors, "list">;
   readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findWarnings">;
-  readonly planning: Pick<PlannerState, "history" | "hasSlowObjects">;
+  readonly planning: Pick<PlannerState, "history" | "hasSlowObjects" | "otherAgent">;
   readonly promoter: Pick<Promoter, "status">;
   readonly pullRequests: Pick<PullRequestPublisher, "pullRequestState">;
 }
@@ -186,6 +186,7 @@ export class StatusTracker {
       ...source.inputs.secrets.maskMessages({ refusals, lints }),
       objects: source.inputs.secrets.maskEach(objects),
       ...this.#progress(rollout, isFullyObserved),
+      ...this.#otherAgent,
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
       inSync:
         status.inSync &&
@@ -196,6 +197,11 @@ export class StatusTracker {
     });
     this.#relate();
     return summary;
+  }
+
+  get #otherAgent(): Pick<StackStatus, "otherAgent"> {
+    const { status } = this.#parts.planning.otherAgent;
+    return status === undefined ? {} : { otherAgent: status };
   }
 
   #progress(

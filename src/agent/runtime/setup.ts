@@ -34,6 +34,7 @@ import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { ScopedCluster } from "./access/scoped-cluster.ts";
 import { ConfiguredStacks } from "./configured-stacks.ts";
+import { compileToolRules } from "./tool-rules.ts";
 
 export interface StackPorts {
   /**
@@ -247,6 +248,7 @@ function compileRules(
     neverRecreate: stack.apply.neverRecreate,
     skipsCrds: stack.helm.skipCrds,
     takesOverCrds: stack.takesOverCrds,
+    ...compileToolRules(stack),
     fights: stack.fights,
     restarts: compileRestarts(stack.secrets),
     prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },

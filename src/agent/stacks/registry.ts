@@ -1,3 +1,4 @@
+import type { ToolName } from "../../core/config/tools/tool.ts";
 import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { OtherStack } from "../../core/plan/model/snapshot.ts";
@@ -13,6 +14,7 @@ import { pause } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
+import type { AgentActivity } from "./agent-activity.ts";
 import { ReachReader } from "./reach-reader.ts";
 import { SecretCollector } from "./secrets.ts";
 
@@ -72,6 +74,7 @@ export class StackRegistry {
   readonly memos = new Memos();
   readonly secrets = new SecretCollector();
   readonly reaches = new ReachReader();
+  readonly agentActivities = new Map<ToolName, AgentActivity>();
   readonly children = new ChildStacks(
     (name) => this.get(name),
     (name) => this.isInTransition(name),

@@ -94,6 +94,8 @@ export interface ChildInfo {
   readonly tool?: ToolOrigin;
   /** Set with `tool`: the settings of the nearest ancestor that no such object declares. */
   readonly defaults?: ChildDefaults;
+  /** The tools in an ancestor's `children.from`, if there are any. */
+  readonly tools?: readonly Conventions[];
   /** Whether it is at its parent's commit. Otherwise it follows another repository or ref. */
   readonly sharesCommit: boolean;
   /** Set for a published chart without `source.path`. Only its values files are read from Git. */

@@ -1,5 +1,6 @@
 import { mayReadStack } from "../../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { toolsOf } from "../../../core/config/children/tools.ts";
 import { type Permission, RBAC_GROUP } from "../../../core/config/install/rbac.ts";
 import { autoscalerKindsOf } from "../../../core/drift/unmanaged/autoscalers.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
@@ -42,7 +43,7 @@ import { kindKeyOf } from "../../runtime/selections.ts";
 import { type AccessRule, APPLY, type Kind, READ, SECRET, WATCH } from "./access-rule.ts";
 import type { ChartReads } from "./charts.ts";
 import type { StackOrphans } from "./orphans.ts";
-import { childAccess, stateAccess } from "./state-access.ts";
+import { childAccess, otherAgentAccess, stateAccess } from "./state-access.ts";
 
 /** The inputs from which a stack's permissions are computed. */
 export interface StackContent extends StackOrphans, ChartReads {
@@ -80,6 +81,7 @@ export function permissionsOf(
   const own = [
     ...stateAccess(content, agent.namespace, restartRules.length > 0),
     ...childAccess(stack, agent.namespace),
+    ...otherAgentAccess(stack),
     ...crdAccess(content, resources),
   ];
   const objectRules = [
@@ -324,8 +326,10 @@ function orphanAccess({ stack, orphans }: StackContent): readonly AccessRule[] {
   return orphans.flatMap(({ ownMode, ...id }) => {
     const mode = modeInStack(id, ownMode, stack);
     const verbs = deleteVerbs(id, { ...stack, mode });
-    // When a child is removed, it releases the orphans that it keeps.
-    const mayRelease = stack.parent !== undefined && !["off", "observe"].includes(stack.mode);
+    // When a child is removed, it releases the orphans that it keeps. So does any stack with
+    // the objects of Flux or Argo CD.
+    const isReleasing = stack.parent !== undefined || toolsOf(stack).length > 0;
+    const mayRelease = isReleasing && !["off", "observe"].includes(stack.mode);
     const releases = mayRelease ? ["patch"] : [];
     return [
       ...readAccess(id),

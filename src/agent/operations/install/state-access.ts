@@ -1,10 +1,12 @@
+import { AGENTS } from "../../../core/catalogue/delivery/agents.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { toolsOf } from "../../../core/config/children/tools.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
 import { parseKind } from "../../../core/model/object/object-id.ts";
 import { inputsSecretId } from "../../../core/plan/inventory/inputs-secret.ts";
 import { stateConfigMapId } from "../../../core/plan/inventory/state-config-map.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
-import { type AccessRule, APPLY, READ, SECRET } from "./access-rule.ts";
+import { type AccessRule, APPLY, READ, SECRET, WATCH } from "./access-rule.ts";
 import type { ChartReads } from "./charts.ts";
 
 const LEASE = parseKind("Lease.coordination.k8s.io");
@@ -54,6 +56,19 @@ export function childAccess(stack: StackConfig, namespace: string): readonly Acc
     { ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ },
     ...(stack.children?.allow.serviceAccounts ?? []).flatMap(impersonationAccess),
   ];
+}
+
+/** Access to what shows whether Flux or Argo CD still runs. It may be installed in any namespace. */
+export function otherAgentAccess(stack: StackConfig): readonly AccessRule[] {
+  if (stack.mode === "off") return [];
+  return toolsOf(stack).flatMap(({ name: tool }) => {
+    const { controllers, workloadKinds } = AGENTS[tool];
+    return [
+      ...workloadKinds.map((kind) => ({ group: "apps", kind })),
+      ...controllers.flatMap(({ kinds }) => kinds.map(parseKind)),
+      ...controllers.flatMap(({ lease }) => (lease === undefined ? [] : { ...LEASE, name: lease })),
+    ].map((rule) => ({ ...rule, verbs: WATCH }));
+  });
 }
 
 /**

@@ -24,6 +24,7 @@ import type { StackSetup } from "../../runtime/setup.ts";
 import type { WorkQueue } from "../../runtime/work-queue.ts";
 import type { ActiveRevision, SourceTracker } from "../../source/tracker.ts";
 import type { StackDependencies } from "../../stacks/dependencies.ts";
+import type { OtherAgent } from "../../stacks/other-agent.ts";
 import type { OtherStacks } from "../../stacks/other-stacks.ts";
 import type { StateStore } from "../../state/store.ts";
 import type { QueryResult } from "./cluster-queries.ts";
@@ -58,6 +59,7 @@ interface Parts extends QueryParts {
   readonly otherStacks: Pick<OtherStacks, "closeOutdated" | "describe" | "invalidate" | "refresh">;
   readonly dependencies: StackDependencies;
   readonly family: FamilyMember;
+  readonly otherAgent: OtherAgent;
   readonly cache: ClusterCache;
   readonly queue: WorkQueue;
   readonly planner: Pick<Planner, "planInSteps">;
@@ -121,6 +123,10 @@ export class PlannerState {
 
   get family(): FamilyMember {
     return this.#parts.family;
+  }
+
+  get otherAgent(): OtherAgent {
+    return this.#parts.otherAgent;
   }
 
   get history(): HistoryStore {
@@ -230,7 +236,8 @@ export class PlannerState {
     options: PlanOptions,
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, family, otherStacks, requests, state } = this.#parts;
-    const { ports, rules, stacks } = this.#setup;
+    const { ports, stacks } = this.#setup;
+    const rules = await this.otherAgent.beginPass();
     const { desired, unknownKinds } = active;
     const observed = await cache.observe(desired, {
       unknownKinds,

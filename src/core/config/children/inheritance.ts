@@ -15,6 +15,7 @@ import { describeRef } from "../git/ref.ts";
 import { repositoryOrFolderKey } from "../values/git.ts";
 import { checkExternalHost } from "../values/network.ts";
 import type { Declaration } from "./declarations.ts";
+import { toolsOf } from "./tools.ts";
 
 /** A validated declaration. */
 export interface DeclaredStack {
@@ -96,11 +97,13 @@ function describeChild(
 ): ChildInfo {
   const { file, tool } = declared.declaration;
   const isChartOnly = declared.own.helm.chart !== undefined && !sets(declared, "source", "path");
+  const tools = toolsOf(parent).map(({ name }) => name);
   return {
     name: parent.name,
     lineage: [...(parent.parent?.lineage ?? []), parent.name],
     file,
     ...(tool && { tool, defaults: defaultsOf(parent) }),
+    ...(tools.length > 0 && { tools }),
     sharesCommit,
     ...(isChartOnly && { isChartOnly }),
     ...(parent.mode !== "enforce" && { modeMax: parent.mode }),

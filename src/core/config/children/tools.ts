@@ -1,5 +1,6 @@
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
 import { kindKey } from "../../model/object/object-id.ts";
+import type { StackConfig } from "../agent-config.ts";
 import { ARGO_CD } from "../tools/argocd/argocd.ts";
 import { checkFields } from "../tools/fields.ts";
 import { FLUX } from "../tools/flux/flux.ts";
@@ -11,6 +12,11 @@ export const TOOLS: Readonly<Record<ToolName, Tool>> = { flux: FLUX, argocd: ARG
 /** The tools among the entries of `children.from`. */
 export function toolsIn(from: readonly string[] = []): readonly Tool[] {
   return Object.values(TOOLS).filter(({ name }) => from.includes(name));
+}
+
+/** The tools that a stack or one of its ancestors reads. */
+export function toolsOf({ children, parent }: StackConfig): readonly Tool[] {
+  return toolsIn([...(children?.from ?? []), ...(parent?.tools ?? [])]);
 }
 
 /** Whether an object belongs to one of the tools, and so is never applied. */

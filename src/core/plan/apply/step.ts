@@ -26,7 +26,10 @@ import { type FieldPath, fieldPath, formatPath } from "../../drift/ownership/fie
 import { resolvePath, setsPath } from "../../drift/ownership/fields/resolution.ts";
 import { inferAllowance, isAllowed } from "../../drift/ownership/rules/allow-rules.ts";
 import { isDeployTool } from "../../drift/ownership/rules/field-managers.ts";
-import { isNeverTouched } from "../../drift/ownership/rules/never-touched.ts";
+import {
+  isNeverTouched,
+  neverTouchedOptionsOf,
+} from "../../drift/ownership/rules/never-touched.ts";
 import { type Move, planTransfer } from "../../drift/ownership/transfer.ts";
 import { describeRetainedPaths } from "../../drift/ownership-drift.ts";
 import { filterUnmanaged } from "../../drift/unmanaged/unmanaged-path.ts";
@@ -190,7 +193,7 @@ function findForeignOwnedPaths(
   if (lastApplied.kind !== "known") return EMPTY_SET;
   const { entries } = readManagerEntries(live);
   const git = lastApplied.desired.body;
-  const options = { revert: rules.revertPaths, labels: rules.skipLabels };
+  const options = neverTouchedOptionsOf(rules);
   function isExempt(path: FieldPath): boolean {
     return isNeverTouched(id, formatPath(path), options);
   }

@@ -125,7 +125,7 @@ function withoutKeys(
   return { ...body, metadata: { ...otherMetadata, ...remainingField } };
 }
 
-function withMetadata(
+export function withMetadata(
   body: JsonObject,
   field: "labels" | "annotations",
   added: Readonly<Record<string, string>>,

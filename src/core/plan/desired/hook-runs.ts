@@ -6,7 +6,9 @@ import {
   type Run,
 } from "../../manifests/hooks/state.ts";
 import { belongsToRun, findDeadlineMs, statusOf } from "../../manifests/hooks/task.ts";
+import { setField } from "../../manifests/inputs/generated/generated-fields.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import { canonicalText, type JsonObject } from "../../model/object/json.ts";
@@ -15,7 +17,7 @@ import { kindKey, type ObjectKey } from "../../model/object/object-id.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { mayHaveOutlivedRemoval } from "./installation.ts";
-import { isDesiredApplied, isSyncedExternally } from "./live-match.ts";
+import { isDesiredApplied, isStoredAs, isSyncedExternally } from "./live-match.ts";
 import type { ObjectState } from "./object-state.ts";
 import { REINSTALLS_MAX, type Reinstall } from "./reinstall.ts";
 
@@ -131,7 +133,9 @@ export function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
   if (object === undefined) return false;
   if (isProtectedKind(idOf(object)) || hookEventsOf(object).length > 0) return false;
   if (mayHaveOutlivedRemoval(idOf(object), snapshot)) return false;
-  if (annotationOf(object, "meta.helm.sh/release-name") !== undefined) return true;
+  // For a HelmRelease, Lockstep sets this annotation itself.
+  const isOwnMark = snapshot.rules.tools?.helmRelease !== undefined && snapshot.members.has(key);
+  if (annotationOf(object, "meta.helm.sh/release-name") !== undefined && !isOwnMark) return true;
   if (snapshot.desired.graph.hooks?.hookPrerequisites.has(key) === true) return false;
   return snapshot.members.has(key) || !PREREQUISITES.has(kindKey(idOf(object)));
 }
@@ -145,7 +149,7 @@ function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undef
   if (!hook.operations.includes(context.operation) && !isOutstanding) {
     return lastRun?.status === "complete" ? lastRun : undefined;
   }
-  return findDueRun(item, lastRun, context);
+  return findRunOfTool(item, lastRun, context) ?? findDueRun(item, lastRun, context);
 }
 
 function findDueRun(
@@ -176,6 +180,35 @@ function findDueRun(
     item,
     snapshot,
   );
+}
+
+/** A complete run, if Flux or Argo CD has applied the current content and so has run its hooks. */
+function findRunOfTool(
+  item: ObjectState,
+  lastRun: Run | undefined,
+  context: RunInputs,
+): Run | undefined {
+  const isOwnRun = lastRun !== undefined && !isReadOnly(item);
+  if (isOwnRun || !wasRolledOutByTool(context)) return undefined;
+  const contentDigest = contentDigestOf(item.manifest, context.snapshot);
+  const endedAtMs = lastRun?.endedAtMs || context.snapshot.nowMs;
+  return { status: "complete", id: contentDigest, contentDigest, endedAtMs };
+}
+
+function wasRolledOutByTool({ snapshot, states, operation }: RunInputs): boolean {
+  const { members, rules } = snapshot;
+  if (rules.tools === undefined || operation === "install" || members.size > 0) return false;
+  return states.some(isMain) && !states.some((each) => isMain(each) && !isLiveAsRendered(each));
+}
+
+/** The CRDs of a chart do not count, because Helm never updates them. */
+function isMain({ manifest: { hook, isImplicit, rendering } }: ObjectState): boolean {
+  return hook === undefined && isImplicit !== true && rendering?.isChartCrd !== true;
+}
+
+function isLiveAsRendered({ live, wanted }: ObjectState): boolean {
+  const body = setField(wanted.expected, ["metadata", "labels", CONTROL_KEYS.partOf], null);
+  return live !== undefined && isStoredAs(body, live);
 }
 
 /** A run of the current content, or `undefined` if it is to be repeated because it failed or hangs. */

@@ -9,6 +9,7 @@ import {
   objectAt,
   valueAt,
 } from "../../model/object/json.ts";
+import { parseQuantity } from "../../model/object/quantity.ts";
 import type { ObjectState } from "./object-state.ts";
 
 /**
@@ -41,6 +42,27 @@ function contains(live: Json | undefined, wanted: Json): boolean {
   }
   if (!isJsonObject(wanted)) return isJsonEqual(live, wanted);
   return Object.entries(wanted).every(([key, value]) => contains(valueAt(live, key), value));
+}
+
+/** Whether a value is what the API server stores for a rendered one, with defaults added. */
+export function isStoredAs(rendered: Json, live: Json | undefined): boolean {
+  if (rendered === null || rendered === "") return true;
+  if (isJsonList(rendered)) {
+    return (
+      rendered.length === 0 ||
+      (isJsonList(live) &&
+        live.length === rendered.length &&
+        rendered.every((item, index) => isStoredAs(item, live[index])))
+    );
+  }
+  if (isJsonObject(rendered)) {
+    // Lockstep adds annotations of its own to some rendered objects.
+    return Object.entries(rendered).every(
+      ([key, value]) => key.startsWith("lockstep.dev/") || isStoredAs(value, valueAt(live, key)),
+    );
+  }
+  if (live === undefined) return rendered === false || rendered === 0;
+  return rendered === live || (parseQuantity(rendered) ?? Number.NaN) === parseQuantity(live);
 }
 
 /**

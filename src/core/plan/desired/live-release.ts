@@ -3,21 +3,13 @@ import { appliedDigestOf } from "../../manifests/inputs/render-digest.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
 import { dataEntriesOf, type Lookup, lookupId } from "../../manifests/render/lookup.ts";
-import {
-  isJsonList,
-  isJsonObject,
-  type Json,
-  type JsonObject,
-  objectAt,
-  textAt,
-  valueAt,
-} from "../../model/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { parseQuantity } from "../../model/object/quantity.ts";
 import { type EarlierManifest, findLive, type Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { provesInstall } from "./hook-runs.ts";
+import { isStoredAs } from "./live-match.ts";
 
 /** The objects of the Helm release, without its hooks and `crds/`. */
 function mainObjectsOf({ desired }: Snapshot): readonly Manifest[] {
@@ -52,27 +44,6 @@ export function isReleaseLive(snapshot: Snapshot): boolean {
     );
     return appliedDigestOf(live) === digest || isStoredAs(fixedBody, live);
   });
-}
-
-/** Whether a value is what the API server stores for a rendered one, with defaults added. */
-function isStoredAs(rendered: Json, live: Json | undefined): boolean {
-  if (rendered === null || rendered === "") return true;
-  if (isJsonList(rendered)) {
-    return (
-      rendered.length === 0 ||
-      (isJsonList(live) &&
-        live.length === rendered.length &&
-        rendered.every((item, index) => isStoredAs(item, live[index])))
-    );
-  }
-  if (isJsonObject(rendered)) {
-    // Lockstep adds annotations of its own to some rendered objects.
-    return Object.entries(rendered).every(
-      ([key, value]) => key.startsWith("lockstep.dev/") || isStoredAs(value, valueAt(live, key)),
-    );
-  }
-  if (live === undefined) return rendered === false || rendered === 0;
-  return rendered === live || (parseQuantity(rendered) ?? Number.NaN) === parseQuantity(live);
 }
 
 /**

@@ -18,6 +18,7 @@ import {
   withRevisionAnnotations,
   withStackLabels,
 } from "./desired-object.ts";
+import { withHelmMarks } from "./helm-marks.ts";
 
 /** A desired object without its unmanaged paths, and the warnings about them. */
 export interface ManagedObject {
@@ -32,13 +33,17 @@ export interface ManagedObject {
  * object.
  */
 export function withoutUnmanagedPaths(
-  manifest: Manifest,
+  inGit: Manifest,
   inputs: DesiredInputs,
   {
     live,
     unmanaged,
   }: { readonly live: JsonObject | undefined; readonly unmanaged: UnmanagedPaths },
 ): ManagedObject {
+  const manifest =
+    inputs.rules.tools?.helmRelease === undefined
+      ? inGit
+      : inputs.memos.call(withHelmMarks, inGit, inputs.rules);
   const fullDesired = buildDesiredObject(manifest, inputs);
   if (
     unmanaged.paths.length === 0 &&

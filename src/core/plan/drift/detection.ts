@@ -14,6 +14,7 @@ import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.t
 import type { FieldPath } from "../../drift/ownership/fields/path.ts";
 import { resolvePath } from "../../drift/ownership/fields/resolution.ts";
 import { isOfMainResource } from "../../drift/ownership/rules/allow-rules.ts";
+import { neverTouchedOptionsOf } from "../../drift/ownership/rules/never-touched.ts";
 import type { Move, ObjectByVersion } from "../../drift/ownership/transfer.ts";
 import { isAtomicEdit } from "../../drift/watched-edits.ts";
 import { appliedDigestOf, isSensitive } from "../../manifests/inputs/render-digest.ts";
@@ -293,7 +294,7 @@ function driftInput(
     dryRunApplied,
     pending: item.wanted.body,
     rules,
-    neverTouched: { revert: rules.revertPaths, labels: rules.skipLabels },
+    neverTouched: neverTouchedOptionsOf(rules),
     unmanaged: item.unmanaged.paths,
     fullDesired: item.wanted.created,
     atomicEdits: item.watchedEdits.edits.filter(isAtomicEdit),

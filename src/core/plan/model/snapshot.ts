@@ -31,6 +31,7 @@ import type { ReceiptCheck, Verification } from "../inventory/receipts.ts";
 import type { FamilyPrunes } from "./family.ts";
 import type { ModeRules } from "./mode.ts";
 import type { SkipRules } from "./skip.ts";
+import type { ToolRules } from "./tools.ts";
 
 /** The identity and settings of a stack. They change only with the configuration. */
 export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
@@ -69,6 +70,10 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly skipsCrds?: boolean | undefined;
   /** `helm.takeOverCrds`: a chart's CRD is applied even if that narrows one of someone else. */
   readonly takesOverCrds?: boolean | undefined;
+  /** Set for a stack with `flux` or `argocd` in `children.from`, and for all stacks below it. */
+  readonly tools?: ToolRules;
+  /** Set while such a tool still runs, if the stack would otherwise write. */
+  readonly observesBecause?: string;
   readonly fights: FightRules;
   readonly restarts: RestartRules;
   readonly prune: {

@@ -10,6 +10,7 @@ import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.
 import { explainSkip } from "../../report/messages/outcomes.ts";
 import { findSkip } from "../model/skip.ts";
 import type { Snapshot } from "../model/snapshot.ts";
+import { findOtherAgent } from "./owner.ts";
 
 const MOVING = "it is moving to stack ";
 
@@ -17,6 +18,9 @@ const MOVING = "it is moving to stack ";
 export function receiverOf({ reason }: { readonly reason: string }): string | undefined {
   return reason.startsWith(MOVING) ? reason.slice(MOVING.length) : undefined;
 }
+
+/** The reason for keeping an object of Flux or Argo CD. Deleting it would uninstall an application. */
+export const OF_OTHER_TOOL = "it belongs to Flux or Argo CD, so it is released instead";
 
 /** Why an orphan is kept instead of pruned; `undefined` if it may be pruned. */
 export function findKeepReason(
@@ -29,6 +33,7 @@ export function findKeepReason(
   }
   const otherStack = otherStacks.all().find(({ keys }) => keys?.has(key) === true);
   if (otherStack !== undefined) return MOVING + otherStack.name;
+  if (rules.tools?.owns(object) === true) return OF_OTHER_TOOL;
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
   const protection = findPruneBan(object);
@@ -53,6 +58,9 @@ function explainKeptKind(object: JsonObject, rules: Snapshot["rules"]): string |
   const kind = kindKey(id);
   if (isProtectedKind(id) && !rules.prune.unprotected.has(kind)) {
     return `a ${id.kind} is only pruned when prune.allowKinds lists ${kind}`;
+  }
+  if (kind === "Namespace" && rules.tools !== undefined && findOtherAgent(object, {})) {
+    return "it may hold objects of Flux or Argo CD, or Helm's records; delete it by hand";
   }
   return retentionOf(object) === "kept"
     ? "it is a Helm hook that may hold data; delete it by hand"

@@ -1,6 +1,7 @@
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import { readEntriesOf } from "../../drift/ownership/fields/manager-entry.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
+import type { Conventions } from "../../manifests/files/conventions.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
@@ -153,15 +154,20 @@ interface OtherAgent {
  * Finds the GitOps tool that has marked a live object as its own. A mark that the manifest sets
  * does not count.
  *
+ * @param ignored The tools whose marks stay on purpose.
  * @see https://fluxcd.io/flux/components/kustomize/kustomizations/
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking/
  */
-export function findOtherAgent(live: JsonObject, manifest: JsonObject): OtherAgent | undefined {
-  return (
-    findFlux(live, manifest, { kind: "Kustomization", group: "kustomize" }) ??
-    findFlux(live, manifest, { kind: "HelmRelease", group: "helm" }) ??
-    findArgo(live, manifest)
-  );
+export function findOtherAgent(
+  live: JsonObject,
+  manifest: JsonObject,
+  ignored: readonly Conventions[] = [],
+): OtherAgent | undefined {
+  const flux = ignored.includes("flux")
+    ? undefined
+    : (findFlux(live, manifest, { kind: "Kustomization", group: "kustomize" }) ??
+      findFlux(live, manifest, { kind: "HelmRelease", group: "helm" }));
+  return flux ?? (ignored.includes("argocd") ? undefined : findArgo(live, manifest));
 }
 
 function findFlux(

@@ -42,7 +42,7 @@ export function describeConditions(
     ...skipConditions(item, snapshot.rules),
     ...revertRequestConditions(item, decision),
     ...invalidKeyConditions(item),
-    ...otherAgentConditions(item),
+    ...otherAgentConditions(item, snapshot.rules),
     ...unmarkedConditions(item, decision),
     ...unprotectedConditions(item, decision),
     ...describeRestart(item, decision, snapshot),
@@ -82,9 +82,15 @@ function skipConditions(item: ObjectState, rules: StackRules): readonly Conditio
 /**
  * Warns that another GitOps tool manages the object, because the two would overwrite each other.
  */
-function otherAgentConditions({ live, manifest, mode, owner }: ObjectState): readonly Condition[] {
-  if (mode.mode === "off" || live === undefined) return [];
-  const agent = findOtherAgent(live, manifest.body);
+function otherAgentConditions(
+  { isPending, live, manifest, mode, owner }: ObjectState,
+  { observesBecause, tools }: StackRules,
+): readonly Condition[] {
+  if (mode.mode === "off") return [];
+  if (observesBecause !== undefined && isPending) {
+    return [{ type: "OtherAgent", message: observesBecause }];
+  }
+  const agent = live && findOtherAgent(live, manifest.body, tools?.names);
   if (agent === undefined) return [];
   const verb = owner.kind === "ours" ? "still manages" : "manages";
   const commandSuffix = agent.command === "" ? "" : `: ${agent.command}`;

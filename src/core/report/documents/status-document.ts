@@ -389,6 +389,13 @@ const suspension = z.object({
 });
 export type SuspensionStatus = Published<typeof suspension>;
 
+const otherAgent = z.object({
+  /** `unknown`: its controllers or objects cannot be read. */
+  state: z.enum(["running", "unknown"]),
+  message: z.string(),
+});
+export type OtherAgentStatus = Published<typeof otherAgent>;
+
 /** Whether an agent is running for the stack, and when one was last active. */
 const watch = z.object({
   /**
@@ -465,6 +472,8 @@ export const stackSchema = z.object({
   declined: z.array(declined).exactOptional(),
   /** Set while `lockstep suspend` stops all writes to the stack. */
   suspended: suspension.exactOptional(),
+  /** Set while Flux or Argo CD may still reconcile the stack. It is then only observed. */
+  otherAgent: otherAgent.exactOptional(),
   /** Only from `lockstep status`: how stale the other fields may be. */
   watch: watch.exactOptional(),
 });

@@ -103,7 +103,10 @@ function findErrors(stack: StackStatus): StateSummary | undefined {
  * Appends the mode if it is set for the whole stack, because the output then omits it for each
  * object.
  */
-function withMode(state: StateSummary, { objects }: StackStatus): StateSummary {
+function withMode(state: StateSummary, { objects, otherAgent }: StackStatus): StateSummary {
+  if (otherAgent !== undefined) {
+    return { ...state, text: `${state.text}; only observed: ${otherAgent.message}` };
+  }
   const mode = objects.find(({ modeFrom }) => modeFrom === "stack")?.mode;
   if (mode === "observe") {
     return { ...state, text: `${state.text}; mode: observe, no changes are applied` };

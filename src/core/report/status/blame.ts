@@ -24,7 +24,10 @@ import {
 } from "../../drift/ownership/rules/allow-rules.ts";
 import type { ManagedObject } from "../../drift/ownership/rules/controller-fields.ts";
 import { isAttributable } from "../../drift/ownership/rules/field-managers.ts";
-import { isNeverTouched } from "../../drift/ownership/rules/never-touched.ts";
+import {
+  isNeverTouched,
+  neverTouchedOptionsOf,
+} from "../../drift/ownership/rules/never-touched.ts";
 import { withLiveValues } from "../../drift/unmanaged/live-values.ts";
 import { replaceUnmanaged } from "../../drift/unmanaged/replacement.ts";
 import {
@@ -268,7 +271,7 @@ function explainOwn({ path, isSetByGit }: OwnedField): string {
 }
 
 function isUnenforced({ id, path }: OwnedField, rules: StackRules): boolean {
-  return isNeverTouched(id, path, { revert: rules.revertPaths, labels: rules.skipLabels });
+  return isNeverTouched(id, path, neverTouchedOptionsOf(rules));
 }
 
 function explainForeign({ isSetByGit, isOwnedByLockstep }: OwnedField): string {

@@ -10,6 +10,16 @@ export interface NeverTouchedOptions {
   readonly revert: readonly string[];
   /** `skipLabels`: extra labels that users set on live objects to pause reconciliation. */
   readonly labels: readonly string[];
+  /** Path patterns of the marks of a tool that can take the object back. */
+  readonly marks?: readonly string[] | undefined;
+}
+
+export function neverTouchedOptionsOf(rules: {
+  readonly revertPaths: readonly string[];
+  readonly skipLabels: readonly string[];
+  readonly tools?: Pick<NeverTouchedOptions, "marks">;
+}): NeverTouchedOptions {
+  return { revert: rules.revertPaths, labels: rules.skipLabels, marks: rules.tools?.marks };
 }
 
 /**
@@ -21,6 +31,7 @@ export function isNeverTouched(id: ObjectId, path: string, options: NeverTouched
   const patterns = (PATTERNS_BY_KIND.get(kindKey(id)) ?? COMMON_PATTERNS).get(rootOf(path)) ?? [];
   return (
     patterns.some((pattern) => matchesPattern(pattern, path)) ||
+    options.marks?.some((pattern) => matchesPattern(pattern, path)) === true ||
     options.labels.some((label) => path === `/metadata/labels/${escapePathComponent(label)}`)
   );
 }
@@ -65,7 +76,7 @@ const POD_TEMPLATE_PATHS = ["/spec/template", "/spec/jobTemplate/spec/template"]
  * The tracking keys of Argo CD and Flux, such as `argocd.argoproj.io/tracking-id` and
  * `app.kubernetes.io/instance`, are omitted on purpose. Those tools delete objects that have their
  * keys and are not in their Git. So the first sync removes the keys, and the status names the other
- * tool.
+ * tool. A stack that reads the tool's own objects has the same Git, and keeps them as `marks`.
  *
  * Service mesh sidecars and VerticalPodAutoscaler resources need no entry. They are set on pods, or
  * by a webhook and so without an owner.

@@ -1,0 +1,34 @@
+import { AGENTS, HELM_RELEASE } from "../../core/catalogue/delivery/agents.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { belongsToTool, toolsOf } from "../../core/config/children/tools.ts";
+import { textAt } from "../../core/model/object/json.ts";
+import { idOf } from "../../core/model/object/live-object.ts";
+import { kindKey } from "../../core/model/object/object-id.ts";
+import type { StackRules } from "../../core/plan/model/snapshot.ts";
+
+/** The rules that keep the way back to Flux or Argo CD open. Empty for a stack that reads neither. */
+export function compileToolRules(stack: StackConfig): Pick<StackRules, "tools"> {
+  const tools = toolsOf(stack);
+  if (tools.length === 0) return {};
+  const origin = stack.parent?.tool?.id;
+  const isHelmRelease = origin !== undefined && kindKey(origin) === HELM_RELEASE;
+  return {
+    tools: {
+      names: tools.map(({ name }) => name),
+      marks: tools.flatMap(({ name }) => AGENTS[name].marks),
+      ...(isHelmRelease && {
+        helmRelease: { name: stack.helm.releaseName, namespace: stack.namespace },
+      }),
+      owns: (body) =>
+        belongsToTool(
+          {
+            id: idOf(body),
+            apiVersion: textAt(body, "apiVersion") ?? "",
+            body,
+            location: { file: "", line: 1, column: 1 },
+          },
+          tools,
+        ),
+    },
+  };
+}

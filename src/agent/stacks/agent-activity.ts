@@ -1,0 +1,208 @@
+import { dequal } from "dequal";
+import { AGENTS, type Controller } from "../../core/catalogue/delivery/agents.ts";
+import type { ToolName } from "../../core/config/tools/tool.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { idOf } from "../../core/model/object/live-object.ts";
+import { apiVersionOf, parseKind } from "../../core/model/object/object-id.ts";
+import {
+  isRunningWorkload,
+  type KindActivity,
+  leaseEndOf,
+  readReconciled,
+} from "../../core/plan/stacks/other-agent.ts";
+import type { ResourceWatch, Selection, WatchState } from "../../ports/cluster-port.ts";
+import type { StackPorts } from "../runtime/setup.ts";
+import { Timer } from "../runtime/timers.ts";
+
+/** How long a pass waits for the first lists. After that, the stack observes until they arrive. */
+const FIRST_LIST_WAIT_MS = 10_000;
+
+/** How often a kind that the cluster does not serve is looked up again, while its controller runs. */
+const DISCOVERY_RETRY_MS = 10_000;
+
+const STOPPED: KindActivity = { state: "stopped" };
+
+/**
+ * Watches whether Flux or Argo CD runs, for all stacks of the process and with the agent's own
+ * account. The tool's objects are watched only while their controller runs.
+ */
+export class AgentActivity {
+  readonly #facts: (typeof AGENTS)[ToolName];
+  readonly #ports: Pick<StackPorts, "agentCluster" | "clock">;
+  readonly #listeners = new Set<() => void>();
+  readonly #waiters = new Set<() => void>();
+  readonly #timer: Timer;
+  /** The open watches, and those that the last update used. */
+  #watches = new Map<string, ResourceWatch>();
+  #used = new Map<string, ResourceWatch>();
+  /** By `Kind.group`: the outcome of discovery. */
+  readonly #versions = new Map<string, Discovered>();
+  #kinds: ReadonlyMap<string, KindActivity> = new Map();
+  #isLoading = false;
+  #updateAtMs = Infinity;
+
+  constructor(tool: ToolName, ports: Pick<StackPorts, "agentCluster" | "clock">) {
+    this.#facts = AGENTS[tool];
+    this.#ports = ports;
+    this.#timer = new Timer(ports.clock);
+  }
+
+  /** By `Kind.group`. It keeps its identity until something changes. */
+  get kinds(): ReadonlyMap<string, KindActivity> {
+    return this.#kinds;
+  }
+
+  get isUsed(): boolean {
+    return this.#listeners.size > 0;
+  }
+
+  /** The watches run while there is a listener. @returns a function that removes it. */
+  listen(onChange: () => void): () => void {
+    this.#listeners.add(onChange);
+    if (this.#listeners.size === 1) this.#update();
+    return () => {
+      this.#listeners.delete(onChange);
+      if (this.isUsed) return;
+      this.#timer.stop();
+      for (const watch of this.#watches.values()) watch.stop();
+      this.#watches.clear();
+      for (const finish of this.#waiters) finish();
+    };
+  }
+
+  /** Waits for the lists that are under way. */
+  async loaded(): Promise<void> {
+    if (!this.#isLoading) return;
+    await new Promise<void>((resolve) => {
+      const finish = (): void => {
+        cancel();
+        this.#waiters.delete(finish);
+        resolve();
+      };
+      const cancel = this.#ports.clock.after(FIRST_LIST_WAIT_MS, finish);
+      this.#waiters.add(finish);
+    });
+  }
+
+  readonly #update = (): void => {
+    if (!this.isUsed) return;
+    this.#used = new Map();
+    this.#isLoading = false;
+    this.#updateAtMs = Infinity;
+    const kinds = new Map(this.#facts.controllers.flatMap((each) => this.#readKinds(each)));
+    for (const [key, watch] of this.#watches) if (!this.#used.has(key)) watch.stop();
+    this.#watches = this.#used;
+    if (this.#updateAtMs === Infinity) this.#timer.stop();
+    else this.#timer.set(this.#updateAtMs - this.#ports.clock.now(), this.#update);
+    if (!dequal(kinds, this.#kinds)) {
+      this.#kinds = kinds;
+      for (const onChange of this.#listeners) onChange();
+    }
+    if (!this.#isLoading) for (const finish of this.#waiters) finish();
+  };
+
+  #readKinds(controller: Controller): readonly (readonly [string, KindActivity])[] {
+    const labelSelector = `app.kubernetes.io/part-of=${this.#facts.partOf}`;
+    const workloads = this.#facts.workloadKinds.map((kind) =>
+      this.#read({ apiVersion: "apps/v1", kind, labelSelector }),
+    );
+    // The Lease also shows a controller without those labels, and one that is still shutting down.
+    const { lease: name } = controller;
+    const leases =
+      name === undefined
+        ? []
+        : [this.#read({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", name })];
+    const running = findWorkload(workloads, controller) ?? this.#findLeaseHolder(leases);
+    const unknown = this.#findUnknown([...workloads, ...leases]);
+    return controller.kinds.map((kind) => [
+      kind,
+      running === undefined ? (unknown ?? STOPPED) : this.#readObjects(kind, running),
+    ]);
+  }
+
+  #findLeaseHolder(states: readonly WatchState[]): string | undefined {
+    const lease = states
+      .flatMap(({ objects }) => [...objects.values()])
+      .find((each) => leaseEndOf(each) > this.#ports.clock.now());
+    if (lease === undefined) return undefined;
+    this.#updateAtMs = Math.min(this.#updateAtMs, leaseEndOf(lease));
+    return `the controller that holds Lease ${idOf(lease).namespace}/${idOf(lease).name}`;
+  }
+
+  #readObjects(kind: string, controller: string): KindActivity {
+    const { title } = this.#facts;
+    const { apiVersion, failure } = this.#discover(kind);
+    if (failure !== undefined) return { state: "unknown", title, reason: failure };
+    const state =
+      apiVersion === undefined ? undefined : this.#read({ apiVersion, kind: parseKind(kind).kind });
+    const objects = new Map(
+      [...(state?.objects ?? [])].map(([key, live]) => [key, readReconciled(live)]),
+    );
+    return (
+      this.#findUnknown(state ? [state] : []) ?? { state: "running", title, controller, objects }
+    );
+  }
+
+  #discover(kind: string): Discovered {
+    const known = this.#versions.get(kind);
+    if (known !== undefined && known.retryAtMs > this.#ports.clock.now()) {
+      this.#isLoading ||= known === LOOKING_UP;
+      this.#updateAtMs = Math.min(this.#updateAtMs, known.retryAtMs);
+      return known;
+    }
+    this.#versions.set(kind, known === undefined ? LOOKING_UP : { ...known, retryAtMs: Infinity });
+    void this.#lookUp(kind).then((found) => {
+      this.#versions.set(kind, found);
+      return this.#update();
+    });
+    return this.#discover(kind);
+  }
+
+  async #lookUp(kind: string): Promise<Discovered> {
+    const retryAtMs = this.#ports.clock.now() + DISCOVERY_RETRY_MS;
+    try {
+      const served = await this.#ports.agentCluster.findKind({ ...parseKind(kind), isRare: true });
+      return served ? { apiVersion: apiVersionOf(served), retryAtMs: Infinity } : { retryAtMs };
+    } catch (error) {
+      if (!(error instanceof ClusterError)) throw error;
+      return { failure: error.message, retryAtMs };
+    }
+  }
+
+  #findUnknown(states: readonly WatchState[]): KindActivity | undefined {
+    const state = states.find(({ kind }) => kind === "syncing" || kind === "unreadable");
+    if (state === undefined) return undefined;
+    const advice = state.code === "forbidden" ? "; apply the output of lockstep install again" : "";
+    return { state: "unknown", title: this.#facts.title, reason: state.reason + advice };
+  }
+
+  #read(part: Pick<Selection, "apiVersion" | "kind"> & Partial<Selection>): WatchState {
+    const key = JSON.stringify(part);
+    const selection = { namespace: "", name: "", labelSelector: "", ...part };
+    const watch =
+      this.#used.get(key) ??
+      this.#watches.get(key) ??
+      this.#ports.agentCluster.watch(selection, this.#update);
+    this.#used.set(key, watch);
+    const state = watch.state();
+    this.#isLoading ||= state.kind === "syncing";
+    return state;
+  }
+}
+
+/** Without `apiVersion` and `failure`, the cluster does not serve the kind. */
+interface Discovered {
+  readonly apiVersion?: string;
+  readonly failure?: string;
+  readonly retryAtMs: number;
+}
+
+const LOOKING_UP: Discovered = { failure: "its API is being looked up", retryAtMs: Infinity };
+
+function findWorkload(states: readonly WatchState[], controller: Controller): string | undefined {
+  const workload = states
+    .flatMap(({ objects }) => [...objects.values()])
+    .find((each) => isRunningWorkload(each, controller));
+  const id = workload && idOf(workload);
+  return id && `${id.kind} ${id.namespace}/${id.name}`;
+}

@@ -1,0 +1,81 @@
+import { dequal } from "dequal";
+import { toolsOf } from "../../core/config/children/tools.ts";
+import type { ToolName } from "../../core/config/tools/tool.ts";
+import type { StackRules } from "../../core/plan/model/snapshot.ts";
+import { findOtherAgentStatus, observingRules } from "../../core/plan/stacks/other-agent.ts";
+import type { OtherAgentStatus } from "../../core/report/documents/status-document.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
+import { AgentActivity } from "./agent-activity.ts";
+
+/** Makes a stack observe while Flux or Argo CD still reconciles it, and requeues it when that changes. */
+export class OtherAgent {
+  readonly #setup: StackSetup;
+  readonly #queue: Pick<WorkQueue, "requestPass">;
+  readonly #shared: Map<ToolName, AgentActivity>;
+  #listeners:
+    | readonly { readonly activity: AgentActivity; readonly stop: () => void }[]
+    | undefined;
+  #status: OtherAgentStatus | undefined;
+  #rules: StackRules;
+
+  /** @param shared The watches that the stacks of the process share. */
+  constructor(
+    setup: StackSetup,
+    queue: Pick<WorkQueue, "requestPass">,
+    shared: Map<ToolName, AgentActivity>,
+  ) {
+    this.#setup = setup;
+    this.#queue = queue;
+    this.#shared = shared;
+    this.#rules = setup.rules;
+  }
+
+  /** As of the last pass. `undefined` if no other agent reconciles the stack. */
+  get status(): OtherAgentStatus | undefined {
+    return this.#status;
+  }
+
+  /** Whether the other agent has started since the pass began, so that its plan must not be executed. */
+  get hasReturned(): boolean {
+    return this.#status === undefined && this.#find() !== undefined;
+  }
+
+  /** @returns the rules to plan with. */
+  async beginPass(): Promise<StackRules> {
+    const { config, rules } = this.#setup;
+    this.#listeners ??=
+      config.mode === "off" ? [] : toolsOf(config).map(({ name }) => this.#listen(name));
+    for (const { activity } of this.#listeners) await activity.loaded();
+    const status = this.#find();
+    if (!dequal(status, this.#status)) {
+      this.#status = status;
+      this.#rules = status === undefined ? rules : observingRules(rules, status);
+    }
+    return this.#rules;
+  }
+
+  close(): void {
+    for (const { stop } of this.#listeners ?? []) stop();
+    this.#listeners = [];
+  }
+
+  #listen(tool: ToolName): { readonly activity: AgentActivity; readonly stop: () => void } {
+    const activity = this.#shared.get(tool) ?? new AgentActivity(tool, this.#setup.ports);
+    this.#shared.set(tool, activity);
+    const stop = activity.listen(() => {
+      if (!dequal(this.#find(), this.#status)) this.#queue.requestPass();
+    });
+    return { activity, stop };
+  }
+
+  #find(): OtherAgentStatus | undefined {
+    const kinds = (this.#listeners ?? []).flatMap(({ activity }) => [...activity.kinds]);
+    if (kinds.every(([, { state }]) => state === "stopped")) return undefined;
+    const { config, stacks } = this.#setup;
+    const ancestors = (config.parent?.lineage ?? []).flatMap(
+      (name) => stacks.current.get(name) ?? [],
+    );
+    return findOtherAgentStatus([config, ...ancestors.toReversed()], new Map(kinds));
+  }
+}

@@ -1,0 +1,66 @@
+import type { Conventions } from "../../manifests/files/conventions.ts";
+
+/** How to recognise another GitOps agent in a cluster. */
+interface AgentFacts {
+  readonly title: string;
+  /** The value of `app.kubernetes.io/part-of` on the workloads of its controllers. */
+  readonly partOf: string;
+  readonly workloadKinds: readonly string[];
+  readonly controllers: readonly Controller[];
+  /** The labels and annotations that it adds to what it applies, as path patterns. */
+  readonly marks: readonly string[];
+}
+
+export interface Controller {
+  /** Part of its workload's name or component label, which shards and charts extend. */
+  readonly name: string;
+  readonly lease?: string;
+  /** The kinds that it reconciles, as `Kind.group`. */
+  readonly kinds: readonly string[];
+}
+
+export const HELM_RELEASE = "HelmRelease.helm.toolkit.fluxcd.io";
+
+/**
+ * @see https://github.com/fluxcd/kustomize-controller/blob/main/main.go
+ * @see https://github.com/fluxcd/helm-controller/blob/main/internal/postrender/build.go
+ * @see https://github.com/argoproj/argo-cd/blob/master/util/argo/resource_tracking.go
+ */
+export const AGENTS: Readonly<Record<Conventions, AgentFacts>> = {
+  flux: {
+    title: "Flux",
+    partOf: "flux",
+    workloadKinds: ["Deployment"],
+    controllers: [
+      {
+        name: "kustomize-controller",
+        lease: "kustomize-controller-leader-election",
+        kinds: ["Kustomization.kustomize.toolkit.fluxcd.io"],
+      },
+      { name: "helm-controller", lease: "helm-controller-leader-election", kinds: [HELM_RELEASE] },
+    ],
+    marks: [
+      "/metadata/labels/*.toolkit.fluxcd.io~1name",
+      "/metadata/labels/*.toolkit.fluxcd.io~1namespace",
+    ],
+  },
+  argocd: {
+    title: "Argo CD",
+    partOf: "argocd",
+    workloadKinds: ["Deployment", "StatefulSet"],
+    controllers: [
+      {
+        name: "application-controller",
+        kinds: ["Application.argoproj.io", "ApplicationSet.argoproj.io"],
+      },
+    ],
+    marks: [
+      "/metadata/annotations/argocd.argoproj.io~1tracking-id",
+      "/metadata/annotations/argocd.argoproj.io~1installation-id",
+      "/metadata/annotations/kubectl.kubernetes.io~1last-applied-configuration",
+      "/metadata/labels/app.kubernetes.io~1instance",
+      // The usual value of `application.instanceLabelKey`.
+      "/metadata/labels/argocd.argoproj.io~1instance",
+    ],
+  },
+};

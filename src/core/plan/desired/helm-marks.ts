@@ -1,0 +1,24 @@
+import type { Manifest } from "../../manifests/manifest.ts";
+import type { StackRules } from "../model/snapshot.ts";
+import { withMetadata } from "./desired-object.ts";
+
+/**
+ * Adds the label and annotations that Helm sets on the main objects of a release. Without them,
+ * helm-controller may refuse to take back an object that Lockstep has created.
+ *
+ * @see https://github.com/helm/helm/blob/v4.2.0/pkg/action/validate.go
+ */
+export function withHelmMarks(manifest: Manifest, { tools }: StackRules): Manifest {
+  const { body, hook, rendering } = manifest;
+  const release = tools?.helmRelease;
+  const isMain = hook === undefined && rendering?.isInRelease === true && !rendering.isChartCrd;
+  if (release === undefined || !isMain) return manifest;
+  const labelled = withMetadata(body, "labels", { "app.kubernetes.io/managed-by": "Helm" });
+  return {
+    ...manifest,
+    body: withMetadata(labelled, "annotations", {
+      "meta.helm.sh/release-name": release.name,
+      "meta.helm.sh/release-namespace": release.namespace,
+    }),
+  };
+}

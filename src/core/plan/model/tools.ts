@@ -1,0 +1,13 @@
+import type { Conventions } from "../../manifests/files/conventions.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+
+/** What a stack leaves as it is, so that Flux or Argo CD can take its objects back. */
+export interface ToolRules {
+  readonly names: readonly Conventions[];
+  /** Path patterns of the tools' labels and annotations. */
+  readonly marks: readonly string[];
+  /** Set for a HelmRelease. */
+  readonly helmRelease?: { readonly name: string; readonly namespace: string };
+  /** Whether a live object is one of the tools' own, such as an Application or a controller. */
+  readonly owns: (live: JsonObject) => boolean;
+}

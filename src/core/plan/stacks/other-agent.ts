@@ -1,0 +1,134 @@
+import type { Controller } from "../../catalogue/delivery/agents.ts";
+import type { StackConfig } from "../../config/agent-config.ts";
+import { isWithin, normalizeFolder } from "../../manifests/files/source-tree.ts";
+import { weakerOf } from "../../model/base/mode.ts";
+import { type JsonObject, listAt, numberAt, textAt, valueAt } from "../../model/object/json.ts";
+import { annotationOf, idOf, labelOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { OtherAgentStatus } from "../../report/documents/status-document.ts";
+import type { StackRules } from "../model/snapshot.ts";
+
+/** What the cluster shows about the reconciling of one kind of Flux or Argo CD. */
+export type KindActivity =
+  | { readonly state: "stopped" }
+  | { readonly state: "unknown"; readonly title: string; readonly reason: string }
+  | {
+      readonly state: "running";
+      readonly title: string;
+      /** Names what has to be stopped. */
+      readonly controller: string;
+      readonly objects: ReadonlyMap<ObjectKey, Reconciled>;
+    };
+
+/** A live Kustomization, HelmRelease, Application or ApplicationSet. */
+export interface Reconciled {
+  readonly id: ObjectId;
+  readonly isSuspended: boolean;
+  /** The folders that it applies. */
+  readonly paths: readonly string[];
+}
+
+export function readReconciled(live: JsonObject): Reconciled {
+  const id = idOf(live);
+  const sources = [valueAt(live, "spec", "source"), ...listAt(live, "spec", "sources")];
+  const paths =
+    id.kind === "Kustomization"
+      ? [textAt(live, "spec", "path") ?? "."]
+      : sources.flatMap((each) => textAt(each, "path") ?? []);
+  // The spellings that Go's `ParseBool` reads as true.
+  const isSkipped = /^(?:1|t|T|true|True|TRUE)$/.test(
+    annotationOf(live, "argocd.argoproj.io/skip-reconcile") ?? "",
+  );
+  return {
+    id,
+    isSuspended: isSkipped || valueAt(live, "spec", "suspend") === true,
+    paths: paths.map(normalizeFolder),
+  };
+}
+
+/** Whether a workload is the controller's, and has or wants pods. So a restart of its pod is no stop. */
+export function isRunningWorkload(workload: JsonObject, { name }: Controller): boolean {
+  const names = [idOf(workload).name, labelOf(workload, "app.kubernetes.io/component") ?? ""];
+  const counts = [
+    numberAt(workload, "spec", "replicas") ?? 1,
+    numberAt(workload, "status", "replicas") ?? 0,
+    numberAt(workload, "status", "terminatingReplicas") ?? 0,
+  ];
+  return names.some((each) => each.includes(name)) && counts.some((count) => count > 0);
+}
+
+/** When a Lease runs out, in epoch milliseconds; 0 if nobody holds it. */
+export function leaseEndOf(lease: JsonObject): number {
+  if ((textAt(lease, "spec", "holderIdentity") ?? "") === "") return 0;
+  const durationMs = (numberAt(lease, "spec", "leaseDurationSeconds") ?? 0) * 1_000;
+  return Date.parse(textAt(lease, "spec", "renewTime") ?? "") + durationMs || 0;
+}
+
+/**
+ * Whether the old agent still reconciles a stack, or may do so. The stack's live object decides. If
+ * there is none, the nearest ancestor's does, because the agent is then about to create it.
+ *
+ * @param lineage The stack, then its ancestors up to the configured one.
+ * @param activities By `Kind.group`.
+ */
+export function findOtherAgentStatus(
+  lineage: readonly StackConfig[],
+  activities: ReadonlyMap<string, KindActivity>,
+): OtherAgentStatus | undefined {
+  for (const { parent, source } of lineage) {
+    if (parent?.tool === undefined) {
+      const found = findByPath(normalizeFolder(source.path), activities);
+      if (found !== undefined) return found;
+      continue;
+    }
+    const activity = activities.get(kindKey(parent.tool.id));
+    if (activity === undefined || activity.state === "stopped") return undefined;
+    if (activity.state === "unknown") return describeUnknown(activity);
+    const live = activity.objects.get(objectKey(parent.tool.id));
+    if (live !== undefined) return live.isSuspended ? undefined : describeRunning(activity, live);
+  }
+  return undefined;
+}
+
+/** No object declares a configured stack, so any counts that applies its folder or one above. */
+function findByPath(
+  path: string,
+  activities: ReadonlyMap<string, KindActivity>,
+): OtherAgentStatus | undefined {
+  for (const activity of activities.values()) {
+    if (activity.state !== "running") continue;
+    const active = [...activity.objects.values()].filter(({ isSuspended }) => !isSuspended);
+    const live =
+      active.find(({ paths }) => paths.includes(path)) ??
+      active.find(({ paths }) => paths.some((each) => isWithin(path, each)));
+    if (live !== undefined) return describeRunning(activity, live);
+  }
+  const unknown = [...activities.values()].find((each) => each.state === "unknown");
+  return unknown && describeUnknown(unknown);
+}
+
+function describeRunning(
+  { title, controller }: Extract<KindActivity, { state: "running" }>,
+  { id }: Reconciled,
+): OtherAgentStatus {
+  const message = `${title} still reconciles ${id.kind} ${id.namespace}/${id.name}; to switch over, stop ${controller}`;
+  return { state: "running", message };
+}
+
+function describeUnknown({
+  title,
+  reason,
+}: Extract<KindActivity, { state: "unknown" }>): OtherAgentStatus {
+  return { state: "unknown", message: `cannot tell whether ${title} still runs: ${reason}` };
+}
+
+/** The rules while the old agent runs: at most mode `observe`, whatever an annotation says. */
+export function observingRules(rules: StackRules, { message }: OtherAgentStatus): StackRules {
+  return {
+    ...rules,
+    mode: weakerOf(rules.mode, "observe"),
+    modes: new Map([...rules.modes].map(([kind, mode]) => [kind, weakerOf(mode, "observe")])),
+    modeMax: weakerOf(rules.modeMax ?? "enforce", "observe"),
+    ...(rules.mode !== "observe" && { observesBecause: message }),
+  };
+}

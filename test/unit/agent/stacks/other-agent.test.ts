@@ -1,0 +1,328 @@
+import { describe, expect, test } from "vitest";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import {
+  argoController,
+  fluxController,
+  kustomization,
+} from "../../../support/agent/other-agents.ts";
+import { applyObject, editObject } from "../../../support/agent/server-side-apply.ts";
+import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const ROOT = kustomization("flux-system", { path: "./clusters/prod" });
+const RUNNING = fluxController("kustomize-controller", 1);
+const STOPPED = fluxController("kustomize-controller", 0);
+const FLUX_LABELS = {
+  "kustomize.toolkit.fluxcd.io/name": "flux-system",
+  "kustomize.toolkit.fluxcd.io/namespace": "flux-system",
+};
+
+function settings(value: string, metadata: JsonObject = {}): JsonObject {
+  return {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name: "settings", namespace: "shop", ...metadata },
+    data: { value },
+  };
+}
+
+function filesWith(object: JsonObject): Record<string, string> {
+  return { "clusters/prod/settings.yaml": JSON.stringify(object) };
+}
+
+async function runBeside(
+  live: readonly JsonObject[],
+  keys: JsonObject = {},
+  files = filesWith(settings("a")),
+) {
+  const agent = runFakeManager();
+  for (const each of live) agent.cluster.put(each);
+  const parent = await runParent(files, { children: { from: ["flux"] }, ...keys }, agent);
+  async function put(object: JsonObject): Promise<void> {
+    agent.cluster.put(object);
+    await agent.clock.advance(1_000);
+  }
+  return {
+    ...parent,
+    push: async (changes: Parameters<typeof parent.push>[0]) => parent.push(changes),
+    live: () => agent.cluster.objects.get(keyFrom("ConfigMap/shop/settings")) ?? {},
+    put,
+  };
+}
+
+describe("a stack that reads Flux's objects", () => {
+  test("observes while Flux runs, starts when it stops, and observes again when it returns", async () => {
+    const { has, live, push, put, statusOf } = await runBeside([ROOT, RUNNING]);
+    const message =
+      "Flux still reconciles Kustomization flux-system/flux-system; to switch over, stop Deployment flux-system/kustomize-controller";
+    expect(has("ConfigMap/shop/settings")).toBe(false);
+    expect(statusOf("prod")).toMatchObject({
+      inSync: false,
+      otherAgent: { state: "running", message },
+      objects: [{ mode: "observe", conditions: [{ type: "OtherAgent", message }] }],
+    });
+
+    await put({ ...STOPPED, status: { replicas: 1 } });
+    expect(has("ConfigMap/shop/settings")).toBe(false);
+    await put(STOPPED);
+    expect(textAt(live(), "data", "value")).toBe("a");
+    expect(statusOf("prod")?.otherAgent).toBeUndefined();
+
+    await put(RUNNING);
+    await push(filesWith(settings("b")));
+    expect(textAt(live(), "data", "value")).toBe("a");
+  });
+
+  test.each<[string, readonly JsonObject[]]>([
+    [
+      "its Kustomization is suspended",
+      [kustomization("a", { path: "clusters/prod", suspend: true }), RUNNING],
+    ],
+    [
+      "Flux applies only other folders",
+      [kustomization("a", { path: "clusters/production" }), RUNNING],
+    ],
+    ["only another controller runs", [ROOT, STOPPED, fluxController("source-controller", 1)]],
+    ["only Argo CD runs", [ROOT, argoController(1)]],
+  ])("is enforced if %s", async (_, live) => {
+    expect((await runBeside(live)).has("ConfigMap/shop/settings")).toBe(true);
+  });
+
+  test("is enforced beside Flux without the key", async () => {
+    const { has } = await runBeside([ROOT, RUNNING], { children: { from: ["lockstep"] } });
+    expect(has("ConfigMap/shop/settings")).toBe(true);
+  });
+
+  test("lets no annotation enforce an object, and no child write", async () => {
+    const { has } = await runBeside(
+      [ROOT, fluxController("kustomize-controller-shard1", 1)],
+      { children: { from: ["flux"], folders: ["/apps/*"] } },
+      {
+        ...filesWith(settings("a", { annotations: { "lockstep.dev/mode": "enforce" } })),
+        "apps/shop/a.yaml": JSON.stringify(settings("a", { name: "other" })),
+      },
+    );
+    expect([has("ConfigMap/shop/settings"), has("ConfigMap/shop/other")]).toEqual([false, false]);
+  });
+
+  test("waits for the controller's Lease to run out", async () => {
+    const { clock, live, push, put } = await runBeside([ROOT]);
+    await put({
+      apiVersion: "coordination.k8s.io/v1",
+      kind: "Lease",
+      metadata: { name: "kustomize-controller-leader-election", namespace: "gitops" },
+      spec: {
+        holderIdentity: "pod",
+        leaseDurationSeconds: 35,
+        renewTime: new Date(clock.now()).toISOString(),
+      },
+    });
+    await push(filesWith(settings("b")));
+    expect(textAt(live(), "data", "value")).toBe("a");
+    await clock.advance(25_000);
+    expect(textAt(live(), "data", "value")).toBe("b");
+  });
+
+  test.each(["Deployment.apps", "Lease.coordination.k8s.io"])(
+    "observes while %s cannot be listed",
+    async (kind) => {
+      const { clock, cluster, live, push, statusOf } = await runBeside([]);
+      cluster.unlistableKinds.add(kind);
+      await push(filesWith(settings("b")));
+      expect(textAt(live(), "data", "value")).toBe("a");
+      expect(statusOf("prod")?.otherAgent?.state).toBe("unknown");
+      cluster.unlistableKinds.delete(kind);
+      await clock.advance(1_000);
+      expect(textAt(live(), "data", "value")).toBe("b");
+    },
+  );
+
+  test("sends no write of a plan that was made before Flux returned", async () => {
+    const { cluster, live, push } = await runBeside([ROOT, STOPPED]);
+    cluster.onRequest = (line) => {
+      if (line.startsWith("dry-run")) cluster.put(RUNNING);
+    };
+    await push(filesWith(settings("b")));
+    expect(textAt(live(), "data", "value")).toBe("a");
+  });
+
+  test("prunes a removed child only once Flux has stopped", async () => {
+    const { has, push, put, clock } = await runBeside(
+      [ROOT, STOPPED],
+      { children: { from: ["flux"], folders: ["/apps/*"] } },
+      {
+        ...filesWith(settings("a")),
+        "apps/shop/a.yaml": JSON.stringify(settings("a", { name: "other" })),
+      },
+    );
+    await put(RUNNING);
+    await push({ "apps/shop/a.yaml": null });
+    expect(has("ConfigMap/shop/other")).toBe(true);
+    await put(STOPPED);
+    await clock.advance(10_000);
+    expect(has("ConfigMap/shop/other")).toBe(false);
+  });
+
+  test("reports only a person's edit as drift", async () => {
+    const applied = applyObject(
+      undefined,
+      settings("a", { labels: FLUX_LABELS }),
+      "kustomize-controller",
+    );
+    const { put, statusOf } = await runBeside([ROOT, RUNNING, applied], { mode: "observe" });
+    expect(statusOf("prod")).toMatchObject({
+      inSync: true,
+      drift: [],
+      objects: [{ conditions: [] }],
+    });
+    await put(editObject(applied, "kubectl-edit", { data: { value: "b" } }));
+    expect(statusOf("prod")).toMatchObject({
+      inSync: false,
+      drift: [{ path: "/data/value", manager: "kubectl-edit" }],
+    });
+  });
+});
+
+test.each([
+  { tool: "flux", manager: "kustomize-controller", marks: { labels: FLUX_LABELS } },
+  {
+    tool: "argocd",
+    manager: "argocd-controller",
+    marks: {
+      labels: { "app.kubernetes.io/instance": "shop" },
+      annotations: {
+        "argocd.argoproj.io/tracking-id": "shop:/ConfigMap:shop/settings",
+        "kubectl.kubernetes.io/last-applied-configuration": "{}",
+      },
+    },
+  },
+])(
+  "the marks of $tool stay through the take-over and a commit",
+  async ({ tool, manager, marks }) => {
+    const applied = applyObject(undefined, settings("a", marks), manager);
+    const { live, push, statusOf } = await runBeside([applied], { children: { from: [tool] } });
+    await push(filesWith(settings("b")));
+    expect(textAt(live(), "data", "value")).toBe("b");
+    expect(objectAt(live(), "metadata")).toMatchObject(marks);
+    expect(statusOf("prod")).toMatchObject({
+      inSync: true,
+      drift: [],
+      objects: [{ conditions: [] }],
+    });
+  },
+);
+
+test.each([
+  ["true", true],
+  ["false", false],
+])(
+  "skip-reconcile: %s on its Application decides whether a stack is enforced",
+  async (value, isEnforced) => {
+    const application = {
+      apiVersion: "argoproj.io/v1",
+      kind: "Application",
+      metadata: {
+        name: "root",
+        namespace: "argocd",
+        annotations: { "argocd.argoproj.io/skip-reconcile": value },
+      },
+      spec: { sources: [{ path: "clusters/prod/" }] },
+    };
+    const { has } = await runBeside([application, argoController(1)], {
+      children: { from: ["argocd"] },
+    });
+    expect(has("ConfigMap/shop/settings")).toBe(isEnforced);
+  },
+);
+
+describe("a Kustomization's child", () => {
+  const APPS = kustomization("apps", { path: "./apps" });
+  const SOURCE = {
+    apiVersion: "source.toolkit.fluxcd.io/v1",
+    kind: "GitRepository",
+    metadata: { name: "flux-system", namespace: "flux-system" },
+    spec: { url: "https://git.example/team/prod", ref: { branch: "main" } },
+  };
+  const FILES = {
+    "clusters/prod/apps.yaml": JSON.stringify(APPS),
+    "clusters/prod/source.yaml": JSON.stringify(SOURCE),
+    "apps/settings.yaml": JSON.stringify(settings("a")),
+  };
+
+  test.each<[string, readonly JsonObject[], boolean]>([
+    ["is live", [APPS], false],
+    ["is about to be created by its parent", [ROOT], false],
+    ["is suspended only in the cluster", [ROOT, kustomization("apps", { suspend: true })], true],
+    ["is unknown to Flux", [], true],
+  ])("observes unless Flux leaves it alone: its object %s", async (_, live, isEnforced) => {
+    const { has, statusOf } = await runBeside([...live, RUNNING], {}, FILES);
+    expect(has("ConfigMap/shop/settings")).toBe(isEnforced);
+    expect(statusOf("apps")?.otherAgent?.state).toBe(isEnforced ? undefined : "running");
+  });
+
+  test("observes while Kustomizations cannot be listed", async () => {
+    const { cluster, live, push, put } = await runBeside([], {}, FILES);
+    cluster.unlistableKinds.add("Kustomization.kustomize.toolkit.fluxcd.io");
+    await put(RUNNING);
+    await push({ "apps/settings.yaml": JSON.stringify(settings("b")) });
+    expect(textAt(live(), "data", "value")).toBe("a");
+  });
+
+  test.each([
+    ["still has them", {}],
+    [
+      "drops them at the same time",
+      {
+        "clusters/prod/other.yaml": JSON.stringify(settings("a", { name: "other" })),
+        "clusters/prod/source.yaml": null,
+        "clusters/prod/apps.yaml": null,
+        "clusters/prod/own.yaml": null,
+      },
+    ],
+  ])("takes the place of objects that were applied before, if Git %s", async (_, changes) => {
+    const labels = { "app.kubernetes.io/part-of": "flux" };
+    const installation = JSON.stringify(settings("a", { name: "flux", labels }));
+    const agent = runFakeManager();
+    agent.cluster.namespaces.add("flux-system");
+    const files = { ...FILES, "clusters/prod/own.yaml": installation };
+    const parent = await runParent(files, { children: { from: ["lockstep"] } }, agent);
+    const ids = [
+      "GitRepository.source.toolkit.fluxcd.io/flux-system/flux-system",
+      "ConfigMap/shop/flux",
+    ];
+    function owners(): readonly (string | undefined)[] {
+      return ids.map((id) =>
+        textAt(agent.cluster.objects.get(keyFrom(id)), "metadata", "labels", "lockstep.dev/stack"),
+      );
+    }
+    expect(owners()).toEqual(["prod", "prod"]);
+
+    await parent.uninstall();
+    parent.commit(changes);
+    await agent.install({ prod: { ...parent.prod, children: { from: ["flux"] } } });
+    await agent.clock.advance(10_000);
+    expect(ids.map((id) => parent.has(id))).toEqual([true, true]);
+    expect(owners()).toEqual([undefined, undefined]);
+    expect(agent.stackOf("prod")?.ownStatus).toMatchObject({ inSync: true, orphans: [] });
+  });
+});
+
+test.each([
+  ["a", ["~configmaps/settings"]],
+  ["older", ["+jobs/migrate", "~configmaps/settings"]],
+])(
+  "a take-over runs hooks only for content that the tool has not applied (%s)",
+  async (value, writes) => {
+    const stack = new FakeHookStack(["children: { from: [flux] }"]);
+    const annotations = { "meta.helm.sh/release-name": "shop" };
+    const hook = hookJob("migrate", helmHook("pre-upgrade"));
+    stack.create(settings(value, { annotations }));
+    stack.commit(settings("a"), hook);
+    expect(await stack.sync()).toEqual(writes);
+    stack.commit(settings("b"), hook);
+    expect(await stack.sync()).toContain("+jobs/migrate");
+  },
+);
