@@ -11,6 +11,7 @@ import { Builder } from "./build/builder.ts";
 import { HELM } from "./helm/program.ts";
 import { withRepositoryHost } from "./helm/published.ts";
 import { helmRenderer } from "./helm/renderer.ts";
+import { postRender } from "./kustomize/post-render.ts";
 import { kustomizeRenderer } from "./kustomize/renderer.ts";
 import { plainRenderer } from "./plain/renderer.ts";
 import type { Host, Variables } from "./process/program.ts";
@@ -72,6 +73,7 @@ export function openRenderers(
     sops,
     builder: new Builder(host, sops),
     downloads,
+    postRender,
     // A child's chart is chosen by a committer, so its host must be in `source.allowHosts`.
     downloadsFrom: (repository: string) =>
       stack.parent === undefined

@@ -246,7 +246,8 @@ function compileRules(
     isForced: stack.apply.force,
     selfHeals: stack.apply.selfHeal,
     neverRecreate: stack.apply.neverRecreate,
-    skipsCrds: stack.helm.skipCrds,
+    skipsCrds:
+      stack.helm.skipCrds === true || Object.values(stack.helm.crds ?? {}).includes("skip"),
     takesOverCrds: stack.takesOverCrds,
     ...compileToolRules(stack),
     fights: stack.fights,

@@ -219,6 +219,7 @@ export function buildCheckOutOptions(
     renderers,
     helm: config.helm,
     kustomize: config.kustomize,
+    commonMetadata: config.commonMetadata,
     createNamespace: config.createNamespace,
     children: config.children,
     allow: config.allow,

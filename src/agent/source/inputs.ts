@@ -1,3 +1,4 @@
+import { helmRenderKeys } from "../../core/config/schema/render.ts";
 import { isSensitive } from "../../core/manifests/inputs/render-digest.ts";
 import { SecretValues, type StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
@@ -21,7 +22,14 @@ const SECRETS_MAX = 20_000;
 /** The inputs of one checkout. */
 export type InputOptions = Pick<
   CheckOutOptions,
-  "helm" | "kustomize" | "capabilities" | "variables" | "digests" | "onSecrets" | "release"
+  | "helm"
+  | "kustomize"
+  | "commonMetadata"
+  | "capabilities"
+  | "variables"
+  | "digests"
+  | "onSecrets"
+  | "release"
 >;
 
 interface ActiveInputs {
@@ -66,7 +74,8 @@ export class StackInputs {
     this.#history = new InputHistory(setup);
     const reader = new LookupReader(setup.config, setup.ports.cluster);
     this.revisions = new Revisions(setup.config, reader);
-    this.#current = this.#optionsOf({ helm: setup.config.helm, kustomize: setup.config.kustomize });
+    const { helm, kustomize, commonMetadata } = setup.config;
+    this.#current = this.#optionsOf({ helm, kustomize, commonMetadata });
   }
 
   get current(): InputOptions {
@@ -128,6 +137,7 @@ export class StackInputs {
       ...this.#optionsOf({
         helm,
         kustomize: this.#setup.config.kustomize,
+        commonMetadata: this.#setup.config.commonMetadata,
         capabilities: this.#capabilities,
       }),
       variables,
@@ -156,11 +166,12 @@ export class StackInputs {
   /** The inputs of the last good revision, for use while the tip cannot be rendered. */
   async readLastGood(): Promise<InputOptions> {
     if (this.#active !== undefined) return this.#active.options;
-    const { substitute, helm, kustomize, parent } = this.#setup.config;
+    const { substitute, helm, kustomize, commonMetadata, parent } = this.#setup.config;
     const hasInputs =
       parent?.invalid?.restored === "partial" ||
       substitute !== undefined ||
-      kustomize !== undefined ||
+      (kustomize ?? commonMetadata) !== undefined ||
+      Object.keys(helm).some((key) => key in helmRenderKeys) ||
       helm.chart !== undefined ||
       this.#capabilities !== undefined ||
       helm.valuesFiles.length + Object.keys(helm.values).length > 0;
@@ -197,7 +208,7 @@ export class StackInputs {
       return;
     }
     await this.#checkKey(active);
-    const { helm, kustomize, variables, capabilities } = active.options;
+    const { helm, kustomize, commonMetadata, variables, capabilities } = active.options;
     const [newest] = await this.#history.read();
     const usedCapabilities =
       this.#capabilities === undefined ? newest?.capabilities : await capabilities();
@@ -207,6 +218,7 @@ export class StackInputs {
         release,
         helm,
         kustomize,
+        commonMetadata,
         variables: valueOf(variables),
         capabilities: hasWrites ? usedCapabilities : (newest?.capabilities ?? usedCapabilities),
       });
@@ -277,11 +289,13 @@ export class StackInputs {
     );
   }
 
-  #optionsOf({ helm, kustomize, variables, capabilities, release }: Inputs): InputOptions {
+  #optionsOf(inputs: Inputs): InputOptions {
+    const { helm, kustomize, commonMetadata, variables, capabilities, release } = inputs;
     let cachedCapabilities = capabilities;
     return {
       helm,
       kustomize,
+      commonMetadata,
       ...(release && { release: async () => this.revisions.restore(release) }),
       variables: { ok: true, value: variables },
       capabilities: async () => {

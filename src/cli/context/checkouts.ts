@@ -148,6 +148,7 @@ function optionsOf(
     renderers: context.openRenderers(config, stack),
     helm: stack.helm,
     kustomize: stack.kustomize,
+    commonMetadata: stack.commonMetadata,
     createNamespace: stack.createNamespace,
     children: stack.children,
     allow: stack.allow,

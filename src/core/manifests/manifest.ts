@@ -42,6 +42,9 @@ export function fileAndLine({ file, line, object }: ManifestLocation): string {
   return object === undefined ? `${file}:${line}` : file;
 }
 
+/** What `helm.crds` does with the `crds/` folders of a chart. */
+export type CrdPolicy = "create" | "replace" | "skip";
+
 /** Extra facts about a manifest that depends on a chart, variables or a decryption key. */
 interface Rendering {
   readonly generated: readonly GeneratedField[];
@@ -55,6 +58,8 @@ interface Rendering {
   readonly isInRelease?: boolean;
   /** Whether it comes from the `crds/` folder of a chart. */
   readonly isChartCrd?: boolean;
+  /** For such a manifest: the entry of `helm.crds` for this revision, if there is one. */
+  readonly crdPolicy?: CrdPolicy;
 }
 
 /** One desired object and where it came from. */

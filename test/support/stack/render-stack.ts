@@ -105,6 +105,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     reportsPath: stack.reports.path,
     helm: stack.helm,
     kustomize: stack.kustomize,
+    conventions: stack.source.conventions,
     defaultNamespace: stack.namespace,
     now: () => nowMs,
     release: options.release,

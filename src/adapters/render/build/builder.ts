@@ -45,6 +45,8 @@ interface Build {
   readonly inputs: BuildInputs;
   /** Whether the build renders Helm templates. It then runs twice, to detect generated values. */
   readonly hasTemplates: boolean;
+  /** Whether the inputs are the output of a build that had secrets. */
+  readonly holdsSecrets?: boolean;
   /** The file and line that an error message of the program names. */
   readonly locate?: (message: string) => string | undefined;
   /**
@@ -113,7 +115,9 @@ export class Builder {
       const texts: string[] = [];
       for (const result of results) {
         if (!result.ok) {
-          const isShown = !secrecy || (await this.#failsAlike(build, loaded.files, result.stderr));
+          const isShown =
+            build.holdsSecrets !== true &&
+            (!secrecy || (await this.#failsAlike(build, loaded.files, result.stderr)));
           throw buildError(build, result.stderr, isShown);
         }
         texts.push(result.output.toString());
@@ -166,7 +170,7 @@ export class Builder {
     const { secretScratchParents, scratchParents } = this.#host;
     const files = new Map([...build.files, ...decrypted]);
     return withScratchFolder(
-      decrypted.size > 0 ? secretScratchParents : scratchParents,
+      decrypted.size > 0 || build.holdsSecrets === true ? secretScratchParents : scratchParents,
       async (folder) => {
         await build.inputs.write(folder, files);
         await mkdir(join(folder, "home"));

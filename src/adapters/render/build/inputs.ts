@@ -62,10 +62,16 @@ export class BuildInputs {
   }
 
   addText(path: string, text: string): void {
-    this.#files.set(path, {
-      file: { path, id: text, read: async () => Buffer.from(text) },
-      handling: "copy",
-    });
+    this.replace(path, { path, id: text, read: async () => Buffer.from(text) });
+  }
+
+  /** Adds a file in place of any other at this path. */
+  replace(path: string, file: TreeFile): void {
+    this.#files.set(path, { file, handling: "copy" });
+  }
+
+  fileAt(path: string): TreeFile | undefined {
+    return this.#files.get(path)?.file;
   }
 
   addLink(path: string, target: string): void {

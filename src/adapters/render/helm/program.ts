@@ -1,3 +1,4 @@
+import type { HelmOptions } from "../../../core/manifests/render/helm-options.ts";
 import type { Capabilities } from "../../../core/manifests/render/rendered-file.ts";
 import type { Program } from "../process/program.ts";
 import { isInRange } from "./version-range.ts";
@@ -6,6 +7,16 @@ export const HELM: Program = { names: ["helm"], installUrl: "https://helm.sh/doc
 
 /** The Kubernetes minor version that charts are rendered for when there is no cluster. */
 const ASSUMED_MINOR = 34;
+
+/** The capabilities that a chart sees. Argo CD drops a suffix of the version, such as `+k3s1`. */
+export function withOverrides(capabilities: Capabilities, settings: HelmOptions): Capabilities {
+  const { kubeVersion = capabilities.kubeVersion, apiVersions = capabilities.apiVersions } =
+    settings;
+  return {
+    kubeVersion: settings.templateOnly === true ? kubeVersion.replace(/[+-].*/, "") : kubeVersion,
+    apiVersions,
+  };
+}
 
 /**
  * The capabilities to use without a cluster: the version nearest to `ASSUMED_MINOR` that the

@@ -3,9 +3,10 @@ import type { SelectedFile } from "../../../core/manifests/files/selection.ts";
 import { folderOf } from "../../../core/manifests/files/source-tree.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { PUBLISHED_CHART_FOLDER } from "../../../core/manifests/render/published-chart.ts";
+import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { textAt } from "../../../core/model/object/json.ts";
-import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
+import type { Release, RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs, REPOSITORY_FOLDER } from "../build/inputs.ts";
@@ -13,14 +14,20 @@ import { Tree } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import { addChart } from "./chart.ts";
 import { CrdApis } from "./crds.ts";
-import { assumeCapabilities } from "./program.ts";
+import { assumeCapabilities, withOverrides } from "./program.ts";
 import { addPublishedChart, type DownloadsFrom, resolveVersion } from "./published.ts";
-import { TemplateRun, type TemplateTools } from "./template.ts";
+import { type ChartBuild, TemplateRun, type TemplateTools } from "./template.ts";
+import { addValues } from "./values.ts";
 
 interface Tools {
   readonly builder: Builder;
   readonly downloads: Downloads;
   readonly downloadsFrom: DownloadsFrom;
+  readonly postRender: (
+    files: readonly RenderedFile[],
+    settings: HelmSettings,
+    builder: Builder,
+  ) => Promise<readonly RenderedFile[]>;
 }
 
 /** Renders a chart with `helm template`. */
@@ -56,27 +63,19 @@ async function prepare(
     published && context.helm.chart
       ? await addPublishedChart(collector, { ...context.helm.chart, ...published }, chartBuildPath)
       : await addChart(collector, { folder, buildPath: chartBuildPath });
-  const valuesPaths = await addValues(
-    tree,
-    inputs,
-    published?.valuesFolder ?? folder,
+  const values = await addValues(
+    { tree, inputs, folder: published?.valuesFolder ?? folder, buildPath: chartBuildPath },
     context.helm,
   );
   const clusterCapabilities = await context.capabilities();
-  const capabilities =
+  const available =
     clusterCapabilities ??
     assumeCapabilities(
       context.assumedApiVersions,
       textAt(typeof chart === "function" ? await chart() : chart, "kubeVersion"),
     );
-  const args = [
-    "template",
-    context.helm.releaseName,
-    `./${chartBuildPath}`,
-    `--namespace=${context.namespace}`,
-    ...(context.helm.skipCrds === true ? [] : ["--include-crds"]),
-    ...valuesPaths.map((each) => `--values=${each}`),
-  ];
+  const capabilities = withOverrides(available, context.helm);
+  const args = argumentsOf(context, chartBuildPath, values.args);
   /**
    * The repository path of a template. Helm's name for it starts with the chart's name, not with
    * its folder.
@@ -92,7 +91,7 @@ async function prepare(
       /([\w./-]+\/templates\/[\w./-]+)((?::\d+){0,2})/.exec(message) ?? [];
     const path =
       template === undefined
-        ? inputs.repositoryPathOf(valuesPaths.find((each) => message.includes(each)) ?? "")
+        ? inputs.repositoryPathOf(values.paths.find((each) => message.includes(each)) ?? "")
         : pathOf(template);
     return path !== undefined && inputs.repositoryPaths().has(path) ? path + line : undefined;
   }
@@ -108,7 +107,7 @@ async function prepare(
     pathOf,
     locate,
   };
-  const chartKey = inputs.digest(args);
+  const chartKey = inputs.digest([...args, ...describeOtherSettings(context.helm)]);
   return {
     key: sha256Hex(JSON.stringify([chartKey, capabilities.kubeVersion, capabilities.apiVersions])),
     chartKey,
@@ -116,32 +115,47 @@ async function prepare(
     // other.
     reads: new Set([...inputs.repositoryPaths()].filter((path) => path !== chartFile)),
     accessedPaths: tree.accessedPaths,
-    run: async (release = { revision: 1 }) => new TemplateRun(build, release, tools).render(),
+    run: async (release = { revision: 1 }) => render(build, release, context.helm, tools),
   };
 }
 
-/**
- * Adds the values files to the inputs, and returns their paths in the build. They are numbered,
- * because Helm splits `--values` at commas.
- */
-async function addValues(
-  tree: Tree,
-  inputs: BuildInputs,
-  folder: string,
+function argumentsOf(
+  { helm, namespace }: RenderContext,
+  buildPath: string,
+  valueArgs: readonly string[],
+): readonly string[] {
+  return [
+    "template",
+    helm.releaseName,
+    `./${buildPath}`,
+    `--namespace=${namespace}`,
+    ...(helm.skipCrds === true ? [] : ["--include-crds"]),
+    ...valueArgs,
+    ...(helm.skipHooks === true ? ["--no-hooks"] : []),
+    ...(helm.skipSchemaValidation === true ? ["--skip-schema-validation"] : []),
+  ];
+}
+
+/** The settings that change the output without being arguments. Empty if unset, so that stored keys stay valid. */
+function describeOtherSettings(settings: HelmSettings): readonly string[] {
+  const { postRenderers, postRenderStrategy, crds, templateOnly } = settings;
+  const text = JSON.stringify({ postRenderers, postRenderStrategy, crds, templateOnly });
+  return text === "{}" ? [] : [text];
+}
+
+async function render(
+  build: ChartBuild,
+  release: Release,
   settings: HelmSettings,
-): Promise<readonly string[]> {
-  const paths: string[] = [];
-  for (const [index, configuredPath] of settings.valuesFiles.entries()) {
-    const base = configuredPath.startsWith("/") ? "." : folder;
-    const file = await tree.getFile(
-      base,
-      configuredPath.replace(/^\//, ""),
-      `helm.valuesFiles[${index}]`,
-    );
-    const path = `values/${index}.yaml`;
-    inputs.add(path, file, "decrypt");
-    paths.push(path);
-  }
-  inputs.addText("values/inline.yaml", JSON.stringify(settings.values));
-  return [...paths, "values/inline.yaml"];
+  tools: Tools & TemplateTools,
+): Promise<readonly RenderedFile[]> {
+  const crdPolicy = settings.crds?.[release.revision > 1 ? "upgrade" : "install"];
+  const args = build.args.filter((each) => each !== "--include-crds" || crdPolicy !== "skip");
+  // Helm takes its APIs from the server that answers lookups, so it cannot have both.
+  const lookups = settings.apiVersions === undefined ? release.lookups : undefined;
+  const seen = settings.templateOnly === true ? { revision: 1 } : { ...release, lookups };
+  const files = await new TemplateRun({ ...build, args }, seen, tools).render();
+  return (await tools.postRender(files, settings, tools.builder)).map((file) =>
+    crdPolicy !== undefined && file.isChartCrd === true ? { ...file, crdPolicy } : file,
+  );
 }

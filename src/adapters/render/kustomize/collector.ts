@@ -13,7 +13,7 @@ import { addChart, CHART_NAME } from "../helm/chart.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import type { Repositories } from "../remote/repositories.ts";
 import { readCanonical, textOf, writeCanonical, writeInline } from "./canonical.ts";
-import { generateKustomization, withSettings } from "./overlay.ts";
+import { generateKustomization, withoutMissingComponents, withSettings } from "./overlay.ts";
 import {
   BUILT_IN_PLUGIN_FIELDS,
   type FileFields,
@@ -90,12 +90,13 @@ export class Collector {
     this.#remotes = remotes;
   }
 
-  async collect(root: Folder, where: string, overlay?: StackOverlay): Promise<Collected> {
+  async collect(root: Folder, where: string, given?: StackOverlay): Promise<Collected> {
+    const overlay = given && (await withoutMissingComponents(given, root.tree, root.path));
     const written =
       overlay?.resources === undefined
         ? await readKustomization(root, where)
         : { path: where, text: "", value: await generateKustomization(overlay, root.tree, where) };
-    const value = overlay ? withSettings(written.value, overlay.settings) : written.value;
+    const value = overlay ? withSettings(written.value, overlay) : written.value;
     this.#visited.add(visitKey(root, undefined));
     await this.#addKustomization(root, { ...written, value }, undefined);
     if (this.#hasCharts && this.#pluginModifierPath !== undefined) {

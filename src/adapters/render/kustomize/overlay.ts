@@ -1,10 +1,7 @@
 import { posix } from "node:path";
-import type {
-  KustomizeFields,
-  KustomizeSettings,
-  StackOverlay,
-} from "../../../core/manifests/files/overlay.ts";
+import type { StackOverlay } from "../../../core/manifests/files/overlay.ts";
 import { folderOf } from "../../../core/manifests/files/source-tree.ts";
+import { compareUtf16 } from "../../../core/model/base/text.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../../core/model/object/json.ts";
 import type { Tree } from "../build/tree.ts";
 import { stringsAt, valuesAt, withField } from "./references.ts";
@@ -31,32 +28,80 @@ export async function generateKustomization(
   };
 }
 
+/** Applies `kustomize.ignoreMissingComponents`. */
+export async function withoutMissingComponents(
+  overlay: StackOverlay,
+  tree: Tree,
+  folder: string,
+): Promise<StackOverlay> {
+  const { settings } = overlay;
+  if (settings.ignoreMissingComponents !== true) return overlay;
+  const components: string[] = [];
+  for (const entry of settings.components) {
+    if (await tree.find(folder, entry, "kustomize.components")) components.push(entry);
+  }
+  return { ...overlay, settings: { ...settings, components } };
+}
+
 /**
- * Adds `stacks[].kustomize` to a kustomization, as Flux adds the fields of its Kustomization.
+ * Adds `stacks[].kustomize` to a kustomization, as Flux adds the fields of its Kustomization. Argo CD
+ * runs `kustomize edit`, which differs for images and repeated components.
  *
  * @see https://github.com/fluxcd/pkg/blob/main/kustomize/kustomize_generator.go
  */
-export function withSettings(kustomization: JsonObject, settings: KustomizeSettings): JsonObject {
-  const patches = settings.patches.map(({ patch, target }) => ({
-    patch,
-    ...(target && { target: toEntry(target) }),
-  }));
-  const fields = {
-    ...(settings.namespace !== undefined && { namespace: settings.namespace }),
-    components: [...listOf(kustomization, "components"), ...settings.components],
+export function withSettings(
+  kustomization: JsonObject,
+  { settings, conventions }: StackOverlay,
+): JsonObject {
+  const { namespace, namePrefix, nameSuffix, commonAnnotations } = settings;
+  const { labels = [], replicas = [] } = settings;
+  const isEdit = conventions === "argocd";
+  const components = [...listOf(kustomization, "components"), ...settings.components];
+  const patches = settings.patches.map(({ patch, target, options }) =>
+    toEntry({ patch, target: target && toEntry(target), options: options && toEntry(options) }),
+  );
+  // kustomize applies `commonLabels` after `labels`, so only there can a label replace another.
+  const selectorLabels = labels.filter((each) => each.includeSelectors).map(({ pairs }) => pairs);
+  const otherLabels = labels
+    .filter((each) => !each.includeSelectors)
+    .map((each) => toEntry({ ...each }));
+  const fields = toEntry({
+    namespace,
+    namePrefix,
+    nameSuffix,
+    components: isEdit ? [...new Set(components)] : components,
     patches: [...listOf(kustomization, "patches"), ...patches],
-    images: settings.images.map(toEntry).reduce(withImage, listOf(kustomization, "images")),
-  };
+    images: settings.images
+      .map(toEntry)
+      .reduce(isEdit ? withReplacedImage : withImage, listOf(kustomization, "images")),
+    replicas: [...listOf(kustomization, "replicas"), ...replicas],
+    labels: [...listOf(kustomization, "labels"), ...otherLabels],
+    commonLabels: mergeMaps(kustomization, "commonLabels", selectorLabels),
+    commonAnnotations: mergeMaps(kustomization, "commonAnnotations", [commonAnnotations ?? {}]),
+  });
   return Object.entries(fields).reduce(
     (result, [field, value]) => withField(result, field, value),
     kustomization,
   );
 }
 
-function toEntry(fields: KustomizeFields): JsonObject {
+function toEntry(fields: Readonly<Record<string, Json | undefined>>): JsonObject {
   return Object.fromEntries(
     Object.entries(fields).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
   );
+}
+
+/** `undefined` if nothing is added. */
+function mergeMaps(
+  kustomization: JsonObject,
+  field: string,
+  added: readonly JsonObject[],
+): JsonObject | undefined {
+  const entries = added.flatMap((each) => Object.entries(each));
+  const own = valuesAt(kustomization, field)
+    .filter(isJsonObject)
+    .flatMap((each) => Object.entries(each));
+  return entries.length === 0 ? undefined : Object.fromEntries([...own, ...entries]);
 }
 
 function listOf(kustomization: JsonObject, field: string): readonly Json[] {
@@ -65,7 +110,7 @@ function listOf(kustomization: JsonObject, field: string): readonly Json[] {
 
 /** Merges an image into the entry of the same name. A tag or digest replaces both of the entry's. */
 function withImage(images: readonly Json[], image: JsonObject): readonly Json[] {
-  const index = images.findIndex((each) => stringsAt(each, "name")[0] === image["name"]);
+  const index = images.findIndex((each) => nameOf(each) === nameOf(image));
   const entry = images[index];
   if (!isJsonObject(entry)) return [...images, image];
   const hasVersion = "newTag" in image || "digest" in image;
@@ -74,4 +119,15 @@ function withImage(images: readonly Json[], image: JsonObject): readonly Json[] 
     entry,
   );
   return images.with(index, merged);
+}
+
+/** As `kustomize edit set image`: replaces the entry of the same name, and sorts the entries. */
+function withReplacedImage(images: readonly Json[], image: JsonObject): readonly Json[] {
+  return [...images.filter((each) => nameOf(each) !== nameOf(image)), image].toSorted((a, b) =>
+    compareUtf16(nameOf(a), nameOf(b)),
+  );
+}
+
+function nameOf(image: Json): string {
+  return stringsAt(image, "name")[0] ?? "";
 }

@@ -1,18 +1,13 @@
-import { basename, posix } from "node:path";
+import { posix } from "node:path";
 import type { SelectedFile } from "../../../core/manifests/files/selection.ts";
 import { folderOf } from "../../../core/manifests/files/source-tree.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs, REPOSITORY_FOLDER } from "../build/inputs.ts";
 import { Tree } from "../build/tree.ts";
-import { assumeCapabilities, HELM } from "../helm/program.ts";
-import type { Program } from "../process/program.ts";
+import { assumeCapabilities, HELM, withOverrides } from "../helm/program.ts";
 import { Collector, KUSTOMIZATION_NAMES, type Remotes } from "./collector.ts";
-
-const KUSTOMIZE: Program = {
-  names: ["kustomize", "kubectl"],
-  installUrl: "https://kubectl.docs.kubernetes.io/installation/kustomize/",
-};
+import { buildCommandOf, KUSTOMIZE } from "./program.ts";
 
 interface Tools extends Remotes {
   readonly builder: Builder;
@@ -53,7 +48,7 @@ async function prepare(
     async run() {
       const program = await builder.find(KUSTOMIZE, where);
       const args = [
-        basename(program) === "kubectl" ? "kustomize" : "build",
+        buildCommandOf(program),
         ...options,
         ...(hasCharts ? [`--helm-command=${await builder.find(HELM, where)}`] : []),
       ];
@@ -64,8 +59,10 @@ async function prepare(
 }
 
 async function helmOptions(context: RenderContext): Promise<readonly string[]> {
-  const { kubeVersion, apiVersions } =
-    (await context.capabilities()) ?? assumeCapabilities(context.assumedApiVersions);
+  const { kubeVersion, apiVersions } = withOverrides(
+    (await context.capabilities()) ?? assumeCapabilities(context.assumedApiVersions),
+    context.helm,
+  );
   return [
     "--enable-helm",
     `--helm-kube-version=${kubeVersion}`,

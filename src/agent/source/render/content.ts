@@ -10,6 +10,7 @@ import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import { isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { findNamedFileProblems } from "../../../core/manifests/files/unread-input.ts";
+import type { CommonMetadata } from "../../../core/manifests/inputs/common-metadata.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type {
   ParsedFile,
@@ -40,6 +41,7 @@ export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "child
   readonly reportsPath: string;
   readonly conventions?: Conventions | undefined;
   readonly kustomize?: KustomizeSettings | undefined;
+  readonly commonMetadata?: CommonMetadata | undefined;
   readonly createNamespace?: boolean | undefined;
   readonly isChartOnly?: boolean | undefined;
 }
@@ -94,7 +96,9 @@ export async function readContent(
   // A broken symlink in a chart is found by both the selection and the renderer.
   const reportedPaths = new Set(rendered.problems.map(({ where }) => where));
   const { from } = options.children ?? {};
-  const files = parsed.map((each) => options.cache.declarations.split(objectsOf(each), from));
+  const files = parsed
+    .map((each) => options.cache.commonMetadata.addTo(objectsOf(each), options))
+    .map((each) => options.cache.declarations.split(each, from));
   const objects = files.map((each) => each.objects);
   const documents = files.flatMap((each) => each.documents);
   const toolDocuments = files.flatMap((each) => each.toolDocuments);

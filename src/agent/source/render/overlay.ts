@@ -29,8 +29,8 @@ interface Options {
  * kustomization, or into one that lists the folder's manifests and kustomizations.
  */
 export async function withOverlay(selection: Selection, options: Options): Promise<Selection> {
-  const { kustomize: settings } = options;
-  if (settings === undefined) return selection;
+  const { kustomize: settings, conventions } = options;
+  if (settings === undefined || isBlank(settings)) return selection;
   const { plain, builds } = selection;
   const chart = builds.find(({ path }) => !KUSTOMIZATION_FILE.test(path));
   if (chart !== undefined) {
@@ -50,7 +50,7 @@ export async function withOverlay(selection: Selection, options: Options): Promi
   );
   const own = builds.find(({ path }) => folderOf(path) === folder);
   if (own !== undefined && builds.length + plain.length === 1) {
-    return { ...selection, unread, builds: [{ ...own, overlay: { settings } }] };
+    return { ...selection, unread, builds: [{ ...own, overlay: { settings, conventions } }] };
   }
   const resources = builds.map(({ path }) => folderOf(path));
   for (const file of plain) {
@@ -60,10 +60,18 @@ export async function withOverlay(selection: Selection, options: Options): Promi
   }
   const path = posix.join(folder, "kustomization.yaml");
   const entry = { path, kind: "file", oid: "" } as const;
-  const generated = { path, entry, overlay: { settings, resources: resources.toSorted() } };
+  const overlay = { settings, conventions, resources: resources.toSorted() };
   const isEmpty =
     resources.length === 0 && (components.length === 0 || selection.folder === undefined);
-  return { ...selection, plain: [], unread, builds: isEmpty ? [] : [generated] };
+  return { ...selection, plain: [], unread, builds: isEmpty ? [] : [{ path, entry, overlay }] };
+}
+
+/** Settings that change nothing must not turn plain files into a build, or reject a chart. */
+function isBlank(settings: KustomizeSettings): boolean {
+  const { ignoreMissingComponents: _, ...changes } = settings;
+  return Object.values<object | string | undefined>(changes).every(
+    (each) => Object.keys(each ?? {}).length === 0,
+  );
 }
 
 /** Why a file is skipped, by the same rules as without kustomize. Empty if it may hold objects. */

@@ -36,10 +36,11 @@ export async function withPublishedChart(
   selection: Selection,
   options: Options,
 ): Promise<Selection> {
-  const { chart, valuesFiles } = options.helm;
+  const { chart, valuesFiles, fileParameters = [] } = options.helm;
   if (chart === undefined) return selection;
   const valuesFolder = valuesFolderOf(options.path);
-  const configuredPaths = new Set(valuesFiles.map((each) => valuesPath(valuesFolder, each)));
+  const references = [...valuesFiles, ...fileParameters.map(({ path }) => path)];
+  const configuredPaths = new Set(references.map((each) => valuesPath(valuesFolder, each)));
   const plain: SelectedFile[] = [];
   const unread = [...selection.unread];
   for (const file of selection.plain.filter(({ path }) => !configuredPaths.has(path))) {

@@ -1,4 +1,5 @@
 import { LRUCache } from "lru-cache";
+import { CommonMetadataCache } from "../../../core/manifests/inputs/common-metadata.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile, ParsedManifest, SkippedInput } from "../../../core/manifests/manifest.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
@@ -32,6 +33,7 @@ export interface SourceCache {
     readonly hasSkipMarker: boolean;
   }>;
   readonly builder: DesiredStateBuilder;
+  readonly commonMetadata: CommonMetadataCache;
   readonly declarations: DeclarationCache;
   readonly failures: FailureCache;
   /** The results of inspecting files that no renderer reads, by path and blob id. */
@@ -54,6 +56,7 @@ export function openSourceCache(): SourceCache {
     blobs: new VersionCache(({ textLength }) => textLength),
     namespaces: new Map(),
     builder: new DesiredStateBuilder(),
+    commonMetadata: new CommonMetadataCache(),
     declarations: new DeclarationCache(),
     // Count with `maxSize`, because `max` would allocate room for all entries in advance, for every
     // stack.

@@ -4,7 +4,16 @@ import { STRING_CHECKS } from "../values/text.ts";
 import { section, text } from "./fields.ts";
 import { entries, image, patch, stringMap } from "./kustomize.ts";
 
+/** A parameter is one argument of `helm`, and Linux allows 128 KiB for that. */
+const VALUE_LENGTH_MAX = 32_000;
+
 const plainString = text(STRING_CHECKS.plain);
+const parameterValue = z
+  .string()
+  .refine((value) => value.length <= VALUE_LENGTH_MAX && !value.includes("\0"), {
+    message: "is too long or has a null character",
+    params: { expected: `text of at most ${VALUE_LENGTH_MAX} characters` },
+  });
 const crdPolicy = z.enum(["create", "replace", "skip"]);
 
 /** The keys of `stacks[].helm` that adjust how a chart is rendered. All are optional. */
@@ -14,16 +23,20 @@ export const helmRenderKeys = {
   replacesDefaultValues: z.boolean().optional(),
   /** Helm's `--set` and `--set-string`. */
   parameters: entries(
-    section({ name: plainString, value: z.string(), forceString: z.boolean().optional() }),
+    section({ name: plainString, value: parameterValue, forceString: z.boolean().optional() }),
   ).optional(),
   /** Helm's `--set-file`. Paths are like those of `valuesFiles`. */
-  fileParameters: entries(section({ name: plainString, path: plainString })).optional(),
+  fileParameters: entries(
+    section({ name: text(checkFileParameter), path: plainString }),
+  ).optional(),
   postRenderers: entries(
     section({ patches: entries(patch).optional(), images: entries(image).optional() }),
   ).optional(),
   /** Whether hooks are post-rendered with the other objects (the default), apart, or not at all. */
   postRenderStrategy: z.enum(["combined", "separate", "nohooks"]).optional(),
   crds: section({ install: crdPolicy.optional(), upgrade: crdPolicy.optional() }).optional(),
+  /** Renders like plain `helm template`, as Argo CD does: always an install, and without `lookup`. */
+  templateOnly: z.boolean().optional(),
   skipHooks: z.boolean().optional(),
   skipSchemaValidation: z.boolean().optional(),
   /** What the chart sees instead of the cluster's version. */
@@ -37,6 +50,12 @@ export const commonMetadataConfig = section({
   labels: stringMap.optional(),
   annotations: stringMap.optional(),
 });
+
+/** With `=` or `,`, a name could make Helm read a file of its own choice. */
+function checkFileParameter(name: string): Checked<string> {
+  if (!/[=,]/.test(name)) return STRING_CHECKS.plain(name);
+  return invalid("contains = or a comma", "the path of one value, such as config.script");
+}
 
 function checkKubeVersion(version: string): Checked<string> {
   if (/^v?\d+\.\d+(?:\.\d+)?(?:[+-][\w.+-]{1,100})?$/.test(version)) {

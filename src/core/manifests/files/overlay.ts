@@ -1,3 +1,5 @@
+import type { Conventions } from "./conventions.ts";
+
 /** The fields of an image or of a patch's target, as in a kustomization. */
 export type KustomizeFields = Readonly<Record<string, string | undefined>>;
 
@@ -32,6 +34,7 @@ interface Labels {
 
 export interface StackOverlay {
   readonly settings: KustomizeSettings;
+  readonly conventions?: Conventions | undefined;
   /** Set if the kustomization is generated and not in Git: the files and folders that it lists. */
   readonly resources?: readonly string[];
 }

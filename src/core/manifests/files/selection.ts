@@ -4,6 +4,7 @@ import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
 import { parseYaml } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
+import type { Conventions } from "./conventions.ts";
 import type { StackOverlay } from "./overlay.ts";
 import {
   ancestorsOf,
@@ -31,6 +32,7 @@ interface SelectOptions {
   readonly path: string;
   /** The folder for drift reports, which is never read as manifests. */
   readonly reportsPath: string;
+  readonly conventions?: Conventions | undefined;
   /** The folders and files of child stacks, which are not read either. */
   readonly childPaths?: ReadonlySet<string> | undefined;
   /**
@@ -133,8 +135,15 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
     ...checkLimit(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
   ];
   if (limitErrors.length > 0) return { ...EMPTY_SELECTION, problems: limitErrors };
-  const { roots, unused } = chooseKustomizeRoots(kustomizations, tree);
-  const standaloneFiles = files.filter(({ path }) => !isInside(path, builtFolderPaths));
+  // Flux builds each outermost kustomization, and reads only YAML files beside them. Source:
+  // `scanManifests` in kustomize/kustomize_generator.go of github.com/fluxcd/pkg.
+  const isFlux = options.conventions === "flux";
+  const { roots, unused } = isFlux
+    ? chooseOutermost(kustomizations)
+    : chooseKustomizeRoots(kustomizations, tree);
+  const standaloneFiles = files.filter(
+    ({ path }) => !isInside(path, builtFolderPaths) && (!isFlux || /\.ya?ml$/.test(path)),
+  );
   const fault = "the kustomization in a parent folder does not refer to this one";
   const builds = [
     ...files.filter(({ path }) => KUSTOMIZATION_FILE.test(path) && roots.includes(folderOf(path))),
@@ -343,6 +352,13 @@ interface KustomizeRoots {
    * not refer to it.
    */
   readonly unused: readonly string[];
+}
+
+function chooseOutermost(kustomizations: ReadonlyMap<string, string>): KustomizeRoots {
+  const roots = [...kustomizations.keys()].filter(
+    (folder) => !ancestorsOf(folder).some((each) => each !== folder && kustomizations.has(each)),
+  );
+  return { roots: roots.toSorted(), unused: [] };
 }
 
 /** The fields of a kustomization that may name other folders. */

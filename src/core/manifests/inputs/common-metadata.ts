@@ -1,7 +1,58 @@
 import type { StringMap } from "../files/overlay.ts";
+import { hookEventsOf } from "../hook-annotations.ts";
+import type { ParsedManifest } from "../manifest.ts";
+import type { HelmOptions } from "../render/helm-options.ts";
+import { setField } from "./generated/generated-fields.ts";
 
 /** `stacks[].commonMetadata`. */
 export interface CommonMetadata {
   readonly labels?: StringMap | undefined;
   readonly annotations?: StringMap | undefined;
+}
+
+interface Settings {
+  readonly commonMetadata?: CommonMetadata | undefined;
+  readonly helm: HelmOptions;
+}
+
+type Objects = readonly ParsedManifest[];
+
+/** Adds `commonMetadata` to the objects of a file. Unchanged input gives the same array. */
+export class CommonMetadataCache {
+  readonly #results = new WeakMap<Objects, { readonly key: string; readonly objects: Objects }>();
+
+  addTo(objects: Objects, { commonMetadata, helm }: Settings): Objects {
+    if (commonMetadata === undefined) return objects;
+    const skipsHooks = helm.postRenderStrategy === "nohooks";
+    const key = JSON.stringify([commonMetadata, skipsHooks]);
+    const cached = this.#results.get(objects);
+    if (cached?.key === key) return cached.objects;
+    const result = objects.map((each) =>
+      isExempt(each, skipsHooks) ? each : withMetadata(each, commonMetadata),
+    );
+    this.#results.set(objects, { key, objects: result });
+    return result;
+  }
+}
+
+/** Flux adds the metadata to a chart in a post-renderer, which never sees `crds/`. */
+function isExempt({ body, rendering }: ParsedManifest, skipsHooks: boolean): boolean {
+  if (rendering?.isInRelease !== true) return false;
+  return rendering.isChartCrd === true || (skipsHooks && hookEventsOf(body).length > 0);
+}
+
+/** The result has `rendering`, so that a change of the settings is a pending change, not drift. */
+function withMetadata(manifest: ParsedManifest, metadata: CommonMetadata): ParsedManifest {
+  const fields = (["labels", "annotations"] as const).flatMap((field) =>
+    Object.entries(metadata[field] ?? {}).map(([key, value]) => ({
+      path: ["metadata", field, key],
+      value,
+    })),
+  );
+  if (fields.length === 0) return manifest;
+  return {
+    ...manifest,
+    body: fields.reduce((body, { path, value }) => setField(body, path, value), manifest.body),
+    rendering: manifest.rendering ?? { generated: [], isSensitive: false },
+  };
 }

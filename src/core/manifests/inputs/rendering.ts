@@ -57,6 +57,7 @@ export function withRenderingInfo(
         isBuilt: file.isBuilt === true,
         ...(file.isInRelease === true && { isInRelease: true }),
         ...(file.isChartCrd === true && { isChartCrd: true }),
+        ...(file.crdPolicy && { crdPolicy: file.crdPolicy }),
       },
     };
   });

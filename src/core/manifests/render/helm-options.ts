@@ -1,6 +1,5 @@
 import type { KustomizeFields, Patch } from "../files/overlay.ts";
-
-type CrdPolicy = "create" | "replace" | "skip";
+import type { CrdPolicy } from "../manifest.ts";
 
 export interface PostRenderer {
   readonly patches?: readonly Patch[] | undefined;
@@ -24,6 +23,7 @@ export interface HelmOptions {
   readonly crds?:
     | Readonly<Partial<Record<"install" | "upgrade", CrdPolicy | undefined>>>
     | undefined;
+  readonly templateOnly?: boolean | undefined;
   readonly skipHooks?: boolean | undefined;
   readonly skipSchemaValidation?: boolean | undefined;
   readonly kubeVersion?: string | undefined;

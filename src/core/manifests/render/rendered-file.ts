@@ -1,5 +1,5 @@
 import type { HashInput } from "../inputs/generated/generated-fields.ts";
-import type { SourceFile } from "../manifest.ts";
+import type { CrdPolicy, SourceFile } from "../manifest.ts";
 
 /** Manifest text that a renderer produced. `path` is the file that messages point to. */
 export interface RenderedFile extends SourceFile {
@@ -18,6 +18,8 @@ export interface RenderedFile extends SourceFile {
   readonly isInRelease?: boolean;
   /** Whether it comes from the `crds/` folder of a chart. */
   readonly isChartCrd?: boolean;
+  /** For such a file: the entry of `helm.crds` for this revision, if there is one. */
+  readonly crdPolicy?: CrdPolicy;
   /** The decrypted and looked-up secret values that went into the render, if there are any. */
   readonly secrets?: readonly string[];
   /** Whether the chart generated all of `secrets` itself, so that a checksum reveals nothing. */

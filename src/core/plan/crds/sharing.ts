@@ -41,8 +41,16 @@ export function findSharedCrd(
   if (owner.kind === "other" && takeOver.kind !== "wanted") {
     return shareWithStack(manifest, { live, stack: owner.name }, snapshot);
   }
-  const isGuarded = rendering.isChartCrd === true && snapshot.rules.takesOverCrds !== true;
+  const { isChartCrd, crdPolicy } = rendering;
+  if (crdPolicy === "create") return leaveExisting(manifest, live, snapshot);
+  const isGuarded =
+    isChartCrd === true && crdPolicy !== "replace" && snapshot.rules.takesOverCrds !== true;
   return isGuarded ? guardAgainstNarrowing(manifest, { ...subject, live }, snapshot) : undefined;
+}
+
+function leaveExisting(manifest: Manifest, live: JsonObject, { memos }: Snapshot): SharedCrd {
+  const reason = "the chart's copy differs; to apply it, set helm.crds to replace";
+  return readOnly(manifest, memos.call(areEquivalent, live, manifest.body) ? undefined : reason);
 }
 
 /** A CRD in `templates/` that differs from the other stack's is a conflict, as it is under Helm. */

@@ -51,7 +51,9 @@ export function findKeepReason(
 
 function explainKeptKind(object: JsonObject, rules: Snapshot["rules"]): string | undefined {
   const id = idOf(object);
-  if (isCrd(id) && rules.skipsCrds === true) return "no CRD is pruned while helm.skipCrds is set";
+  if (isCrd(id) && rules.skipsCrds === true) {
+    return "no CRD is pruned while helm.skipCrds is set, or helm.crds has skip";
+  }
   if (isCrd(id) && annotationOf(object, CONTROL_KEYS.shared) !== undefined) {
     return "someone else installed it";
   }

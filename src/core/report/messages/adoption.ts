@@ -18,7 +18,7 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
   kustomize:
     "kustomize builds this object: change the base, the overlay, the patch or the kustomize setting that sets the value",
   rendered:
-    "variables are substituted here, and their values stay out of Git: change the variable or the manifest",
+    "variables or commonMetadata change this object, and their values stay out of Git: change them or the manifest",
   generated: "the chart generates this field on each render, and its value stays out of Git",
   "no-value":
     "no single chart value was found that sets this field: change the values or the template",

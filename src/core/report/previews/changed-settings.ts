@@ -13,6 +13,7 @@ const SHOWN: ReadonlySet<string> = new Set([
   "dependsOn",
   "helm.chart.name",
   "helm.chart.version",
+  "helm.kubeVersion",
   "helm.releaseName",
   "helm.valuesFiles",
   "mode",

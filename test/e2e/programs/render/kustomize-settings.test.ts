@@ -78,3 +78,55 @@ test.each([
   const { errors } = await renderOnce({ "app/a.yaml": configMap("a") }, { config: { kustomize } });
   expect(errors).toEqual([expect.stringContaining(error)]);
 });
+
+test("names, labels, annotations and replicas replace the kustomization's own", async () => {
+  const kustomize = {
+    namePrefix: "b-",
+    nameSuffix: "-1",
+    labels: [{ pairs: { tier: "10" }, includeSelectors: true }, { pairs: { team: "shop" } }],
+    commonAnnotations: { owner: "true" },
+    replicas: [{ name: "web", count: 0 }],
+    components: ["missing", "extra"],
+    ignoreMissingComponents: true,
+    patches: [
+      { patch: configMap("moved"), target: { name: "extra" }, options: { allowNameChange: true } },
+    ],
+  };
+  const { errors, objects } = await renderOnce(
+    {
+      ...COMPONENT,
+      "app/web.yaml": WEB,
+      "app/kustomization.yaml": `namePrefix: a-
+resources: [web.yaml]
+replicas: [{ name: web, count: 5 }]
+commonLabels: { tier: old, kept: label }
+commonAnnotations: { owner: old, kept: annotation }`,
+    },
+    { config: { kustomize } },
+  );
+  expect(errors).toEqual([]);
+  const labels = { tier: "10", kept: "label" };
+  const annotations = { owner: "true", kept: "annotation" };
+  expect(objects).toMatchObject([
+    {
+      metadata: { name: "b-web-1", labels: { ...labels, team: "shop" }, annotations },
+      spec: { replicas: 0, selector: { matchLabels: labels } },
+    },
+    { metadata: { name: "b-moved-1" } },
+  ]);
+  expect(objects[0]).not.toHaveProperty("spec.template.metadata.labels.team");
+});
+
+test("with Argo CD's conventions, an image replaces the entry of its name", async () => {
+  const { objects } = await renderOnce(
+    {
+      "app/web.yaml": WEB,
+      "app/kustomization.yaml": "resources: [web.yaml]\nimages: [{ name: proxy, newName: mirror }]",
+    },
+    {
+      source: { conventions: "argocd" },
+      config: { kustomize: { images: [{ name: "proxy", newTag: "2" }] } },
+    },
+  );
+  expect(objects[0]).toHaveProperty("spec.template.spec.containers.1.image", "proxy:2");
+});

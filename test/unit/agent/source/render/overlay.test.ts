@@ -4,7 +4,7 @@ import { openSourceCache } from "../../../../../src/agent/source/render/source-c
 import { type FakeEntry, FakeSource } from "../../../../support/agent/fake-source.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 
-async function select(files: Readonly<Record<string, FakeEntry>>) {
+async function select(files: Readonly<Record<string, FakeEntry>>, options: object = {}) {
   const source = new FakeSource();
   return selectSource(source.commit(files), {
     source,
@@ -14,6 +14,7 @@ async function select(files: Readonly<Record<string, FakeEntry>>) {
     markers: ["Chart.yaml", "kustomization.yaml"],
     helm: { releaseName: "web", valuesFiles: [], values: {} },
     kustomize: { components: ["./extra"], patches: [], images: [] },
+    ...options,
   });
 }
 
@@ -39,5 +40,31 @@ test("the settings are rejected for a chart", async () => {
   expect(await select({ "app/Chart.yaml": "name: web" })).toMatchObject({
     builds: [],
     problems: [{ where: "app/Chart.yaml", what: expect.stringContaining("chart") }],
+  });
+});
+
+test("empty settings leave plain files and charts as they are", async () => {
+  const kustomize = { components: [], patches: [], images: [], ignoreMissingComponents: true };
+  const files = { "app/a.yaml": configMapText("a", "1"), "app/web/Chart.yaml": "name: web" };
+  expect(await select(files, { kustomize })).toMatchObject({
+    plain: [{ path: "app/a.yaml" }],
+    builds: [{ path: "app/web/Chart.yaml" }],
+    problems: [],
+  });
+});
+
+test("Flux's conventions select YAML files and each outermost kustomization", async () => {
+  const files = {
+    "app/deep/a.yml": configMapText("a", "1"),
+    "app/b.json": '{ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "b" } }',
+    "app/c.yaml.disabled": configMapText("c", "1"),
+    "app/base/kustomization.yaml": "resources: []",
+    "app/base/other-stack/kustomization.yaml": "resources: []",
+    "app/copy/kustomization.yaml": "resources: [../base]",
+  };
+  expect(await select(files, { kustomize: undefined, conventions: "flux" })).toMatchObject({
+    plain: [{ path: "app/deep/a.yml" }],
+    builds: [{ path: "app/base/kustomization.yaml" }, { path: "app/copy/kustomization.yaml" }],
+    unread: [],
   });
 });

@@ -15,13 +15,19 @@ import {
 const KIND = "CustomResourceDefinition.apiextensions.k8s.io";
 const MARK = "lockstep.dev/shared";
 
-function crd(versionCount: number, isChartCrd = true): Manifest {
+function crd(versionCount: number, isChartCrd = true, crdPolicy?: "create" | "replace"): Manifest {
   const named = Array.from({ length: versionCount }, (_, index) => ({ name: `v${index + 1}` }));
   // The item without a name makes the fake server treat the list as atomic, as the real one does.
   const versions = [...named, {}];
   return {
     ...manifest(`${KIND}/routes.example.org`, { spec: JSON.stringify({ versions }) }),
-    rendering: { generated: [], isSensitive: false, isInRelease: true, isChartCrd },
+    rendering: {
+      generated: [],
+      isSensitive: false,
+      isInRelease: true,
+      isChartCrd,
+      ...(crdPolicy && { crdPolicy }),
+    },
   };
 }
 
@@ -65,6 +71,14 @@ test.each<[string, string, SnapshotOptions]>([
     "hold",
     { git: [crd(1, false)], live: [ofOtherStack] },
   ],
+  [
+    "crds: create and an older CRD",
+    "keep warned",
+    { git: [crd(3, true, "create")], live: [appliedAt(two)] },
+  ],
+  ["crds: create and an equal CRD", "keep", { git: [crd(2, true, "create")], live: [foreign] }],
+  ["crds: create and a missing CRD", "apply", { git: [crd(3, true, "create")], live: [] }],
+  ["crds: replace and a newer CRD", "apply", { git: [crd(1, true, "replace")], live: [foreign] }],
   ["takeOverCrds", "apply", { git: [one], live: [foreign], rules: { takesOverCrds: true } }],
   [
     "takeOverCrds and another stack's CRD",

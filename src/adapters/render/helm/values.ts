@@ -1,0 +1,133 @@
+import { posix } from "node:path";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
+import { parseYaml } from "../../../core/manifests/yaml/parser.ts";
+import { isJsonObject, type JsonObject } from "../../../core/model/object/json.ts";
+import { unpackChart } from "../build/archive.ts";
+import type { BuildInputs } from "../build/inputs.ts";
+import type { Tree, TreeFile } from "../build/tree.ts";
+
+/** Starts the path of a file inside the chart. */
+const CHART_PREFIX = "chart:";
+
+interface Context {
+  readonly tree: Tree;
+  /** It already has the chart. */
+  readonly inputs: BuildInputs;
+  /** The folder of the repository that paths are relative to. */
+  readonly folder: string;
+  /** The chart's folder in the build. */
+  readonly buildPath: string;
+}
+
+interface Values {
+  /** The paths of the values files in the build. */
+  readonly paths: readonly string[];
+  readonly args: readonly string[];
+}
+
+/**
+ * Adds the values to the inputs. Their files are numbered, because Helm splits `--values` and
+ * `--set-file` at commas.
+ */
+export async function addValues(context: Context, settings: HelmSettings): Promise<Values> {
+  const { inputs, buildPath } = context;
+  const { valuesFiles, parameters = [], fileParameters = [] } = settings;
+  const isOptional = settings.ignoreMissingValuesFiles === true;
+  const files: TreeFile[] = [];
+  for (const [index, reference] of valuesFiles.entries()) {
+    const file = await findFile(context, reference, `helm.valuesFiles[${index}]`, isOptional);
+    if (file !== undefined) files.push(file);
+  }
+  const paths: string[] = [];
+  if (settings.replacesDefaultValues === true && valuesFiles.length > 0) {
+    inputs.replace(posix.join(buildPath, "values.yaml"), mergeFiles(files));
+  } else {
+    for (const [index, file] of files.entries()) {
+      paths.push(`values/${index}.yaml`);
+      inputs.add(`values/${index}.yaml`, file, "decrypt");
+    }
+  }
+  paths.push("values/inline.yaml");
+  inputs.addText("values/inline.yaml", JSON.stringify(settings.values));
+  const args = [
+    ...paths.map((each) => `--values=${each}`),
+    ...parameters.map(
+      ({ name, value, forceString }) => `--set${forceString ? "-string" : ""}=${name}=${value}`,
+    ),
+  ];
+  for (const [index, { name, path }] of fileParameters.entries()) {
+    const file = await findFile(context, path, `helm.fileParameters[${index}]`, false);
+    if (file !== undefined) inputs.add(`values/file-${index}`, file, "decrypt");
+    args.push(`--set-file=${name}=values/file-${index}`);
+  }
+  return { paths, args };
+}
+
+async function findFile(
+  { tree, inputs, folder, buildPath }: Context,
+  reference: string,
+  where: string,
+  isOptional: boolean,
+): Promise<TreeFile | undefined> {
+  const isInChart = reference.startsWith(CHART_PREFIX);
+  const path = reference.slice(isInChart ? CHART_PREFIX.length : 0).replace(/^\//, "");
+  const archive = isInChart ? inputs.fileAt(buildPath) : undefined;
+  if (archive !== undefined) return fileInArchive(archive, path, where, isOptional);
+  const base = reference.startsWith("/") ? "." : folder;
+  if (isOptional && (await tree.find(base, path, where)) === undefined) return undefined;
+  return tree.getFile(base, path, where);
+}
+
+/** A missing optional file is empty, because the archive is downloaded only when the build runs. */
+function fileInArchive(
+  archive: TreeFile,
+  path: string,
+  where: string,
+  isOptional: boolean,
+): TreeFile {
+  async function read(): Promise<Buffer> {
+    const bytes = unpackChart(await archive.read(), archive.path).get(posix.normalize(path));
+    if (bytes !== undefined || isOptional) return bytes ?? Buffer.alloc(0);
+    const what = `the chart has no file ${JSON.stringify(path)}`;
+    throw new RenderError({ where, what, expected: "a path inside the published chart" });
+  }
+  return { path: CHART_PREFIX + path, id: `${archive.id} ${isOptional}`, read };
+}
+
+/**
+ * The `values.yaml` that Flux makes of a chart's `valuesFiles`. Passing them with `--values` would
+ * differ: `null` removes a default, but stays in place of another file's value.
+ *
+ * Source: internal/helm/chart in github.com/fluxcd/source-controller.
+ */
+function mergeFiles(files: readonly TreeFile[]): TreeFile {
+  async function read(): Promise<Buffer> {
+    let merged: JsonObject = {};
+    for (const file of files) merged = merge(merged, await readValues(file));
+    return Buffer.from(JSON.stringify(merged));
+  }
+  const id = JSON.stringify(files.map((each) => [each.path, each.id]));
+  return { path: "helm.valuesFiles", id, read };
+}
+
+async function readValues(file: TreeFile): Promise<JsonObject> {
+  const text = String(await file.read());
+  const [document] = parseYaml(text);
+  const values = document?.value ?? {};
+  const isValid = (document?.problems ?? []).every(
+    ({ isHarmless, repeatedKey }) => isHarmless === true || repeatedKey !== undefined,
+  );
+  if (isValid && isJsonObject(values) && !text.includes("ENC[AES256_GCM,")) return values;
+  const what = "the file cannot replace the chart's default values";
+  throw new RenderError({ where: file.path, what, expected: "an unencrypted YAML mapping" });
+}
+
+function merge(base: JsonObject, top: JsonObject): JsonObject {
+  const merged = new Map(Object.entries(base));
+  for (const [key, value] of Object.entries(top)) {
+    const below = merged.get(key);
+    merged.set(key, isJsonObject(value) && isJsonObject(below) ? merge(below, value) : value);
+  }
+  return Object.fromEntries(merged);
+}

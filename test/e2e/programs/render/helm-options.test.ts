@@ -1,0 +1,176 @@
+import { expect, test } from "vitest";
+import { startChartRepository } from "../../../support/network/chart-repository.ts";
+import {
+  chart,
+  configMap,
+  type Files,
+  objectsOf,
+  openRenderStack,
+  renderOnce,
+} from "../../../support/stack/render-stack.ts";
+
+/** A chart whose only object holds the result of a template expression. */
+function printing(folder: string, expression: string): Files {
+  const template = configMap("printed", `{{ ${expression} | quote }}`);
+  return { ...chart(folder, "words"), [`${folder}/templates/map.yaml`]: template };
+}
+
+function printed(value: unknown): readonly object[] {
+  return [{ data: { value: JSON.stringify(value) } }];
+}
+
+function pod(name: string, annotations = "{}"): string {
+  return `apiVersion: v1
+kind: Pod
+metadata: { name: ${name}, annotations: ${annotations} }
+spec: { containers: [{ name: main, image: "web:1" }] }
+`;
+}
+
+const CRD =
+  "apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nmetadata: { name: a.b.c }\n";
+
+const CHART: Files = {
+  ...chart("app", "words"),
+  "app/crds/crd.yaml": CRD,
+  "app/templates/map.yaml": configMap("random", "r{{ randAlpha 20 }}"),
+  "app/templates/pods.yaml": `${pod("main")}---\n${pod("hook", "{ helm.sh/hook: pre-install }")}`,
+  "app/templates/empty.yaml": "# nothing of this kind: here",
+};
+
+test("parameters override the values, and missing values files may be ignored", async () => {
+  const files = { ...printing("app", "toJson .Values"), "app/a.yaml": "a: 1", "run.sh": "x,y" };
+  const helm = {
+    valuesFiles: ["missing.yaml", "a.yaml"],
+    values: { b: 1 },
+    parameters: [
+      { name: "b", value: "2" },
+      { name: "c[0]", value: "3", forceString: true },
+    ],
+    fileParameters: [{ name: "d", path: "/run.sh" }],
+  };
+  const ignoring = { helm: { ...helm, ignoreMissingValuesFiles: true } };
+  expect((await renderOnce(files, { config: ignoring })).objects).toMatchObject(
+    printed({ a: 1, b: 2, c: ["3"], d: "x,y", greeting: "hello" }),
+  );
+  expect((await renderOnce(files, { config: { helm } })).errors).toEqual([
+    'helm.valuesFiles[0]: "missing.yaml" does not exist',
+  ]);
+});
+
+test("a file parameter's name cannot name another file", async () => {
+  const helm = { fileParameters: [{ name: "a=other.txt,b", path: "run.sh" }] };
+  await expect(openRenderStack({ config: { helm } })).rejects.toThrow("contains = or a comma");
+});
+
+test("values files inside a published chart add to its defaults, or replace them", async () => {
+  const repository = await startChartRepository();
+  await repository.publish(
+    { ...printing("chart", "toJson .Values"), "chart/ci/prod.yaml": "a: { b: 1, c: yes }" },
+    "1.0.0",
+  );
+  async function renderWith(settings: object) {
+    const published = { repository: repository.url, name: "words", version: "1.0.0" };
+    const helm = { chart: published, valuesFiles: ["chart:ci/prod.yaml"], ...settings };
+    return renderOnce({ "app/README.md": "" }, { config: { helm } });
+  }
+  expect((await renderWith({})).objects).toMatchObject(
+    printed({ a: { b: 1, c: true }, greeting: "hello" }),
+  );
+  const valuesFiles = ["chart:missing.yaml", "chart:ci/prod.yaml"];
+  const replacing = { valuesFiles, replacesDefaultValues: true, values: { a: { b: null } } };
+  expect(
+    (await renderWith({ ...replacing, ignoreMissingValuesFiles: true })).objects,
+  ).toMatchObject(printed({ a: { c: true } }));
+  expect((await renderWith(replacing)).errors).toEqual([
+    'helm.valuesFiles[0]: the chart has no file "missing.yaml"',
+  ]);
+});
+
+const POST_RENDERERS = [
+  {
+    patches: [{ target: {}, patch: "- { op: add, path: /metadata/labels, value: { seen: a } }" }],
+    images: [{ name: "web", newName: "mirror" }],
+  },
+  { images: [{ name: "mirror", newTag: "2" }] },
+];
+
+test("post-renderers run in order, and leave crds/, templates' names and generated values intact", async () => {
+  const { errors, files } = await renderOnce(CHART, {
+    config: { helm: { postRenderers: POST_RENDERERS } },
+  });
+  expect(errors).toEqual([]);
+  const byPath = new Map(files.map((file) => [file.path, file]));
+  expect(byPath.get("app/crds/crd.yaml")).toMatchObject({ isChartCrd: true, isInRelease: true });
+  expect(objectsOf(byPath.get("app/crds/crd.yaml")?.text ?? "")).toEqual(objectsOf(CRD));
+  const pods = byPath.get("app/templates/pods.yaml");
+  const spec = { containers: [{ name: "main", image: "mirror:2" }] };
+  const labels = { seen: "a" };
+  const annotations = { "helm.sh/hook": "pre-install" };
+  expect(objectsOf(pods?.text ?? "")).toEqual([
+    { apiVersion: "v1", kind: "Pod", metadata: { name: "hook", labels, annotations }, spec },
+    { apiVersion: "v1", kind: "Pod", metadata: { name: "main", labels }, spec },
+  ]);
+  expect(pods).not.toHaveProperty("secondText");
+  const { text, secondText = "", isInRelease } = byPath.get("app/templates/map.yaml") ?? {};
+  expect(isInRelease).toBe(true);
+  expect(secondText).not.toBe(text);
+  expect(objectsOf(secondText)).toMatchObject([{ metadata: { labels } }]);
+});
+
+test.each([
+  ["nohooks", "web:1"],
+  ["separate", "mirror:2"],
+])(
+  "with the strategy %s, a hook may share a name and has the image %s",
+  async (strategy, image) => {
+    const twins = `${pod("twin")}---\n${pod("twin", "{ helm.sh/hook: pre-install }")}`;
+    const helm = { postRenderers: POST_RENDERERS, postRenderStrategy: strategy };
+    const files = { ...chart("app", "words"), "app/templates/map.yaml": twins };
+    expect((await renderOnce(files, { config: { helm } })).objects).toMatchObject(
+      [image, "mirror:2"].map((each) => ({ spec: { containers: [{ image: each }] } })),
+    );
+  },
+);
+
+test("a patch that matches nothing is an error", async () => {
+  const helm = { postRenderers: [{ patches: [{ patch: configMap("missing") }] }] };
+  expect((await renderOnce(chart("app", "words"), { config: { helm } })).errors).toEqual([
+    expect.stringMatching(/^helm.postRenderers: .*no resource matches/),
+  ]);
+});
+
+test.each([
+  [1, ["create"]],
+  [2, []],
+])(
+  "revision %i follows its own CRD policy, and hooks may be skipped",
+  async (revision, policies) => {
+    const helm = { crds: { install: "create", upgrade: "skip" }, skipHooks: true };
+    const options = { config: { helm }, release: async () => ({ revision }) };
+    const { files, objects } = await renderOnce(CHART, options);
+    expect(files.filter((each) => each.isChartCrd).map((each) => each.crdPolicy)).toEqual(policies);
+    expect(objects.filter(({ kind }) => kind === "Pod")).toMatchObject([
+      { metadata: { name: "main" } },
+    ]);
+  },
+);
+
+test("templateOnly renders an install, with the configured capabilities", async () => {
+  const facts =
+    '.Release.Revision .Release.IsUpgrade .Capabilities.KubeVersion.Version (.Capabilities.APIVersions.Has "a.b/v1")';
+  const helm = {
+    templateOnly: true,
+    kubeVersion: "v1.29.3+k3s1",
+    apiVersions: ["a.b/v1"],
+    skipSchemaValidation: true,
+  };
+  const { objects } = await renderOnce(
+    {
+      ...printing("app", `list ${facts} | toJson`),
+      "app/values.schema.json": '{"required":["x"]}',
+    },
+    { config: { helm }, release: async () => ({ revision: 4 }) },
+  );
+  expect(objects).toMatchObject(printed([1, false, "v1.29.3", true]));
+});
