@@ -49,6 +49,7 @@ const historySchema = z.array(
     helm: z.object({
       chart: z.object({ repository: z.string(), name: z.string(), version: z.string() }).optional(),
       releaseName: z.string(),
+      versionSuffix: z.enum(["digest", "commit"]).optional(),
       valuesFiles: z.array(z.string()),
       values: z.record(z.string(), z.json()),
       skipCrds: z.boolean().optional(),

@@ -5,7 +5,13 @@ import type { FightRules } from "../drift/fights/fight.ts";
 import type { AllowRule } from "../drift/ownership/rules/allow-rules.ts";
 import { compilePattern } from "../drift/ownership/rules/field-managers.ts";
 import type { Conventions } from "../manifests/files/conventions.ts";
-import type { HelmSettings, RemoteHost, RemoteSettings } from "../manifests/render/settings.ts";
+import type {
+  DecryptionSettings,
+  HelmSettings,
+  RemoteHost,
+  RemoteSettings,
+  SecretRefs,
+} from "../manifests/render/settings.ts";
 import type { Mode } from "../model/base/mode.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
@@ -52,6 +58,7 @@ interface NormalisedStackKeys {
   /** `source.allowHosts` and `source.credentials`. */
   readonly remotes: RemoteSettings;
   readonly helm: HelmSettings;
+  readonly decryption?: DecryptionSettings | undefined;
   /** `helm.takeOverCrds`. It is not in `helm`, because it is not a render input. */
   readonly takesOverCrds?: boolean | undefined;
   readonly promote?: PromoteConfig | undefined;
@@ -128,13 +135,31 @@ export interface ChildInfo {
 /** The settings that an object of Flux or Argo CD does not pass on to those that it applies. */
 export type ChildDefaults = Pick<
   StackConfig,
-  "allow" | "apply" | "gates" | "health" | "ignore" | "namespace" | "prune" | "source"
+  | "allow"
+  | "apply"
+  | "decryption"
+  | "gates"
+  | "health"
+  | "ignore"
+  | "namespace"
+  | "prune"
+  | "source"
 >;
 
 export function defaultsOf(stack: StackConfig): ChildDefaults {
-  const { allow, apply, gates, health, ignore, namespace, prune, source } = stack;
+  const { allow, apply, decryption, gates, health, ignore, namespace, prune, source } = stack;
   return (
-    stack.parent?.defaults ?? { allow, apply, gates, health, ignore, namespace, prune, source }
+    stack.parent?.defaults ?? {
+      allow,
+      apply,
+      decryption,
+      gates,
+      health,
+      ignore,
+      namespace,
+      prune,
+      source,
+    }
   );
 }
 
@@ -147,7 +172,11 @@ export interface ToolOrigin {
 
 export interface SourceConfig
   extends SourceRef,
-    Without<ConfigFileStack["source"], "allowHosts" | "credentials" | "githubApp"> {
+    SecretRefs,
+    Without<
+      ConfigFileStack["source"],
+      "allowHosts" | "artifact" | "credentials" | "githubApp" | keyof SecretRefs
+    > {
   readonly githubApp?: GitHubAppConfig | undefined;
 }
 

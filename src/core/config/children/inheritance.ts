@@ -12,6 +12,7 @@ import {
 } from "../agent-config.ts";
 import { parseSshAddress } from "../git/address.ts";
 import { describeRef } from "../git/ref.ts";
+import { withSecretAccount } from "../secret-refs.ts";
 import { repositoryOrFolderKey } from "../values/git.ts";
 import { checkExternalHost } from "../values/network.ts";
 import type { Declaration } from "./declarations.ts";
@@ -37,7 +38,8 @@ export function sets({ declaration }: DeclaredStack, ...path: readonly string[])
  * whether the result is allowed.
  */
 export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildConfig {
-  const { own, declaration } = declared;
+  const { declaration } = declared;
+  const own = withSecretAccount(declared.own, declarer.serviceAccount);
   const parent = baseOf(declarer, declaration);
   function choose<Key extends keyof StackConfig>(key: Key): StackConfig[Key] {
     return sets(declared, key) ? own[key] : parent[key];
@@ -56,7 +58,11 @@ export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildCo
       path:
         info.isChartOnly === true && sharesCommit ? folderOf(declaration.file) : own.source.path,
       conventions: own.source.conventions ?? source.conventions,
+      ignore: own.source.ignore ?? (sharesCommit && !info.tool ? source.ignore : undefined),
     },
+    ...(own.decryption?.secretRef && {
+      decryption: { ...(parent.decryption ?? { hasOnlySecret: true }), ...own.decryption },
+    }),
     namespace,
     createNamespace: choose("createNamespace"),
     helm: own.helm,
@@ -129,7 +135,7 @@ export function baseOf(parent: StackConfig, { tool }: Declaration): StackConfig 
 /** Whether the declaration names no other repository or ref than its parent's. */
 function followsParent(source: SourceConfig, declared: DeclaredStack): boolean {
   const own = declared.own.source;
-  const setsRef = ["branch", "tag", "semver", "commit"].some((key) =>
+  const setsRef = ["branch", "tag", "semver", "commit", "revision", "artifact"].some((key) =>
     sets(declared, "source", key),
   );
   return (
@@ -140,10 +146,16 @@ function followsParent(source: SourceConfig, declared: DeclaredStack): boolean {
 
 /** Another repository or ref. The parent's token goes only to the parent's own server. */
 function otherSource({ source, remotes }: StackConfig, own: SourceConfig): SourceConfig {
-  const { url, branch, tag, semver, commit, path } = own;
-  const location = { url, branch, tag, semver, commit, path };
-  if (url === source.url) return { ...source, ...location };
+  const { url, branch, tag, semver, commit, revision, artifact, path } = own;
+  const { secretRef, certSecretRef } = own;
+  const location = {
+    ...{ url, branch, tag, semver, commit, revision, artifact, path },
+    ...(certSecretRef && { certSecretRef }),
+  };
   const trust = { verify: source.verify };
+  if (secretRef !== undefined || artifact !== undefined)
+    return { ...location, ...trust, secretRef };
+  if (url === source.url) return { ...source, ...location };
   if (parseSshAddress(url) !== undefined) {
     const { sshKeyFile, knownHostsFile } = source;
     return { ...location, ...trust, sshKeyFile, knownHostsFile };

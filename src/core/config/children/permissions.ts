@@ -1,6 +1,7 @@
 import { isWithin } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { defaultsOf, type StackConfig } from "../agent-config.ts";
+import { listSecretUses } from "../secret-refs.ts";
 import { hasSameCommits } from "../tools/repositories.ts";
 import { wildcards } from "./folders.ts";
 import { type ChildConfig, type DeclaredStack, sets } from "./inheritance.ts";
@@ -21,6 +22,7 @@ const CHECKS: readonly ((request: Request) => Refusal | undefined)[] = [
   checkNamespaces,
   checkKinds,
   checkVariableSources,
+  checkSecretRefs,
   checkIgnore,
   checkSelfHeal,
 ];
@@ -33,7 +35,8 @@ export function findPermissionErrors(request: Request): readonly Problem[] {
 
 /** Another ref counts too, because it may not be reviewed as the parent's branch is. */
 function checkRepository({ parent, child }: Request): Refusal | undefined {
-  if (child.parent.sharesCommit) return undefined;
+  // An artifact's host must be in `source.allowHosts`, like a chart's.
+  if (child.parent.sharesCommit || child.source.artifact !== undefined) return undefined;
   if (hasSameCommits(child.source, defaultsOf(parent).source)) return undefined;
   const url = withoutGitSuffix(child.source.url);
   const isAllowed =
@@ -134,6 +137,23 @@ function checkSelfHeal({ parent, declared }: Request): Refusal | undefined {
     what: "spec.apply.selfHeal may not be false, because the parent has allowSkip: false",
     expected: "self-healing, or allowSkip: true in the agent's configuration",
   };
+}
+
+/** The declaring stack reads them, so its limits count. */
+function checkSecretRefs({ parent, declared, agentNamespace }: Request): Refusal | undefined {
+  const { namespaces = [], kinds = [] } = parent.allow ?? {};
+  const refused = listSecretUses(declared.own).find(
+    ({ ref: { namespace } }) =>
+      namespace === agentNamespace ||
+      (namespaces.length > 0 && !namespaces.includes(namespace)) ||
+      (kinds.length > 0 && !kinds.includes("Secret")),
+  );
+  return (
+    refused && {
+      what: `spec.${refused.key} may not read the Secret ${refused.ref.namespace}/${refused.ref.name}`,
+      expected: "a Secret that the parent's allow permits, outside the agent's namespace",
+    }
+  );
 }
 
 function checkIgnore({ parent, declared }: Request): Refusal | undefined {

@@ -8,6 +8,7 @@ import {
   type RecordedChild,
 } from "../../plan/inventory/child-record.ts";
 import type { StackConfig } from "../agent-config.ts";
+import { withAccount } from "../secret-refs.ts";
 import type { Declaration } from "./declarations.ts";
 import type { ChildConfig } from "./inheritance.ts";
 
@@ -34,7 +35,11 @@ export function recordOf(child: ChildConfig, declared: JsonObject | undefined): 
     spec: {
       // An orphan's mode annotation is read from the commit that it was applied at.
       source: spec["source"],
-      helm: { chart: helm.chart, releaseName: helm.releaseName, skipCrds: helm.skipCrds },
+      helm: {
+        chart: helm.chart && withAccount(helm.chart, undefined),
+        releaseName: helm.releaseName,
+        skipCrds: helm.skipCrds,
+      },
       namespace: child.namespace,
       serviceAccount: serviceAccount && `${serviceAccount.namespace}/${serviceAccount.name}`,
       allow: child.allow,

@@ -1,6 +1,18 @@
 import semver from "semver";
+import type { SecretRefs } from "../../manifests/render/settings.ts";
 
-/** Selects the commit to sync. At most one of `tag`, `semver` and `commit` is set, and it overrides `branch`. */
+/** An OCI artifact of manifests. Without `tag`, `semver` or `digest`, the tag is `latest`. */
+export interface Artifact extends SecretRefs {
+  readonly url: string;
+  readonly tag?: string | undefined;
+  readonly semver?: string | undefined;
+  readonly digest?: string | undefined;
+  /** Selects the layer. The default is the first. */
+  readonly mediaType?: string | undefined;
+  readonly insecure?: boolean | undefined;
+}
+
+/** Selects the commit to sync. At most one of the optional keys is set, and it overrides `branch`. */
 export interface SourceRef {
   readonly branch: string;
   /** Set by `plan --ref`: if `branch` does not exist, the tag of that name is used. */
@@ -10,18 +22,29 @@ export interface SourceRef {
   readonly semver?: string | undefined;
   /** 40 lowercase hex digits. */
   readonly commit?: string | undefined;
+  /** `HEAD`, a branch, a tag, a commit or a range, as in Argo CD's `targetRevision`. */
+  readonly revision?: string | undefined;
+  /** It is read instead of the repository. */
+  readonly artifact?: Artifact | undefined;
 }
 
 export function followsBranch(ref: SourceRef): boolean {
-  return (ref.commit ?? ref.tag ?? ref.semver) === undefined;
+  return (ref.commit ?? ref.tag ?? ref.semver ?? ref.revision ?? ref.artifact) === undefined;
 }
 
 /** Describes the ref for messages: `branch main`, `tag v1.2.0`. */
 export function describeRef(ref: SourceRef): string {
+  if (ref.artifact !== undefined) return describeArtifact(ref.artifact);
+  if (ref.revision !== undefined) return `revision ${ref.revision}`;
   if (ref.commit !== undefined) return `commit ${ref.commit}`;
   if (ref.tag !== undefined) return `tag ${ref.tag}`;
   if (ref.semver !== undefined) return `the highest tag matching ${ref.semver}`;
   return `branch ${ref.branch}`;
+}
+
+function describeArtifact({ url, tag, semver: range, digest, mediaType }: Artifact): string {
+  const reference = digest === undefined ? `:${range ?? tag ?? "latest"}` : `@${digest}`;
+  return `artifact ${url}${reference}${mediaType === undefined ? "" : ` (${mediaType})`}`;
 }
 
 /**

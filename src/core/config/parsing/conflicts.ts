@@ -233,7 +233,14 @@ function findSourceConflicts(stack: Json, index: number): readonly Conflict[] {
     : definedKeys("sshKeyFile", "knownHostsFile").map((key) =>
         conflict(key, "needs an SSH URL", "git@host:path or ssh://host/path in source.url"),
       );
-  const [pinKey, ...otherPinKeys] = definedKeys("tag", "semver", "commit");
+  if (definedKeys("secretRef").length > 0) {
+    conflicts.push(
+      ...definedKeys("tokenFile", "tokenEnv", "githubApp", "sshKeyFile").map((key) =>
+        conflict(key, "cannot be combined with source.secretRef", "only one of them"),
+      ),
+    );
+  }
+  const [pinKey, ...otherPinKeys] = definedKeys("tag", "semver", "commit", "revision", "artifact");
   if (pinKey === undefined) return conflicts;
   // `branch` is allowed with `commit`: Lockstep searches that branch for the commit if the server
   // does not serve commits by SHA.

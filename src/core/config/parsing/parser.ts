@@ -11,6 +11,7 @@ import type {
   StackConfig,
 } from "../agent-config.ts";
 import { type ConfigFile, type ConfigFileStack, configFileSchema } from "../schema/schema.ts";
+import { withSecretAccount } from "../secret-refs.ts";
 import { inferForge, isApiOfSource } from "../values/forge-address.ts";
 import { adoptBranchOf, expandBranchPattern } from "../values/git.ts";
 import { findConflicts } from "./conflicts.ts";
@@ -72,6 +73,11 @@ function normalise(input: ConfigFile): AgentConfig {
 }
 
 export function normaliseStack(input: ConfigFileStack, cluster: string): StackConfig {
+  const stack = normaliseKeys(input, cluster);
+  return withSecretAccount(stack, stack.serviceAccount);
+}
+
+function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
   const { progressDeadline, ...gates } = input.gates;
   const { poll, ...external } = input.external;
   const { strict, ...ownership } = input.ownership;

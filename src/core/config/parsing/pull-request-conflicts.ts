@@ -55,7 +55,7 @@ function isPreviewed(stack: Json): boolean {
 function findPreviewConflicts(stack: Json, index: number): readonly Conflict[] {
   const path = ["stacks", index, "previews"];
   const { enabled: _, commitStatus: __, ...keys } = objectAt(stack, "previews") ?? {};
-  if (hasSourceKey(stack, "tag", "semver", "commit")) {
+  if (hasSourceKey(stack, "tag", "semver", "commit", "revision", "artifact")) {
     return [
       conflictAt(
         path,

@@ -107,7 +107,7 @@ function findPromotionConflict(
   };
 }
 
-const PIN_KEYS = ["tag", "semver", "commit"];
+const PIN_KEYS = ["tag", "semver", "commit", "revision", "artifact"];
 
 function promotionSettingsKey({ stack, sourceBranch }: StackEntry): string {
   return JSON.stringify([

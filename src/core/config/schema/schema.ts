@@ -38,6 +38,7 @@ import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations
 import { kustomizeConfig } from "./kustomize.ts";
 import { receiverConfig } from "./notifications.ts";
 import { commonMetadataConfig, helmRenderKeys } from "./render.ts";
+import { artifactConfig, checkRevision, secretRefConfig, secretRefKeys } from "./sources.ts";
 import { substituteConfig } from "./substitution.ts";
 import { valuesFromConfig } from "./values-from.ts";
 
@@ -114,6 +115,7 @@ const credentials = section({
 
 const helm = section({
   chart: chartConfig.optional(),
+  versionSuffix: z.enum(["digest", "commit"]).optional(),
   releaseName: dnsLabel.optional(),
   valuesFiles: z.array(plainString).default([]),
   values: z.record(z.string(), z.json()).default({}),
@@ -130,6 +132,11 @@ const source = section({
   tag: text(checkTag).optional(),
   semver: text(checkSemverRange).optional(),
   commit: text(checkCommit).optional(),
+  revision: text(checkRevision).optional(),
+  artifact: artifactConfig.optional(),
+  ...secretRefKeys,
+  /** Further rules in the format of `.sourceignore`. */
+  ignore: z.string().optional(),
   path: text(STRING_CHECKS.folder).default(DEFAULTS.sourcePath),
   /** Skips the files that Flux or Argo CD would skip. */
   conventions: z.enum(CONVENTIONS).optional(),
@@ -307,7 +314,10 @@ const stack = section({
   helm: helm.prefault({}),
   kustomize: kustomizeConfig.optional(),
   commonMetadata: commonMetadataConfig.optional(),
-  decryption: section({ ageKeyFile: plainString.optional() }).optional(),
+  decryption: section({
+    ageKeyFile: plainString.optional(),
+    secretRef: secretRefConfig.optional(),
+  }).optional(),
   substitute: substituteConfig.optional(),
   serviceAccount: serviceAccountConfig.optional(),
   allow: allowConfig.optional(),

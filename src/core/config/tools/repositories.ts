@@ -10,6 +10,12 @@ const REF_KEYS = ["branch", "tag", "semver", "commit", "revision"] as const;
  * configured stack's are read at their configured URLs, with their own credentials.
  */
 export function locateSource(wanted: JsonObject, parent: StackConfig): JsonObject {
+  if ("artifact" in wanted) return wanted;
+  const { ignore } = wanted;
+  return { ...locateRepository(wanted, parent), ...(ignore !== undefined && { ignore }) };
+}
+
+function locateRepository(wanted: JsonObject, parent: StackConfig): JsonObject {
   const { source: root } = defaultsOf(parent);
   const url = textAt(wanted, "url");
   const rootUrls = [root.url, ...(parent.children?.aliases ?? [])];
@@ -35,17 +41,22 @@ function isSameRepository(a: string, b: string): boolean {
 }
 
 function isSameRef(wanted: JsonObject, source: SourceConfig): boolean {
-  const [key, value] = Object.entries(refOf(source))[0] ?? [];
+  if (source.artifact !== undefined) return false;
+  const ref = refOf(source);
+  const [key = ""] = Object.keys(ref);
   const revision = textAt(wanted, "revision");
   // A local checkout stands for whichever branch the cluster follows.
   const isLocal = repositoryKey(source.url) === undefined;
   if (followsBranch(source) && (revision === "HEAD" || (isLocal && "branch" in wanted))) {
     return true;
   }
-  return (revision ?? textAt(wanted, key ?? "")) === value;
+  const prefix = key === "tag" ? "refs/tags/" : "refs/heads/";
+  const name = revision ?? textAt(wanted, key);
+  return name === ref[key] || name === `${prefix}${textAt(ref, key)}`;
 }
 
-function refOf({ branch, tag, semver, commit }: SourceConfig): JsonObject {
+function refOf({ branch, tag, semver, commit, revision }: SourceConfig): JsonObject {
+  if (revision !== undefined) return { revision };
   if (commit !== undefined) return { commit };
   if (tag !== undefined) return { tag };
   return semver === undefined ? { branch } : { semver };

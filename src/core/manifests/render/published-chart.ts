@@ -11,8 +11,20 @@ import type { PublishedChart } from "./settings.ts";
  */
 export const PUBLISHED_CHART_FOLDER = "helm.chart";
 
+/** @see https://github.com/opencontainers/distribution-spec/blob/main/spec.md#pulling-manifests */
+export const OCI_TAG = /^\w[\w.-]{0,127}$/;
+export const DIGEST = /^sha256:[0-9a-f]{64}$/;
+
+/** Splits a version of the form `tag@digest`. The digest then decides, and the tag may be empty. */
+export function splitDigest(version: string): { readonly tag: string; readonly digest?: string } {
+  const [, tag = "", digest = ""] = /^([^@]*)@(.*)$/.exec(version) ?? [];
+  return DIGEST.test(digest) ? { tag, digest } : { tag: version };
+}
+
+/** Whether the version must be resolved: it is a range, or a tag that may move. */
 export function hasVersionRange(chart: PublishedChart | undefined): boolean {
-  return chart !== undefined && semver.valid(chart.version) === null;
+  if (chart === undefined) return false;
+  return semver.valid(chart.version) === null && splitDigest(chart.version).digest === undefined;
 }
 
 /** Converts a Helm range to npm's syntax, which has no commas. `undefined` if it is invalid. */
@@ -21,14 +33,15 @@ export function parseVersionRange(range: string): string | undefined {
 }
 
 /**
- * The applied version, if the configured range still includes it. As in Helm, pre-releases count
- * only if the range names one.
+ * The applied version, if the configured range still includes it, or if it is a digest of the
+ * configured tag. As in Helm, pre-releases count only if the range names one.
  */
 export function keptVersion(
   { name, version: range }: PublishedChart,
   applied: PublishedChart | undefined,
 ): string | undefined {
   if (applied?.name !== name) return undefined;
+  if (applied.version.startsWith(`${range}@`)) return applied.version;
   const options = { includePrerelease: /\d-/.test(range) };
   const isInRange = semver.satisfies(applied.version, range.replaceAll(",", " "), options);
   return isInRange ? applied.version : undefined;

@@ -1,18 +1,38 @@
 import type { JsonObject } from "../../model/object/json.ts";
 import type { HelmOptions } from "./helm-options.ts";
 
+export interface SecretRef {
+  readonly name: string;
+  readonly namespace: string;
+  /** The service account that reads it. Without one, the agent does. */
+  readonly account?: { readonly namespace: string; readonly name: string } | undefined;
+}
+
+/** The Secrets with a server's credentials and certificates. */
+export interface SecretRefs {
+  readonly secretRef?: SecretRef | undefined;
+  readonly certSecretRef?: SecretRef | undefined;
+}
+
 /** A chart in an HTTP repository or an OCI registry. */
-export interface PublishedChart {
+export interface PublishedChart extends SecretRefs {
   readonly repository: string;
   readonly name: string;
-  /** An exact version or a range. The inputs that a stack is applied with have an exact one. */
+  /**
+   * An exact version, a range, a registry's tag, or `tag@digest`. The inputs that a stack is applied
+   * with have an exact version or a digest.
+   */
   readonly version: string;
+  /** The registry speaks plain HTTP. */
+  readonly insecure?: boolean | undefined;
 }
 
 /** `stacks[].helm`, with defaults filled in. */
 export interface HelmSettings extends HelmOptions {
   readonly chart?: PublishedChart | undefined;
   readonly releaseName: string;
+  /** What replaces the build metadata of the chart's version, as in Flux. */
+  readonly versionSuffix?: "digest" | "commit" | undefined;
   /**
    * The stack was renamed. Its name may then differ from the installed Helm release's, so
    * `releaseName` must be configured.
@@ -32,6 +52,9 @@ export interface HelmSettings extends HelmOptions {
 /** `stacks[].decryption`. Without a key file, sops finds its keys through the environment. */
 export interface DecryptionSettings {
   readonly ageKeyFile?: string | undefined;
+  /** Set for a child whose configured stack does not decrypt. It may not use the agent's own keys. */
+  readonly hasOnlySecret?: true;
+  readonly secretRef?: SecretRef | undefined;
 }
 
 export interface RemoteHost {

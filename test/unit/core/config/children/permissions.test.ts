@@ -11,7 +11,6 @@ describe("a declaration cannot set", () => {
   test.each([
     "name",
     "renamedFrom",
-    "decryption",
     "promote",
     "reports",
     "previews",
@@ -32,11 +31,25 @@ describe("a declaration cannot set", () => {
     expect(childOf({}, { [key]: {} }).errors).toEqual([`a child stack cannot set "spec.${key}"`]);
   });
 
-  const LOCATION_KEYS = ["url", "branch", "tag", "semver", "commit", "path", "conventions"];
+  const LOCATION_KEYS = [
+    "url",
+    "branch",
+    "tag",
+    "semver",
+    "commit",
+    "path",
+    "conventions",
+    "revision",
+    "artifact",
+    "ignore",
+    "secretRef",
+    "certSecretRef",
+  ];
   const sourceKeys = Object.keys(configFileSchema.shape.stacks.element.shape.source.shape);
 
   test.each([
     ...sourceKeys.filter((key) => !LOCATION_KEYS.includes(key)).map((key) => ["source", key]),
+    ["decryption", "ageKeyFile"],
     ["prune", "limit"],
     ["prune", "allowKinds"],
     ["prune", "protected"],

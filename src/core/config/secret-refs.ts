@@ -1,0 +1,59 @@
+import type { SecretRef, SecretRefs } from "../manifests/render/settings.ts";
+import type { StackConfig } from "./agent-config.ts";
+
+/** A Secret that a stack names. */
+export interface SecretUse {
+  /** The configuration key, for messages. */
+  readonly key: string;
+  readonly ref: SecretRef;
+  /** The repository or registry that it is for. Absent for decryption keys. */
+  readonly url?: string;
+}
+
+export function listSecretUses({ source, helm, decryption }: StackConfig): readonly SecretUse[] {
+  const keys = decryption?.secretRef;
+  return [
+    ...usesOf("source", source.url, source),
+    ...(source.artifact ? usesOf("source.artifact", source.artifact.url, source.artifact) : []),
+    ...(helm.chart ? usesOf("helm.chart", helm.chart.repository, helm.chart) : []),
+    ...(keys ? [{ key: "decryption.secretRef", ref: keys }] : []),
+  ];
+}
+
+export function usesOf(section: string, url: string, refs: SecretRefs): readonly SecretUse[] {
+  return (["secretRef", "certSecretRef"] as const).flatMap((key) => {
+    const ref = refs[key];
+    return ref === undefined ? [] : [{ key: `${section}.${key}`, ref, url }];
+  });
+}
+
+/**
+ * Sets the account that reads the stack's Secrets: that of the stack that declares it, or a
+ * configured stack's own. A child that inherits a reference inherits its account.
+ */
+export function withSecretAccount(stack: StackConfig, account: SecretRef["account"]): StackConfig {
+  if (listSecretUses(stack).length === 0) return stack;
+  const { source, helm, decryption } = stack;
+  const { artifact } = source;
+  return {
+    ...stack,
+    source: {
+      ...withAccount(source, account),
+      ...(artifact && { artifact: withAccount(artifact, account) }),
+    },
+    helm: { ...helm, ...(helm.chart && { chart: withAccount(helm.chart, account) }) },
+    ...(decryption && { decryption: withAccount(decryption, account) }),
+  };
+}
+
+export function withAccount<Section extends SecretRefs>(
+  section: Section,
+  account: SecretRef["account"],
+): Section {
+  const { secretRef, certSecretRef } = section;
+  return {
+    ...section,
+    ...(secretRef && { secretRef: { ...secretRef, account } }),
+    ...(certSecretRef && { certSecretRef: { ...certSecretRef, account } }),
+  };
+}
