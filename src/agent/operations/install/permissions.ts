@@ -372,7 +372,8 @@ function dependencyAccess({ stack, desired }: StackContent): readonly AccessRule
 
 /** Access to what the charts look up, and to Helm's records of a release that is taken over. */
 function chartAccess({ stack, lookups = [], hasHelmRecords }: StackContent): readonly AccessRule[] {
-  const records = { ...SECRET, namespace: stack.namespace, verbs: ["list"], isOptional: true };
+  const namespace = stack.helm.storageNamespace ?? stack.namespace;
+  const records = { ...SECRET, namespace, verbs: ["list"], isOptional: true };
   return [
     ...lookups.map(lookupId).map((id) => ({ ...id, verbs: [id.name === "" ? "list" : "get"] })),
     ...(hasHelmRecords === true ? [records] : []),

@@ -25,10 +25,11 @@ export interface HelmRecord {
  * @see https://github.com/helm/helm/blob/v4.2.0/pkg/storage/driver/secrets.go
  */
 export async function readHelmRecord(
-  { namespace, helm }: StackConfig,
+  stack: StackConfig,
   cluster: Pick<ClusterPort, "list">,
 ): Promise<HelmRecord | undefined> {
-  const labelSelector = `owner=helm,name=${helm.releaseName},status notin (superseded,uninstalled)`;
+  const { releaseName, storageNamespace: namespace = stack.namespace } = stack.helm;
+  const labelSelector = `owner=helm,name=${releaseName},status notin (superseded,uninstalled)`;
   const secrets = await cluster
     .list({ apiVersion: "v1", kind: "Secret", namespace, name: "", labelSelector })
     .catch((error: unknown) => {

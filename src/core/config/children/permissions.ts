@@ -24,6 +24,7 @@ const CHECKS: readonly ((request: Request) => Refusal | undefined)[] = [
   checkVariableSources,
   checkSecretRefs,
   checkIgnore,
+  checkStorageNamespace,
   checkSelfHeal,
 ];
 
@@ -161,5 +162,17 @@ function checkIgnore({ parent, declared }: Request): Refusal | undefined {
   return {
     what: "spec.ignore is not allowed, because the parent has allowSkip: false",
     expected: "the rule in the parent's ignore, in the agent's configuration",
+  };
+}
+
+/** Helm's records there would tell a tenant the objects of another one's release. */
+function checkStorageNamespace({ child }: Request): Refusal | undefined {
+  const { storageNamespace } = child.helm;
+  const allowed = child.allow?.namespaces ?? [];
+  if (storageNamespace === undefined || allowed.length === 0) return undefined;
+  if (allowed.includes(storageNamespace)) return undefined;
+  return {
+    what: `spec.helm.storageNamespace may not be ${storageNamespace}`,
+    expected: "a namespace of the stack's allow.namespaces",
   };
 }

@@ -117,6 +117,7 @@ const helm = section({
   chart: chartConfig.optional(),
   versionSuffix: z.enum(["digest", "commit"]).optional(),
   releaseName: dnsLabel.optional(),
+  storageNamespace: dnsLabel.optional(),
   valuesFiles: z.array(plainString).default([]),
   values: z.record(z.string(), z.json()).default({}),
   valuesFrom: valuesFromConfig.optional(),

@@ -33,6 +33,8 @@ export interface HelmSettings extends HelmOptions {
   readonly releaseName: string;
   /** What replaces the build metadata of the chart's version, as in Flux. */
   readonly versionSuffix?: "digest" | "commit" | undefined;
+  /** Where Helm keeps its records of the release, if not in the stack's namespace. */
+  readonly storageNamespace?: string | undefined;
   /**
    * The stack was renamed. Its name may then differ from the installed Helm release's, so
    * `releaseName` must be configured.

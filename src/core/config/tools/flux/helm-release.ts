@@ -44,13 +44,16 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
 function helmKeysOf({ object: { id }, spec }: Application<HelmReleaseSpec>): JsonObject {
   const { install, upgrade } = spec;
   const defaultName = [spec.targetNamespace ?? [], id.name].flat().join("-");
+  const { storageNamespace = id.namespace, targetNamespace = id.namespace } = spec;
   return withoutUnset({
     releaseName: shortenReleaseName(spec.releaseName ?? defaultName),
+    storageNamespace: storageNamespace === targetNamespace ? undefined : storageNamespace,
     values: spec.values,
     valuesFrom: spec.valuesFrom.map((each) => ({ ...each, namespace: id.namespace })),
     postRenderers: spec.postRenderers.flatMap(({ kustomize }) =>
       kustomize === undefined ? [] : overlayKeysOf(kustomize),
     ),
+    postRenderStrategy: spec.postRenderStrategy,
     crds: { install: CRD_POLICIES[install.crds], upgrade: CRD_POLICIES[upgrade.crds] },
     wait: ifAny(install.disableWait, upgrade.disableWait) === true ? false : undefined,
     skipHooks: ifAny(install.disableHooks === true && upgrade.disableHooks),

@@ -95,6 +95,7 @@ export const HELM_RELEASE_SPEC = application.extend({
     .prefault({}),
   install: action.extend({ createNamespace: flag }).prefault({}),
   postRenderers: list(z.object({ kustomize: overlay.optional() })),
+  postRenderStrategy: text,
   releaseName: text,
   storageNamespace: text,
   uninstall: z.object({ deletionPropagation: text }).prefault({}),

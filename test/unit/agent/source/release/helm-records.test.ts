@@ -1,0 +1,20 @@
+import { expect, test } from "vitest";
+import { readHelmRecord } from "../../../../../src/agent/source/release/helm-records.ts";
+import { childOf } from "../../../../support/stack/stack-tree.ts";
+
+const SPEC = { namespace: "shop", helm: { storageNamespace: "flux-system" } };
+
+test("Helm's record is read from the storage namespace", async () => {
+  const record = { metadata: { labels: { version: "3" } } };
+  const found = await readHelmRecord(childOf({}, SPEC).child, {
+    list: async ({ namespace }) => (namespace === "flux-system" ? [record] : []),
+  });
+  expect(found?.revision).toBe(3);
+});
+
+test.each([
+  [["shop"], ["spec.helm.storageNamespace may not be flux-system"]],
+  [["shop", "flux-system"], []],
+])("a child that is limited to %j has the errors %j", (namespaces, errors) => {
+  expect(childOf({ allow: { namespaces } }, SPEC).errors).toEqual(errors);
+});
