@@ -23,7 +23,7 @@ import { compileTemplates } from "../../core/rollout/restart/rules.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { type Content, type ContentOptions, NO_CONTENT, readContent } from "./render/content.ts";
-import { findUnreadable } from "./render/declarations.ts";
+import { checkDeclarations, findUnreadable } from "./render/declarations.ts";
 import type { BuildOptions } from "./render/desired-state.ts";
 
 /** The maximum number of validation errors reported for one revision. */
@@ -98,9 +98,13 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const secrets = secretsOf(content, variables);
   options.onSecrets?.(secrets);
   const secretValues = new SecretValues(secrets);
-  const policyViolations = assembly.ok
-    ? (options.policy?.checkManifests(assembly.value.manifests) ?? [])
-    : [];
+  const policyViolations =
+    assembly.ok && options.policy !== undefined
+      ? [
+          ...options.policy.checkManifests(assembly.value.manifests),
+          ...checkDeclarations(content.children, options),
+        ]
+      : [];
   if (!assembly.ok || isPartial || policyViolations.length > 0) {
     const problems = [
       ...content.problems,
@@ -221,6 +225,8 @@ export function buildCheckOutOptions(
     kustomize: config.kustomize,
     commonMetadata: config.commonMetadata,
     createNamespace: config.createNamespace,
+    namespaceMetadata: config.namespaceMetadata,
+    directory: config.source.directory,
     children: config.children,
     allow: config.allow,
     isChartOnly: config.parent?.isChartOnly,

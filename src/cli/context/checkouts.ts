@@ -150,6 +150,8 @@ function optionsOf(
     kustomize: stack.kustomize,
     commonMetadata: stack.commonMetadata,
     createNamespace: stack.createNamespace,
+    namespaceMetadata: stack.namespaceMetadata,
+    directory: stack.source.directory,
     children: stack.children,
     allow: stack.allow,
     isChartOnly: stack.parent?.isChartOnly,

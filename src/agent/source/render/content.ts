@@ -1,4 +1,5 @@
 import { scanUnreadDeclaration } from "../../../core/config/children/declarations.ts";
+import type { DirectorySettings } from "../../../core/manifests/files/argocd-directory.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import {
   type Conventions,
@@ -30,7 +31,7 @@ import {
   rejectUnexpected,
 } from "./declarations.ts";
 import { type SourceSelection, selectSource } from "./files.ts";
-import { withImplicitNamespace } from "./namespace.ts";
+import { withNamespace } from "./namespace.ts";
 import { type Outputs, type RenderOptions, renderFiles } from "./outputs.ts";
 import { mayUseVariables, parseRendered } from "./parsing.ts";
 
@@ -42,7 +43,9 @@ export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "child
   readonly conventions?: Conventions | undefined;
   readonly kustomize?: KustomizeSettings | undefined;
   readonly commonMetadata?: CommonMetadata | undefined;
+  readonly directory?: DirectorySettings | undefined;
   readonly createNamespace?: boolean | undefined;
+  readonly namespaceMetadata?: CommonMetadata | undefined;
   readonly isChartOnly?: boolean | undefined;
 }
 
@@ -117,10 +120,7 @@ export async function readContent(
       problems: broken.flatMap(({ problems }) => problems),
     },
     footprint: footprintOf(options, rendered, sourceSelection),
-    objects:
-      options.createNamespace === true
-        ? withImplicitNamespace(objects, options.defaultNamespace, options.cache)
-        : objects,
+    objects: options.createNamespace === true ? withNamespace(objects, options) : objects,
     problems: [
       ...sourceSelection.problems.filter(({ where }) => !reportedPaths.has(where)),
       ...rendered.problems,

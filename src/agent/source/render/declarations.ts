@@ -22,6 +22,7 @@ import {
   toolsIn,
 } from "../../../core/config/children/tools.ts";
 import type { ToolObject } from "../../../core/config/tools/tool.ts";
+import { denyDeclaration } from "../../../core/config/values/project-limits.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import type { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
 import {
@@ -32,6 +33,7 @@ import {
 import { memoize } from "../../../core/model/base/memoize.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
+import { kindKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { FieldLocations } from "./field-locations.ts";
 
@@ -138,6 +140,29 @@ export function rejectUnexpected(
     what: "the document declares a child stack, but this stack has none",
     expected: "children.from: [lockstep] in the stack's settings",
   }));
+}
+
+/** The declarations that the stack's projects do not permit. */
+export function checkDeclarations(
+  { documents, toolDocuments }: ChildContent,
+  { allow, children, defaultNamespace }: ChildOptions,
+): readonly Problem[] {
+  const { projects = [] } = allow ?? {};
+  if (projects.length === 0) return [];
+  const tools = toolsIn(children?.from);
+  const toolObjects = toolDocuments.filter(({ id }) =>
+    tools.some(({ tables }) => tables.has(kindKey(id))),
+  );
+  return [...documents, ...toolObjects].flatMap(({ id: written, location }) => {
+    const id = { ...written, namespace: written.namespace || defaultNamespace };
+    return projects
+      .flatMap((each) => denyDeclaration(each, id) ?? [])
+      .map((reason) => ({
+        where: formatLocation(location),
+        what: `${objectKey(id)} is not allowed: ${reason}`,
+        expected: "only objects that this stack may write",
+      }));
+  });
 }
 
 /** An unchanged document or folder gives the same declaration as for the previous commit. */

@@ -1,4 +1,5 @@
 import pLimit from "p-limit";
+import type { DirectorySettings } from "../../../core/manifests/files/argocd-directory.ts";
 import {
   checkOverrideFile,
   OVERRIDE_FILE,
@@ -35,6 +36,7 @@ import type { SkippedInput, Warning } from "../../../core/manifests/manifest.ts"
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
+import { selectDirectory } from "./directory.ts";
 import { withOverlay } from "./overlay.ts";
 import { withPublishedChart } from "./published-chart.ts";
 import type { SourceCache } from "./source-cache.ts";
@@ -51,6 +53,8 @@ interface SourceOptions {
   readonly helm: HelmSettings;
   readonly kustomize?: KustomizeSettings | undefined;
   readonly conventions?: Conventions | undefined;
+  readonly directory?: DirectorySettings | undefined;
+  readonly defaultNamespace: string;
   readonly childPaths?: ReadonlySet<string> | undefined;
   readonly isChartOnly?: boolean | undefined;
 }
@@ -80,12 +84,14 @@ export async function selectSource(
     ? allEntries.filter(({ path }) => !fluxRules.has(path) || isIgnoreFile(path))
     : allEntries;
   const texts = await readTexts(entries.filter(isTextNeeded), source);
-  const selection = await withPublishedChart(
-    options.isChartOnly === true
-      ? EMPTY_SELECTION
-      : selectFiles(entries, { ...options, textOf: (path) => texts.get(path) }),
+  const { selection: listed, kustomize } = await selectDirectory(
+    (filter) =>
+      options.isChartOnly === true
+        ? EMPTY_SELECTION
+        : selectFiles(entries, { ...options, filter, textOf: (path) => texts.get(path) }),
     options,
   );
+  const selection = await withPublishedChart(listed, options);
   const limit = pLimit(READS_MAX);
   const skippedInputs = await limit.map(selection.unrecognized, async (file) =>
     inspectUnrenderedFile(file, options),
@@ -103,7 +109,7 @@ export async function selectSource(
     problems: [...selection.problems, ...overrides.flat()],
   };
   return {
-    ...(await withOverlay(checked, options)),
+    ...(await withOverlay(checked, { ...options, kustomize })),
     fluxRules,
     hasLinks,
     warnings: isFlux ? await warnOfDefaultRules(stackEntries, fluxRules, options) : [],

@@ -1,30 +1,42 @@
+import type { CommonMetadata } from "../../../core/manifests/inputs/common-metadata.ts";
 import type { ParsedManifest } from "../../../core/manifests/manifest.ts";
 import { kindKey } from "../../../core/model/object/object-id.ts";
 import type { SourceCache } from "./source-cache.ts";
 
 type Objects = readonly (readonly ParsedManifest[])[];
 
+interface Options {
+  readonly defaultNamespace: string;
+  readonly namespaceMetadata?: CommonMetadata | undefined;
+  readonly cache: SourceCache;
+}
+
 /**
  * Adds the Namespace for `createNamespace`, unless Git defines it. A revision without objects gets
  * none, so that it still counts as empty and its prune needs a confirmation.
  */
-export function withImplicitNamespace(objects: Objects, name: string, cache: SourceCache): Objects {
+export function withNamespace(objects: Objects, options: Options): Objects {
+  const { defaultNamespace: name, namespaceMetadata, cache } = options;
   const isInGit = objects.some((file) =>
     file.some(({ id }) => id.name === name && kindKey(id) === "Namespace"),
   );
   if (isInGit || objects.every((file) => file.length === 0)) return objects;
   // The API server sets this label anyway. Without a field to own, the apply would leave
   // `managedFields` empty, and a later manifest would find fields of an unknown manager.
-  const metadata = { name, labels: { "kubernetes.io/metadata.name": name } };
-  const file = cache.namespaces.get(name) ?? [
+  const labels = { ...namespaceMetadata?.labels, "kubernetes.io/metadata.name": name };
+  // To keep its metadata in sync, the stack owns the Namespace, but still never deletes it.
+  const annotations = { ...namespaceMetadata?.annotations, "lockstep.dev/prune": "disabled" };
+  const metadata = { name, labels, ...(namespaceMetadata && { annotations }) };
+  const key = JSON.stringify(metadata);
+  const file = cache.namespaces.get(key) ?? [
     {
       id: { group: "", kind: "Namespace", namespace: "", name },
       apiVersion: "v1",
       body: { apiVersion: "v1", kind: "Namespace", metadata },
       location: { file: "createNamespace", line: 1, column: 1, object: `Namespace/${name}` },
-      isImplicit: true,
+      ...(namespaceMetadata === undefined && { isImplicit: true as const }),
     },
   ];
-  cache.namespaces.set(name, file);
+  cache.namespaces.set(key, file);
   return [...objects, file];
 }

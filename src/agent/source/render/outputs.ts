@@ -66,7 +66,8 @@ async function prepareJobs(
       cache.failures.attempt(
         failureKeyPrefix + file.path + JSON.stringify(file.overlay?.settings ?? ""),
         now,
-        async () => rendererOf(file.path, renderers).prepare(file, context),
+        async () =>
+          rendererOf(file.path, renderers).prepare(file, { ...context, helm: file.helm ?? helm }),
       ),
     ),
   }));

@@ -40,7 +40,7 @@ export interface SourceCache {
   readonly inspectedFiles: LRUCache<string, readonly SkippedInput[]>;
   /** Whether a file beside a published chart holds values, by blob id. */
   readonly valuesFiles: LRUCache<string, boolean>;
-  /** The manifest of `createNamespace`, by name, so that it keeps its identity. */
+  /** The manifest of `createNamespace`, by its metadata, so that it keeps its identity. */
   readonly namespaces: Map<string, readonly ParsedManifest[]>;
 }
 

@@ -5,6 +5,7 @@ import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { AgentConfig, StackConfig } from "../agent-config.ts";
 import { isGroupLeaseName } from "../children/lease-name.ts";
+import { denyInProject, permitsAllNamespaces } from "../values/project-limits.ts";
 
 const STATE_KINDS: ReadonlySet<string> = new Set([
   "ConfigMap",
@@ -63,6 +64,9 @@ export class AccessPolicy {
     if (kinds.length > 0 && !kinds.includes(kind)) {
       return `kind ${kind} is not in the stack's allow.kinds`;
     }
+    const projects = this.#stack.allow?.projects;
+    const denial = projects?.map((each) => denyInProject(each, id)).find(Boolean);
+    if (denial !== undefined) return denial;
     if (kind === "Namespace") {
       return this.#denyNamespaceOrName({ ...id, namespace: id.name, name: "" });
     }
@@ -82,6 +86,10 @@ export class AccessPolicy {
       : kindKey(id) === "Namespace" && id.name === "";
     if (spansNamespaces && this.namespaces.length > 0) {
       return "it reads all namespaces, and the stack has allow.namespaces";
+    }
+    const project = this.#stack.allow?.projects?.find((each) => !permitsAllNamespaces(each));
+    if (spansNamespaces && project !== undefined) {
+      return `it reads all namespaces, and project ${project.name} permits only some`;
     }
     return this.#isAgentSecret(id) ? "the Secret belongs to the agent" : this.denyWrite(id);
   }

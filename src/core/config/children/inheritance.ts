@@ -58,6 +58,7 @@ export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildCo
       path:
         info.isChartOnly === true && sharesCommit ? folderOf(declaration.file) : own.source.path,
       conventions: own.source.conventions ?? source.conventions,
+      directory: own.source.directory,
       ignore: own.source.ignore ?? (sharesCommit && !info.tool ? source.ignore : undefined),
     },
     ...(own.decryption?.secretRef && {
@@ -65,6 +66,7 @@ export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildCo
     }),
     namespace,
     createNamespace: choose("createNamespace"),
+    namespaceMetadata: own.namespaceMetadata,
     helm: own.helm,
     takesOverCrds: own.takesOverCrds,
     kustomize: own.kustomize,
@@ -207,9 +209,13 @@ function narrowAllow(
   own: StackConfig["allow"],
 ): StackConfig["allow"] {
   if (parent === undefined || own === undefined) return own ?? parent;
+  const projects = uniqueBy([...(parent.projects ?? []), ...(own.projects ?? [])], (each) =>
+    JSON.stringify(each),
+  );
   return {
     namespaces: own.namespaces.length > 0 ? own.namespaces : parent.namespaces,
     kinds: own.kinds.length > 0 ? own.kinds : parent.kinds,
+    ...(projects.length > 0 && { projects }),
   };
 }
 

@@ -12,6 +12,7 @@ import { STRING_CHECKS } from "../values/text.ts";
 import { section, text } from "./fields.ts";
 
 const POINTER_LENGTH_MAX = 512;
+const ANY_FIELD = "/*";
 
 const regex = text(checkRegex).optional();
 const selector = text(checkSelector).optional();
@@ -30,14 +31,24 @@ export const ignoreConfig = section({
     labelSelector: selector,
     annotationSelector: selector,
   }).optional(),
-  path: text(checkIgnoredPath).optional(),
+  path: text(checkPath).optional(),
   pointer: text(checkPointer).optional(),
   manager: text(checkManagerPattern).optional(),
   until: text(checkTime).optional(),
-}).refine(({ path, pointer }) => (path === undefined) !== (pointer === undefined), {
-  message: "has both path and pointer, or neither",
-  params: { expected: "one of them, such as path: /spec/replicas" },
-});
+})
+  .refine(({ path, pointer }) => (path === undefined) !== (pointer === undefined), {
+    message: "has both path and pointer, or neither",
+    params: { expected: "one of them, such as path: /spec/replicas" },
+  })
+  .refine(({ path, manager }) => path !== ANY_FIELD || manager !== undefined, {
+    path: ["path"],
+    message: "is a path that cannot be ignored",
+    params: { expected: "a field such as /spec/replicas, or a manager whose fields to ignore" },
+  });
+
+function checkPath(value: string): Checked<string> {
+  return value === ANY_FIELD ? { ok: true, value } : checkIgnoredPath(value);
+}
 
 /** @see https://www.rfc-editor.org/rfc/rfc6901 */
 function checkPointer(value: string): Checked<string> {

@@ -29,6 +29,7 @@ import {
 } from "../values/rules.ts";
 import { checkSchedule } from "../values/schedule.ts";
 import { checkFieldPattern, STRING_CHECKS } from "../values/text.ts";
+import { directoryConfig, namespaceMetadataConfig, projectConfig } from "./argocd.ts";
 import { chartConfig } from "./chart.ts";
 import { childrenConfig } from "./children.ts";
 import { boundedList, section, text, wholeNumber } from "./fields.ts";
@@ -47,6 +48,7 @@ const serviceAccountConfig = text(checkServiceAccount);
 const allowConfig = section({
   namespaces: z.array(text(STRING_CHECKS.label)).default([]),
   kinds: z.array(text(STRING_CHECKS.kind)).default([]),
+  projects: z.array(projectConfig).optional(),
 });
 
 function checkServiceAccount(rawValue: string): Checked<{ namespace?: string; name: string }> {
@@ -59,6 +61,13 @@ function checkServiceAccount(rawValue: string): Checked<{ namespace?: string; na
     );
   }
   return { ok: true, value: namespace === undefined ? { name } : { namespace, name } };
+}
+
+/** Helm allows dots, and checks the length itself. Every Application's name is then a valid default. */
+function checkReleaseName(value: string): Checked<string> {
+  const isValid =
+    value.length <= 253 && value.split(".").every((each) => STRING_CHECKS.label(each).ok);
+  return isValid ? { ok: true, value } : STRING_CHECKS.label(value);
 }
 
 const HOUR_MS = 3_600_000;
@@ -116,7 +125,7 @@ const credentials = section({
 const helm = section({
   chart: chartConfig.optional(),
   versionSuffix: z.enum(["digest", "commit"]).optional(),
-  releaseName: dnsLabel.optional(),
+  releaseName: text(checkReleaseName).optional(),
   storageNamespace: dnsLabel.optional(),
   valuesFiles: z.array(plainString).default([]),
   values: z.record(z.string(), z.json()).default({}),
@@ -141,6 +150,7 @@ const source = section({
   path: text(STRING_CHECKS.folder).default(DEFAULTS.sourcePath),
   /** Skips the files that Flux or Argo CD would skip. */
   conventions: z.enum(CONVENTIONS).optional(),
+  directory: directoryConfig.optional(),
   username: plainString.optional(),
   tokenFile: plainString.optional(),
   tokenEnv: plainString.optional(),
@@ -312,6 +322,7 @@ const stack = section({
   source,
   namespace: dnsLabel.default("default"),
   createNamespace: z.boolean().optional(),
+  namespaceMetadata: namespaceMetadataConfig.optional(),
   helm: helm.prefault({}),
   kustomize: kustomizeConfig.optional(),
   commonMetadata: commonMetadataConfig.optional(),

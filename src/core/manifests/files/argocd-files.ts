@@ -15,7 +15,12 @@ export const SKIP_MARKER = "+argocd:skip-file-rendering";
 export const OVERRIDE_FILE = /(?:^|\/)\.argocd-source(?:-[^/]+)?\.yaml$/;
 
 /** Argo CD ignores these keys in an override file. */
-const IGNORED_KEYS: ReadonlySet<string> = new Set(["chart", "path", "repoURL", "targetRevision"]);
+export const IGNORED_OVERRIDE_KEYS: ReadonlySet<string> = new Set([
+  "chart",
+  "path",
+  "repoURL",
+  "targetRevision",
+]);
 
 const NEW_LOCATION_BY_KEY: ReadonlyMap<string, string> = new Map([
   ["kustomize", "kustomization.yaml"],
@@ -30,7 +35,7 @@ const NEW_LOCATION_BY_KEY: ReadonlyMap<string, string> = new Map([
 export function checkOverrideFile(path: string, text: string): readonly Problem[] {
   const [document] = parseYaml(text);
   const keys = Object.entries(isJsonObject(document?.value) ? document.value : {})
-    .filter(([key, value]) => !IGNORED_KEYS.has(key) && hasSetting(value))
+    .filter(([key, value]) => !IGNORED_OVERRIDE_KEYS.has(key) && hasSetting(value))
     .map(([key]) => key);
   if (keys.length === 0 && document?.isBroken !== true) return [];
   const destination =

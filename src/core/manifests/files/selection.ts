@@ -2,6 +2,7 @@ import ignore from "ignore";
 import type { Problem } from "../../model/base/problem.ts";
 import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
+import type { HelmSettings } from "../render/settings.ts";
 import { parseYaml } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
 import type { Conventions } from "./conventions.ts";
@@ -35,11 +36,18 @@ interface SelectOptions {
   readonly conventions?: Conventions | undefined;
   /** The folders and files of child stacks, which are not read either. */
   readonly childPaths?: ReadonlySet<string> | undefined;
+  readonly filter?: FolderFilter | undefined;
   /**
    * The content of an entry for which `isTextNeeded` is true. For a symlink, that is its target.
    */
   readonly textOf: (path: string) => string | undefined;
 }
+
+/** Narrows the entries of the stack's folder to those that may be selected. */
+export type FolderFilter = (
+  entries: readonly WalkedEntry[],
+  folder: string,
+) => { readonly entries: readonly WalkedEntry[]; readonly problems: readonly Problem[] };
 
 /**
  * How each entry of a stack is used. Paths are relative to the repository's root, with folder links
@@ -78,6 +86,8 @@ export interface SelectedFile {
   };
   /** Set on the kustomization that the stack's `kustomize` settings go into. */
   readonly overlay?: StackOverlay;
+  /** Set if an override file of Argo CD changes the stack's `helm` settings. */
+  readonly helm?: HelmSettings;
 }
 
 interface WalkedEntry {
@@ -124,7 +134,8 @@ export function selectFiles(entries: readonly TreeEntry[], options: SelectOption
 const SUBMODULE_ERROR = "Git submodules are not supported";
 
 function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): Selection {
-  const found = walk(folder, tree, options);
+  const walked = walk(folder, tree, options);
+  const { entries: found = walked, problems = [] } = options.filter?.(walked, folder) ?? {};
   const files = found.flatMap(({ path, target }) =>
     target.kind === "file" ? [{ path, entry: target.entry }] : [],
   );
@@ -163,7 +174,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
       (file) => !isManifest(file) && !isNonManifestFile(file.path),
     ),
     unread: [...found.flatMap(describeUnreadEntry), ...unused.map((where) => ({ where, fault }))],
-    problems: found.flatMap(findLinkProblem),
+    problems: [...problems, ...found.flatMap(findLinkProblem)],
   };
 }
 

@@ -1,0 +1,62 @@
+import {
+  applyOverrideFile,
+  type Overridable,
+} from "../../../core/config/tools/argocd/overrides.ts";
+import {
+  type DirectorySettings,
+  filterDirectory,
+} from "../../../core/manifests/files/argocd-directory.ts";
+import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
+import {
+  EMPTY_SELECTION,
+  type FolderFilter,
+  type Selection,
+} from "../../../core/manifests/files/selection.ts";
+import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
+import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
+import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+
+interface Options {
+  readonly source: Pick<SourcePort, "readBytes">;
+  readonly defaultNamespace: string;
+  readonly directory?: DirectorySettings | undefined;
+  readonly helm: HelmSettings;
+  readonly kustomize?: KustomizeSettings | undefined;
+}
+
+/**
+ * Selects files as `source.directory` says, after the Application's override files. Those are read
+ * with each commit and not with the declaration, because they are in the stack's own repository.
+ */
+export async function selectDirectory(
+  select: (filter?: FolderFilter) => Selection,
+  { source, defaultNamespace, directory, helm, kustomize }: Options,
+): Promise<{ readonly selection: Selection; readonly kustomize: KustomizeSettings | undefined }> {
+  if (directory === undefined) return { selection: select(), kustomize };
+  const found = select(filterDirectory(directory));
+  if (directory.application === undefined || found.overrides.length === 0) {
+    return { selection: found, kustomize };
+  }
+  let settings: Overridable = { directory, helm, kustomize };
+  for (const name of [".argocd-source.yaml", `.argocd-source-${directory.application}.yaml`]) {
+    const path = normalizeFolder(`${found.folder}/${name}`);
+    const file = found.overrides.find((each) => each.path === path);
+    if (file === undefined) continue;
+    const { text } = decodeText(await source.readBytes(file.entry.oid));
+    const result = applyOverrideFile(settings, { path, text }, defaultNamespace);
+    if (!result.ok)
+      return { selection: { ...EMPTY_SELECTION, problems: result.problems }, kustomize };
+    settings = result.value;
+  }
+  const selection = select(filterDirectory(settings.directory));
+  return {
+    selection: {
+      ...selection,
+      plain: selection.plain.filter((each) => !selection.overrides.includes(each)),
+      builds: selection.builds.map((each) => ({ ...each, helm: settings.helm })),
+      overrides: [],
+    },
+    kustomize: settings.kustomize,
+  };
+}

@@ -1,0 +1,70 @@
+import { type JsonObject, listAt } from "../../../model/object/json.ts";
+import { defaultsOf } from "../../agent-config.ts";
+import { denyInProject, type ProjectLimits } from "../../values/project-limits.ts";
+import { describeToolObject, type Mapping, type MappingContext, type ToolObject } from "../tool.ts";
+import { findOtherCluster } from "./destination.ts";
+import { mapIgnoreDifferences } from "./ignore-differences.ts";
+import { checkProject } from "./project.ts";
+import { Remarks } from "./remarks.ts";
+import { mapSources } from "./source-settings.ts";
+import { partsOf } from "./sources.ts";
+import { mapSyncPolicy, prunesOnRemoval } from "./sync-policy.ts";
+import { compact, nonEmptyAt } from "./values.ts";
+import { findPreviousWave } from "./waves.ts";
+
+/** Converts an Application to its stack of this name. */
+export function mapApplication(
+  application: ToolObject,
+  name: string,
+  context: MappingContext,
+): Mapping {
+  const { id, body, where } = application;
+  const clusterName = undefined;
+  const cluster = findOtherCluster(body, clusterName);
+  if (cluster !== undefined) {
+    return { type: "left-out", reason: `its destination is the cluster ${cluster}` };
+  }
+  const remarks = new Remarks(where, describeToolObject(id), context.parent.children?.accept);
+  const [server, named, namespace] = ["server", "name", "namespace"].map((key) =>
+    nonEmptyAt(body, "spec", "destination", key),
+  );
+  if ((server === undefined) === (named === undefined)) {
+    remarks.fail("has no valid destination", "either server or name in spec.destination");
+  }
+  const parts = partsOf(application);
+  const part = parts.find((each) => each.name === name) ?? { name, source: {} };
+  const project = checkProject(application, context, remarks);
+  const { createNamespace, namespaceMetadata, ...policy } = mapSyncPolicy(body, remarks);
+  const spec: JsonObject = compact({
+    ...mapSources(part, { application, locate: context.locate, remarks }),
+    ...policy,
+    namespace,
+    ...((namespaceMetadata !== undefined || mayCreate(namespace ?? "", project, context)) && {
+      createNamespace,
+    }),
+    // The Namespace can belong to only one of the stacks.
+    namespaceMetadata: part === parts[0] ? namespaceMetadata : undefined,
+    allow: project && { projects: [{ ...project }] },
+    dependsOn: findPreviousWave(application, context, clusterName),
+    ignore: listAt(body, "spec", "ignoreDifferences").flatMap((each) =>
+      mapIgnoreDifferences(each, remarks),
+    ),
+  });
+  const { problems, warnings } = remarks;
+  if (problems.length > 0) return { type: "invalid", problems };
+  return { type: "stack", spec, prunesOnRemoval: prunesOnRemoval(body), warnings };
+}
+
+/** Argo CD needs no permission for a namespace that exists, so a stack without it only uses one. */
+function mayCreate(
+  name: string,
+  project: ProjectLimits | undefined,
+  { parent }: MappingContext,
+): boolean {
+  const { kinds = [] } = defaultsOf(parent).allow ?? {};
+  const id = { group: "", kind: "Namespace", namespace: "", name };
+  return (
+    (kinds.length === 0 || kinds.includes("Namespace")) &&
+    (project === undefined || denyInProject(project, id) === undefined)
+  );
+}

@@ -1,0 +1,28 @@
+import type { Remarks } from "./remarks.ts";
+
+/** Replaces the variables of Argo CD's build environment in a text. */
+export type Expand = (text: string) => string;
+
+/** A reference as Go's `os.Expand` reads it. */
+const REFERENCE = /\$(?:\{([^}]*)\}|([*#$@!?\d-])|(\w+)|\{)/g;
+
+const VARIABLE =
+  /^ARGOCD_APP_(?:NAME|NAMESPACE|PROJECT_NAME|REVISION(?:_SHORT(?:_8)?)?|SOURCE_(?:REPO_URL|PATH|TARGET_REVISION))$/;
+
+/**
+ * As in Argo CD, `$$` is a dollar sign and any other name is empty. A variable of Argo CD's that is
+ * not in `values` is an error.
+ *
+ * @see https://argo-cd.readthedocs.io/en/stable/user-guide/build-environment/
+ */
+export function buildExpand(values: Readonly<Record<string, string>>, remarks: Remarks): Expand {
+  return (text) =>
+    text.replaceAll(REFERENCE, (_, braced?: string, special?: string, plain?: string) => {
+      const name = braced ?? special ?? plain ?? "";
+      if (!VARIABLE.test(name)) return name === "$" ? "$" : "";
+      const value = values[name];
+      if (value === undefined)
+        remarks.fail(`uses $${name}, which is not supported`, "a fixed value");
+      return value ?? "";
+    });
+}

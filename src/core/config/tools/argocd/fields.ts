@@ -1,0 +1,132 @@
+// Source: manifests/crds in github.com/argoproj/argo-cd, v3.5.1.
+
+import type { FieldRule, FieldTable } from "../fields.ts";
+import { describeSyncOptions } from "./sync-policy.ts";
+
+function honoured(note: string): FieldRule {
+  return { status: "honoured", note };
+}
+
+function unsupported(note: string): FieldRule {
+  return { status: "unsupported", note };
+}
+
+const NO_EFFECT: FieldRule = { status: "no-effect" };
+
+/** Rules for the members of a mapping. Unlike one rule for all of it, they reveal an unknown member. */
+function members(path: string, keys: readonly string[], rule: FieldRule): FieldTable {
+  return Object.fromEntries(keys.map((key) => [`${path}.${key}`, rule]));
+}
+
+const JSONNET = unsupported("Lockstep does not run Jsonnet");
+const CHART_CAPABILITIES = unsupported("the charts of a kustomization see the real cluster");
+
+const SOURCE: FieldTable = {
+  repoURL: honoured("source.url, source.artifact or helm.chart"),
+  targetRevision: honoured("source.revision or helm.chart.version"),
+  tagPrefix: unsupported("a range matches only tags without a prefix"),
+  path: honoured("source.path"),
+  chart: honoured("helm.chart"),
+  ref: honoured("the repository of values files"),
+  name: honoured("the name of a further stack"),
+  plugin: { ...unsupported("Lockstep runs no plugins"), countsWhenEmpty: true },
+  ...members("directory", ["recurse", "include", "exclude"], honoured("source.directory")),
+  "directory.jsonnet": JSONNET,
+  "helm.apiVersions": honoured("helm.apiVersions"),
+  ...members("helm.fileParameters", ["name", "path"], honoured("helm.fileParameters")),
+  "helm.ignoreMissingValueFiles": honoured("helm.ignoreMissingValuesFiles"),
+  "helm.kubeVersion": honoured("helm.kubeVersion"),
+  "helm.namespace": honoured("only if it is the destination's"),
+  ...members("helm.parameters", ["name", "value", "forceString"], honoured("helm.parameters")),
+  "helm.passCredentials": { status: "no-effect", note: "credentials go only to their own host" },
+  "helm.releaseName": honoured("helm.releaseName"),
+  "helm.skipCrds": honoured("helm.skipCrds"),
+  "helm.skipSchemaValidation": honoured("helm.skipSchemaValidation"),
+  "helm.skipTests": { status: "no-effect", note: "tests never run" },
+  "helm.valueFiles": honoured("helm.valuesFiles; no URLs or globs"),
+  ...members("helm", ["values", "valuesObject"], honoured("helm.values")),
+  "helm.version": { ...honoured("only v3"), values: ["v3"] },
+  ...members("kustomize", ["apiVersions", "kubeVersion"], CHART_CAPABILITIES),
+  ...members(
+    "kustomize",
+    ["commonAnnotations", "commonAnnotationsEnvsubst"],
+    honoured("kustomize.commonAnnotations"),
+  ),
+  ...members(
+    "kustomize",
+    ["commonLabels", "labelIncludeTemplates", "labelWithoutSelector"],
+    honoured("kustomize.labels"),
+  ),
+  ...members("kustomize", ["forceCommonAnnotations", "forceCommonLabels"], {
+    status: "no-effect",
+    note: "the Application's value always wins",
+  }),
+  "kustomize.components": honoured("kustomize.components"),
+  "kustomize.ignoreMissingComponents": honoured("kustomize.ignoreMissingComponents"),
+  "kustomize.images": honoured("kustomize.images"),
+  "kustomize.namePrefix": honoured("kustomize.namePrefix"),
+  "kustomize.nameSuffix": honoured("kustomize.nameSuffix"),
+  "kustomize.namespace": honoured("kustomize.namespace"),
+  ...members("kustomize.patches", ["options", "patch", "target"], honoured("kustomize.patches")),
+  "kustomize.patches.path": unsupported("only inline patches are read"),
+  ...members("kustomize.replicas", ["name", "count"], honoured("kustomize.replicas")),
+  "kustomize.version": unsupported("Lockstep has one version of kustomize"),
+};
+
+function sourceAt(path: string): FieldTable {
+  return Object.fromEntries(Object.entries(SOURCE).map(([key, rule]) => [`${path}.${key}`, rule]));
+}
+
+export const APPLICATION_FIELDS: FieldTable = {
+  "spec.destination.namespace": honoured("namespace"),
+  ...members("spec.destination", ["name", "server"], honoured("other clusters are left out")),
+  ...members(
+    "spec.ignoreDifferences",
+    ["group", "kind", "name", "namespace", "jsonPointers", "managedFieldsManagers"],
+    honoured("ignore"),
+  ),
+  "spec.ignoreDifferences.jqPathExpressions": honoured(
+    "ignore; only paths, with [] and select(.name == …)",
+  ),
+  "spec.info": NO_EFFECT,
+  "spec.project": honoured("allow.projects"),
+  "spec.revisionHistoryLimit": NO_EFFECT,
+  ...sourceAt("spec.source"),
+  ...sourceAt("spec.sources"),
+  "spec.sourceHydrator": unsupported("Lockstep does not commit rendered manifests"),
+  "spec.syncPolicy.automated.allowEmpty": {
+    status: "warns",
+    note: "pruning every object needs a confirmation",
+  },
+  "spec.syncPolicy.automated.enabled": honoured("apply.manual"),
+  "spec.syncPolicy.automated.prune": honoured("prune.enabled"),
+  "spec.syncPolicy.automated.selfHeal": honoured("apply.selfHeal"),
+  ...members(
+    "spec.syncPolicy.managedNamespaceMetadata",
+    ["labels", "annotations"],
+    honoured("namespaceMetadata"),
+  ),
+  "spec.syncPolicy.retry": { status: "warns", note: "Lockstep retries without a limit" },
+  "spec.syncPolicy.syncOptions": honoured(describeSyncOptions()),
+};
+
+const LIMIT = honoured("allow.projects");
+const SIGNATURES = unsupported("Lockstep verifies commits only with source.verify");
+
+export const PROJECT_FIELDS: FieldTable = {
+  ...members("spec.clusterResourceBlacklist", ["group", "kind", "name"], LIMIT),
+  ...members("spec.clusterResourceWhitelist", ["group", "kind", "name"], LIMIT),
+  "spec.description": NO_EFFECT,
+  "spec.destinationServiceAccounts": unsupported("it depends on Argo CD's own settings"),
+  ...members("spec.destinations", ["name", "namespace", "server"], LIMIT),
+  ...members("spec.namespaceResourceBlacklist", ["group", "kind"], LIMIT),
+  ...members("spec.namespaceResourceWhitelist", ["group", "kind"], LIMIT),
+  "spec.orphanedResources": NO_EFFECT,
+  "spec.permitOnlyProjectScopedClusters": unsupported("Lockstep reads no cluster Secrets"),
+  "spec.roles": NO_EFFECT,
+  "spec.signatureKeys": SIGNATURES,
+  "spec.sourceIntegrity": SIGNATURES,
+  "spec.sourceNamespaces": honoured("checked for each Application; no regular expressions"),
+  "spec.sourceRepos": honoured("checked for each Application"),
+  "spec.syncWindows": unsupported("Lockstep syncs at any time"),
+};

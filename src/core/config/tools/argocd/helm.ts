@@ -1,0 +1,89 @@
+// Source: helmTemplate in reposerver/repository/repository.go, and util/helm/cmd.go, in
+// github.com/argoproj/argo-cd.
+
+import { parseYaml } from "../../../manifests/yaml/parser.ts";
+import { uniqueBy } from "../../../model/base/collections.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  textsAt,
+  valueAt,
+} from "../../../model/object/json.ts";
+import type { Expand } from "./environment.ts";
+import type { Remarks } from "./remarks.ts";
+import { compact, flagAt, nonEmptyAt } from "./values.ts";
+
+interface Context {
+  readonly expand: Expand;
+  readonly remarks: Remarks;
+  /** Converts the path of a values file or file parameter, before its variables are replaced. */
+  readonly locateFile: (path: string) => string;
+}
+
+/** Converts a source's `helm` to the keys of a stack's. */
+export function mapHelm(helm: Json | undefined, context: Context): JsonObject {
+  const { expand, remarks } = context;
+  function fileOf(reference: string): string {
+    const path = expand(context.locateFile(reference));
+    if (/:\/\/|[*?[]/.test(path)) {
+      remarks.fail("reads Helm values from a URL or a glob", "the path of each file");
+    }
+    return path;
+  }
+  const parameters = listAt(helm, "parameters").map((each) => ({
+    name: textAt(each, "name") ?? "",
+    value: escapeCommas(expand(parameterValueOf(each, remarks))),
+    forceString: flagAt(each, "forceString") ?? false,
+  }));
+  return compact({
+    releaseName: nonEmptyAt(helm, "releaseName"),
+    valuesFiles: [...new Set(textsAt(helm, "valueFiles").map(fileOf))],
+    values: objectAt(helm, "valuesObject") ?? parseValues(valueAt(helm, "values") ?? "", remarks),
+    // Of two parameters with one name, only the last is passed to Helm.
+    parameters: uniqueBy(parameters, ({ name, forceString }) => `${forceString} ${name}`),
+    fileParameters: listAt(helm, "fileParameters").map((each) => ({
+      name: textAt(each, "name") ?? "",
+      path: fileOf(textAt(each, "path") ?? ""),
+    })),
+    ignoreMissingValuesFiles: flagAt(helm, "ignoreMissingValueFiles"),
+    skipCrds: flagAt(helm, "skipCrds"),
+    skipSchemaValidation: flagAt(helm, "skipSchemaValidation"),
+    kubeVersion: nonEmptyAt(helm, "kubeVersion"),
+    apiVersions: listAt(helm, "apiVersions"),
+  });
+}
+
+function parameterValueOf(parameter: Json, remarks: Remarks): string {
+  const value = valueAt(parameter, "value") ?? "";
+  if (typeof value === "string") return value;
+  remarks.fail("has a Helm parameter whose value is not a string", "the value in quotes");
+  return "";
+}
+
+/** A comma is part of the value, unless the value is a list in braces. */
+function escapeCommas(value: string): string {
+  return /^\{.*\}$/s.test(value) ? value : value.replaceAll(/(?<!\\),/g, String.raw`\,`);
+}
+
+function parseValues(text: Json, remarks: Remarks): JsonObject | undefined {
+  const documents = typeof text === "string" ? [...parseYaml(text)] : undefined;
+  const [values = {}, ...others] = (documents ?? []).flatMap(({ value }) =>
+    value === null ? [] : [value],
+  );
+  // Helm takes the last of two equal keys.
+  const problem = documents
+    ?.flatMap(({ problems }) => problems)
+    .find(({ isHarmless, repeatedKey }) => isHarmless !== true && repeatedKey === undefined);
+  if (problem !== undefined) {
+    remarks.fail(
+      `has an error in line ${problem.line} of helm.values: ${problem.what}`,
+      problem.expected,
+    );
+  } else if (documents !== undefined && others.length === 0 && isJsonObject(values)) return values;
+  else remarks.fail("has invalid helm.values", "a text with one YAML mapping");
+  return undefined;
+}

@@ -1,0 +1,71 @@
+import { type Json, type JsonObject, textAt, textsAt } from "../../../model/object/json.ts";
+import { kindKey } from "../../../model/object/object-id.ts";
+import type { Remarks } from "./remarks.ts";
+import { compact, nonEmptyAt } from "./values.ts";
+
+/** One step of a jq path: a key, an index, all items, or the item with a name. */
+const JQ_STEP =
+  /\s*(?:\|\s*)?(?:\.(?<key>[A-Za-z_]\w*)|\.?(?:\[\s*"(?<bracketed>[^"\\*]+)"\s*\]|"(?<quoted>[^"\\*]+)"|\[(?<index>\d+)\]|\[\]\??(?:\s*\|\s*select\(\s*\.name\s*==\s*"(?<name>[\w.-]+)"\s*\))?))\??/gy;
+
+/** Fields that Lockstep never compares. */
+const UNCOMPARED =
+  /^\/(?:status|metadata\/(?:creationTimestamp|generation|managedFields|resourceVersion|uid))(?:\/|$)/;
+
+const NEVER_APPLIED = /^(?:Application|ApplicationSet|AppProject)\.argoproj\.io$/;
+
+/** Converts an entry of `ignoreDifferences` to rules of `ignore`. */
+export function mapIgnoreDifferences(entry: Json, remarks: Remarks): readonly JsonObject[] {
+  if (NEVER_APPLIED.test(`${textAt(entry, "kind")}.${textAt(entry, "group")}`)) return [];
+  const paths = textsAt(entry, "jqPathExpressions").flatMap((expression) => {
+    const path = convertJqPath(expression.trim());
+    if (path === undefined) remarks.refuse("spec.ignoreDifferences.jqPathExpressions", expression);
+    return path === undefined ? [] : [path];
+  });
+  const fields: readonly JsonObject[] = [
+    // Argo CD skips a pointer that it cannot apply.
+    ...textsAt(entry, "jsonPointers").flatMap((pointer) =>
+      pointer.startsWith("/") ? { pointer } : [],
+    ),
+    ...paths,
+    ...textsAt(entry, "managedFieldsManagers").map((manager) => ({ path: "/*", manager })),
+  ];
+  const selector = selectorOf(entry);
+  return fields
+    .filter((each) => !UNCOMPARED.test(textAt(each, "path") ?? textAt(each, "pointer") ?? ""))
+    .map((each) => ({ ...selector, ...each }));
+}
+
+/** The group and the kind are globs. A missing group is the core group. */
+function selectorOf(entry: Json): JsonObject {
+  const [group = "", kind = ""] = [textAt(entry, "group"), textAt(entry, "kind")];
+  const isExact = /^[A-Z][A-Za-z\d]* [a-z\d.-]*$/.test(`${kind} ${group}`);
+  const isAny = group === "*" && kind === "*";
+  return compact({
+    kinds: isExact ? [kindKey({ group, kind })] : [],
+    target: isExact || isAny ? {} : { group: toRegex(group), kind: toRegex(kind) },
+    names: [nonEmptyAt(entry, "name") ?? []].flat(),
+    namespaces: [nonEmptyAt(entry, "namespace") ?? []].flat(),
+  });
+}
+
+function toRegex(glob: string): string {
+  const wildcards: Readonly<Record<string, string>> = { "*": ".*", "?": "." };
+  return glob.replaceAll(/[^\w-]/g, (each) => wildcards[each] ?? `\\${each}`) || "^$";
+}
+
+/** `undefined` unless the expression is a plain path. */
+function convertJqPath(expression: string): JsonObject | undefined {
+  const steps = [...expression.matchAll(JQ_STEP)];
+  if (!expression.startsWith(".") || steps.map(([text]) => text).join("") !== expression) {
+    return undefined;
+  }
+  const segments = steps.map(({ groups: { key, bracketed, quoted, index, name } = {} }) => {
+    const literal = key ?? bracketed ?? quoted ?? index;
+    if (literal !== undefined) return literal.replaceAll("~", "~0").replaceAll("/", "~1");
+    return name === undefined ? "*" : `[name=${name}]`;
+  });
+  const path = `/${segments.join("/")}`;
+  if (steps.every(({ groups }) => groups?.["index"] === undefined)) return { path };
+  // Only a pointer has indexes, and only a path has wildcards.
+  return /\*|\[name=/.test(path) ? undefined : { pointer: path };
+}

@@ -1,0 +1,82 @@
+// Source: util/kustomize/kustomize.go in github.com/argoproj/argo-cd.
+
+import {
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  textsAt,
+  valueAt,
+} from "../../../model/object/json.ts";
+import type { Expand } from "./environment.ts";
+import type { Remarks } from "./remarks.ts";
+import { compact, flagAt, nonEmptyAt } from "./values.ts";
+
+/** An argument of `kustomize edit set image`: `[name=]image[:tag][@digest]`. */
+const IMAGE = /^(?:([^=]+)=)?([^=@]+?)(?::([^:/@]+))?(?:@(.+))?$/;
+
+/** Converts a source's `kustomize` to the keys of a stack's. */
+export function mapKustomize(
+  kustomize: Json | undefined,
+  expand: Expand,
+  remarks: Remarks,
+): JsonObject {
+  const pairs = expandValues(objectAt(kustomize, "commonLabels"), expand);
+  const annotations = objectAt(kustomize, "commonAnnotations");
+  const labels = {
+    pairs,
+    includeSelectors: flagAt(kustomize, "labelWithoutSelector") === undefined,
+    includeTemplates: flagAt(kustomize, "labelIncludeTemplates") ?? false,
+  };
+  return compact({
+    namespace: nonEmptyAt(kustomize, "namespace"),
+    namePrefix: nonEmptyAt(kustomize, "namePrefix"),
+    nameSuffix: nonEmptyAt(kustomize, "nameSuffix"),
+    images: textsAt(kustomize, "images").map((each) => parseImage(expand(each), remarks)),
+    replicas: listAt(kustomize, "replicas").map((each) => {
+      const count = textAt(each, "count");
+      return compact({
+        name: valueAt(each, "name"),
+        count: /^\d+$/.test(count ?? "") ? Number(count) : valueAt(each, "count"),
+      });
+    }),
+    labels: Object.keys(pairs).length === 0 ? [] : [labels],
+    commonAnnotations: flagAt(kustomize, "commonAnnotationsEnvsubst")
+      ? expandValues(annotations, expand)
+      : annotations,
+    components: listAt(kustomize, "components"),
+    ignoreMissingComponents: flagAt(kustomize, "ignoreMissingComponents"),
+    patches: listAt(kustomize, "patches")
+      .filter((each) => nonEmptyAt(each, "path") === undefined)
+      .map((each) =>
+        compact({
+          patch: valueAt(each, "patch"),
+          target: Object.fromEntries(
+            Object.entries(objectAt(each, "target") ?? {}).filter(([, value]) => value !== ""),
+          ),
+          options: valueAt(each, "options"),
+        }),
+      ),
+  });
+}
+
+function expandValues(pairs: JsonObject | undefined, expand: Expand): JsonObject {
+  return Object.fromEntries(
+    Object.entries(pairs ?? {}).map(([key, value]) => [
+      key,
+      typeof value === "string" ? expand(value) : value,
+    ]),
+  );
+}
+
+function parseImage(text: string, remarks: Remarks): JsonObject {
+  const [, name, image, newTag, digest] = IMAGE.exec(text) ?? [];
+  if (image === undefined || [image, newTag, digest].includes("*")) {
+    remarks.fail(
+      `has the unsupported image ${JSON.stringify(text)}`,
+      "[name=]image[:tag][@digest]",
+    );
+  }
+  return compact({ name: name ?? image, newName: name && image, newTag, digest });
+}

@@ -1,0 +1,152 @@
+// Source: mergeSourceParameters in reposerver/repository/repository.go, in
+// github.com/argoproj/argo-cd.
+
+import { z } from "zod";
+import type { DirectorySettings } from "../../../manifests/files/argocd-directory.ts";
+import { IGNORED_OVERRIDE_KEYS } from "../../../manifests/files/argocd-files.ts";
+import type { KustomizeSettings } from "../../../manifests/files/overlay.ts";
+import type { HelmSettings } from "../../../manifests/render/settings.ts";
+import { parseYaml } from "../../../manifests/yaml/parser.ts";
+import type { Parsed } from "../../../model/base/problem.ts";
+import { isJsonObject, type JsonObject, objectAt } from "../../../model/object/json.ts";
+import { directoryConfig } from "../../schema/argocd.ts";
+import { kustomizeConfig } from "../../schema/kustomize.ts";
+import { helmRenderKeys } from "../../schema/render.ts";
+import { checkFields } from "../fields.ts";
+import { buildExpand } from "./environment.ts";
+import { APPLICATION_FIELDS } from "./fields.ts";
+import { mapHelm } from "./helm.ts";
+import { mapKustomize } from "./kustomize.ts";
+import { Remarks } from "./remarks.ts";
+import { compact, isZero } from "./values.ts";
+
+/** The settings of a stack that an override file can change. */
+export interface Overridable {
+  readonly directory: DirectorySettings;
+  readonly helm: HelmSettings;
+  readonly kustomize?: KustomizeSettings | undefined;
+}
+
+/** The key of a stack that each field replaces. Other fields are merged, or concern more than the render. */
+const KEYS: ReadonlyMap<string, string> = new Map([
+  ...[
+    "directory.exclude",
+    "directory.include",
+    "directory.recurse",
+    "helm.apiVersions",
+    "helm.fileParameters",
+    "helm.kubeVersion",
+    "helm.parameters",
+    "helm.skipSchemaValidation",
+    "helm.values",
+    "kustomize.components",
+    "kustomize.ignoreMissingComponents",
+    "kustomize.images",
+    "kustomize.namePrefix",
+    "kustomize.nameSuffix",
+    "kustomize.namespace",
+    "kustomize.patches",
+    "kustomize.replicas",
+  ].map((field) => [field, field.slice(field.indexOf(".") + 1)] as const),
+  ["helm.ignoreMissingValueFiles", "ignoreMissingValuesFiles"],
+  ["helm.valueFiles", "valuesFiles"],
+  ["helm.valuesObject", "values"],
+]);
+
+const overridden = z.object({
+  directory: directoryConfig,
+  helm: z.object({
+    ...helmRenderKeys,
+    valuesFiles: z.array(z.string()).default([]),
+    values: z.record(z.string(), z.json()).default({}),
+  }),
+  kustomize: kustomizeConfig.optional(),
+});
+
+/** Applies one `.argocd-source*.yaml`. As in a JSON merge patch, a list replaces the Application's. */
+export function applyOverrideFile(
+  settings: Overridable,
+  file: { readonly path: string; readonly text: string },
+  namespace: string,
+): Parsed<Overridable> {
+  const remarks = new Remarks(file.path, "the override file");
+  const patch = readPatch(file.text, remarks);
+  const mapped = mapPatch(patch, settings, namespace, remarks);
+  const build = ["helm", "kustomize"].find((key) => !isZero(patch[key]));
+  function merge(section: string, current: object = {}): object {
+    const replaced = Object.keys(objectAt(patch, section) ?? {}).map((field) =>
+      KEYS.get(`${section}.${field}`),
+    );
+    const kept = Object.entries(current).filter(([key]) => !replaced.includes(key));
+    return { ...Object.fromEntries(kept), ...objectAt(mapped, section) };
+  }
+  const result = overridden.safeParse({
+    directory: { build, ...merge("directory", settings.directory) },
+    helm: merge("helm", settings.helm),
+    kustomize:
+      build === "kustomize" || settings.kustomize
+        ? merge("kustomize", settings.kustomize)
+        : undefined,
+  });
+  for (const { path } of result.error?.issues ?? []) {
+    remarks.fail(`gives an invalid ${path.join(".")}`, "a value that an Application could have");
+  }
+  if (!result.success || remarks.problems.length > 0) {
+    return { ok: false, problems: remarks.problems };
+  }
+  const helm = { ...merge("helm", settings.helm), ...result.data.helm };
+  return {
+    ok: true,
+    value: { ...result.data, helm: { ...helm, releaseName: settings.helm.releaseName } },
+  };
+}
+
+function readPatch(text: string, remarks: Remarks): JsonObject {
+  const [document] = parseYaml(text);
+  const patch = document?.value ?? {};
+  if (!isJsonObject(patch) || document?.problems.some((each) => each.isHarmless !== true)) {
+    remarks.fail("cannot be parsed", "a YAML mapping with the fields of an Application's source");
+    return {};
+  }
+  return Object.fromEntries(
+    Object.entries(patch).filter(([key]) => !IGNORED_OVERRIDE_KEYS.has(key)),
+  );
+}
+
+function mapPatch(
+  patch: JsonObject,
+  { directory, helm }: Overridable,
+  namespace: string,
+  remarks: Remarks,
+): JsonObject {
+  const fields = Object.entries(patch).flatMap(([section, value]) =>
+    isJsonObject(value) ? Object.keys(value).map((key) => `${section}.${key}`) : section,
+  );
+  const findings = checkFields("", { spec: { source: patch } }, APPLICATION_FIELDS);
+  const refused = [
+    ...findings.map(({ field }) => field.replace(".spec.source.", "")),
+    ...fields.filter((field) => !KEYS.has(field)),
+    // The result would depend on which of the two fields the Application uses.
+    ...fields.filter(
+      (field) => KEYS.get(field) === "values" && Object.keys(helm.values).length > 0,
+    ),
+    ...fields.filter((field) => field.startsWith("helm.") && helm.chart !== undefined),
+  ];
+  for (const field of new Set(refused)) {
+    remarks.fail(`sets ${field}, which is not supported there`, "the setting in the Application");
+  }
+  const environment = {
+    ARGOCD_APP_NAME: directory.application ?? "",
+    ARGOCD_APP_NAMESPACE: namespace,
+  };
+  const expand = buildExpand(environment, remarks);
+  function locateFile(path: string): string {
+    if (path.startsWith("$")) remarks.fail(`reads ${path}`, "a path in the chart's repository");
+    return path;
+  }
+  return {
+    directory: compact(objectAt(patch, "directory") ?? {}),
+    helm: mapHelm(patch["helm"], { expand, remarks, locateFile }),
+    kustomize: mapKustomize(patch["kustomize"], expand, remarks),
+  };
+}

@@ -1,0 +1,145 @@
+// Source: pkg/apis/application/v1alpha1/app_project_types.go in github.com/argoproj/argo-cd.
+
+import { matchesGlob } from "../../../model/base/glob.ts";
+import { type Json, listAt, textAt, textsAt, valueAt } from "../../../model/object/json.ts";
+import {
+  matchesNegatable,
+  type ProjectLimits,
+  permitsAllNamespaces,
+  permitsNamespace,
+} from "../../values/project-limits.ts";
+import type { MappingContext, ToolObject } from "../tool.ts";
+import { THIS_CLUSTER } from "./destination.ts";
+import type { Remarks } from "./remarks.ts";
+import { sourcesOf } from "./sources.ts";
+import { nonEmptyAt } from "./values.ts";
+
+const ANY_KIND = "*/*";
+
+/**
+ * Checks an Application against its project.
+ *
+ * @returns the limits on its objects; `undefined` if there are none.
+ */
+export function checkProject(
+  application: ToolObject,
+  context: MappingContext,
+  remarks: Remarks,
+): ProjectLimits | undefined {
+  const { body } = application;
+  const name = nonEmptyAt(body, "spec", "project") ?? "default";
+  const project = context.find({ group: "argoproj.io", kind: "AppProject", namespace: "*", name });
+  const home = checkNamespace(application, project, context, remarks);
+  if (project === undefined) {
+    if (name !== "default") {
+      remarks.fail(`is in project ${name}, which no stack declares`, "an AppProject of this name");
+    }
+    return undefined;
+  }
+  const spec = project.body["spec"];
+  for (const url of new Set(sourcesOf(body).map((each) => textAt(each, "repoURL") ?? ""))) {
+    if (permitsSource(textsAt(spec, "sourceRepos"), url)) continue;
+    remarks.fail(`has a source that project ${name} does not permit`, "its URL in sourceRepos");
+  }
+  const destination = valueAt(body, "spec", "destination");
+  const limits = {
+    name,
+    namespace: home,
+    ...mapDestinations(spec, nonEmptyAt(destination, "name") ?? THIS_CLUSTER.name),
+    kinds:
+      (valueAt(spec, "namespaceResourceWhitelist") ?? null) === null
+        ? [ANY_KIND]
+        : kindsAt(spec, "namespaceResourceWhitelist"),
+    deniedKinds: kindsAt(spec, "namespaceResourceBlacklist"),
+    clusterKinds: kindsAt(spec, "clusterResourceWhitelist"),
+    deniedClusterKinds: kindsAt(spec, "clusterResourceBlacklist"),
+  };
+  if (!permitsNamespace(limits, textAt(destination, "namespace") ?? "")) {
+    remarks.fail(
+      `has a destination that project ${name} does not permit`,
+      "one of its destinations",
+    );
+  }
+  return isUnlimited(limits) ? undefined : limits;
+}
+
+/**
+ * Argo CD ignores an Application outside its own namespace, unless the project lists that one.
+ *
+ * @returns Argo CD's namespace.
+ */
+function checkNamespace(
+  { id, body }: ToolObject,
+  project: ToolObject | undefined,
+  { parent }: MappingContext,
+  remarks: Remarks,
+): string {
+  // Without a written namespace, an object is in whichever one it was once applied to by hand.
+  const isKnown = nonEmptyAt(body, "metadata", "namespace") !== undefined;
+  const written = nonEmptyAt(project?.body, "metadata", "namespace");
+  const inherited = parent.allow?.projects?.at(-1)?.namespace;
+  const home = inherited ?? written ?? (isKnown ? id.namespace : (project?.id ?? id).namespace);
+  const isListed = textsAt(project?.body, "spec", "sourceNamespaces").some((each) =>
+    matchesGlob(each, id.namespace),
+  );
+  if (id.namespace !== home && !isListed && (isKnown || inherited !== undefined)) {
+    remarks.fail(
+      `is outside Argo CD's namespace ${home}, and its project does not permit that`,
+      `${id.namespace} in the project's sourceNamespaces`,
+    );
+  }
+  return home;
+}
+
+function permitsSource(patterns: readonly string[], url: string): boolean {
+  function matches(pattern: string): boolean {
+    const normalized = pattern.replace(/[^!].*/s, normalizeUrl);
+    return matchesNegatable(normalized, normalizeUrl(url), "/");
+  }
+  return patterns.some(matches) && patterns.every((each) => !each.startsWith("!") || matches(each));
+}
+
+function normalizeUrl(url: string): string {
+  return url
+    .trim()
+    .toLowerCase()
+    .replace(/^([^/:@]+@[^/:]+):/, "$1/")
+    .replace(/^ssh:\/\/|\.git$/g, "");
+}
+
+/** The namespace patterns of the destinations that concern this cluster. */
+function mapDestinations(
+  spec: Json | undefined,
+  clusterName: string,
+): Pick<ProjectLimits, "namespaces" | "deniedNamespaces"> {
+  const namespaces: string[] = [];
+  const deniedNamespaces: string[] = [];
+  for (const each of listAt(spec, "destinations")) {
+    const [name = "", server = ""] = [textAt(each, "name"), textAt(each, "server")];
+    // An empty glob matches only an empty namespace.
+    const namespace = nonEmptyAt(each, "namespace") ?? "{}";
+    const inverse = namespace.startsWith("!") ? namespace.slice(1) : `!${namespace}`;
+    const hasName = matchesNegatable(name, clusterName);
+    const hasServer = matchesNegatable(server, THIS_CLUSTER.server);
+    if (hasName || hasServer) namespaces.push(namespace);
+    if (!hasName && name.startsWith("!")) deniedNamespaces.push(hasServer ? inverse : "*");
+    else if (!hasName && !hasServer && server.startsWith("!")) deniedNamespaces.push(namespace);
+    else if (hasServer && namespace.startsWith("!")) deniedNamespaces.push(inverse);
+  }
+  return { namespaces, deniedNamespaces };
+}
+
+function kindsAt(spec: Json | undefined, key: string): readonly string[] {
+  return listAt(spec, key).map((each) => {
+    const name = nonEmptyAt(each, "name") ?? [];
+    return [textAt(each, "group") ?? "", textAt(each, "kind") ?? "", name].flat().join("/");
+  });
+}
+
+function isUnlimited(limits: ProjectLimits): boolean {
+  return (
+    permitsAllNamespaces(limits) &&
+    [limits.kinds, limits.clusterKinds].every((each) => each.includes(ANY_KIND)) &&
+    limits.deniedKinds.length + limits.deniedClusterKinds.length === 0
+  );
+}

@@ -1,0 +1,125 @@
+import { dequal } from "dequal";
+import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import { type JsonObject, textAt } from "../../../model/object/json.ts";
+import type { MappingContext, ToolObject } from "../tool.ts";
+import { buildExpand } from "./environment.ts";
+import { mapHelm } from "./helm.ts";
+import { mapKustomize } from "./kustomize.ts";
+import type { Remarks } from "./remarks.ts";
+import {
+  findReferenced,
+  isOci,
+  isPublishedChart,
+  type Part,
+  referencesOf,
+  repositoryOf,
+  sourcesOf,
+} from "./sources.ts";
+import { compact, flagAt, isZero, nonEmptyAt } from "./values.ts";
+
+interface Context extends Pick<MappingContext, "locate"> {
+  readonly application: ToolObject;
+  readonly remarks: Remarks;
+}
+
+/** Converts the sources of one stack to its `source`, `helm` and `kustomize`. */
+export function mapSources(part: Part, context: Context): JsonObject {
+  const { application, remarks } = context;
+  const { source } = part;
+  const sources = sourcesOf(application.body);
+  const isChart = isPublishedChart(source);
+  checkSource(source, context);
+  const expand = buildExpand(environmentOf(application, source), remarks);
+  function locateFile(path: string): string {
+    if (findReferenced(path, sources) !== undefined) return path.slice(path.indexOf("/"));
+    if (/^\$(?!\{?ARGOCD_)[^/]+\//.test(path)) {
+      remarks.fail(`reads ${path}, but no source has this ref`, "a source with the ref");
+    }
+    return isChart ? `chart:${path.replace(/^\/+/, "")}` : path;
+  }
+  const helm = mapHelm(source["helm"], { expand, remarks, locateFile });
+  return compact({
+    source: { ...locationOf(part, context), conventions: "argocd" },
+    helm: { releaseName: application.id.name, ...helm, ...(isChart && { chart: chartOf(source) }) },
+    kustomize: mapKustomize(source["kustomize"], expand, remarks),
+  });
+}
+
+function checkSource(source: JsonObject, { application: { body }, remarks }: Context): void {
+  if (nonEmptyAt(source, "repoURL") === undefined) {
+    remarks.fail("has no source to render", "a repoURL, with a path or a chart");
+  }
+  const types = ["helm", "kustomize", "directory"].filter((key) => !isZero(source[key]));
+  if (types.length > 1) remarks.fail(`has a source with ${types.join(" and ")}`, "one of them");
+  const namespace = nonEmptyAt(source, "helm", "namespace");
+  if (namespace !== undefined && namespace !== textAt(body, "spec", "destination", "namespace")) {
+    remarks.refuse("spec.source.helm.namespace", namespace);
+  }
+}
+
+/** The variables that name the commit are missing, because settings do not change with each commit. */
+function environmentOf({ id, body }: ToolObject, source: JsonObject): Record<string, string> {
+  return {
+    ARGOCD_APP_NAME: id.name,
+    ARGOCD_APP_NAMESPACE: textAt(body, "spec", "destination", "namespace") ?? "",
+    ARGOCD_APP_PROJECT_NAME: nonEmptyAt(body, "spec", "project") ?? "default",
+    ARGOCD_APP_SOURCE_REPO_URL: textAt(source, "repoURL") ?? "",
+    ARGOCD_APP_SOURCE_PATH: textAt(source, "path") ?? "",
+    ARGOCD_APP_SOURCE_TARGET_REVISION: textAt(source, "targetRevision") ?? "",
+  };
+}
+
+function locationOf({ source, folder }: Part, context: Context): JsonObject {
+  const { application, locate, remarks } = context;
+  const files = isPublishedChart(source) ? folder : source;
+  const [repository = {}, ...others] = [
+    files ?? [],
+    referencesOf(source, sourcesOf(application.body)),
+  ]
+    .flat()
+    .map((each) => (isOci(each) ? artifactOf(each) : locate(repositoryOf(each))));
+  if (others.some((each) => !dequal(each, repository))) {
+    remarks.fail(
+      "has a chart whose files are in several Git repositories or revisions",
+      "a published chart, or the chart and its values at one revision of one repository",
+    );
+  }
+  if (files === undefined) return repository;
+  const directory = compact({
+    recurse: flagAt(files["directory"], "recurse"),
+    include: nonEmptyAt(files, "directory", "include"),
+    exclude: nonEmptyAt(files, "directory", "exclude"),
+    build: ["helm", "kustomize"].find((key) => !isZero(files[key])),
+    application: application.id.name,
+  });
+  return { ...repository, path: normalizeFolder(textAt(files, "path") ?? ""), directory };
+}
+
+function chartOf(source: JsonObject): JsonObject {
+  const url = (textAt(source, "repoURL") ?? "").replace(/\/+$/, "");
+  const revision = nonEmptyAt(source, "targetRevision") ?? "*";
+  const version = revision.startsWith("sha256:")
+    ? { version: "*", digest: revision }
+    : { version: revision };
+  // With the scheme, the URL is the chart's own. Without one, it is that of an OCI registry.
+  if (isOci(source)) {
+    const slash = url.lastIndexOf("/");
+    return { repository: url.slice(0, slash), name: url.slice(slash + 1), ...version };
+  }
+  const path = (textAt(source, "chart") ?? "").split("/");
+  const repository = [url.includes("://") ? url : `oci://${url}`, ...path.slice(0, -1)].join("/");
+  return { repository, name: path.at(-1) ?? "", ...version };
+}
+
+/** The media type keeps a chart from being read as a folder without manifests. */
+function artifactOf(source: JsonObject): JsonObject {
+  const revision = nonEmptyAt(source, "targetRevision") ?? "latest";
+  const tagKey = /^\w[\w.+-]*$/.test(revision) && !/\.x$/i.test(revision) ? "tag" : "semver";
+  return {
+    artifact: {
+      url: textAt(source, "repoURL") ?? "",
+      [revision.startsWith("sha256:") ? "digest" : tagKey]: revision,
+      mediaType: "application/vnd.oci.image.layer.v1.tar+gzip",
+    },
+  };
+}

@@ -1,0 +1,107 @@
+import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  textsAt,
+} from "../../../model/object/json.ts";
+import { repositoryOrFolderKey } from "../../values/git.ts";
+import { toStackName } from "../stack-name.ts";
+import type { ToolObject } from "../tool.ts";
+import { isZero, nonEmptyAt } from "./values.ts";
+
+/** The sources of an Application that make one stack. */
+export interface Part {
+  readonly name: string;
+  readonly source: JsonObject;
+  /** A folder of manifests beside a published chart. */
+  readonly folder?: JsonObject | undefined;
+}
+
+/** `sources` replaces `source`. */
+export function sourcesOf(application: JsonObject): readonly JsonObject[] {
+  const sources = listAt(application, "spec", "sources").filter(isJsonObject);
+  return sources.length > 0 ? sources : [objectAt(application, "spec", "source") ?? {}];
+}
+
+export function isOci(source: JsonObject): boolean {
+  return textAt(source, "repoURL")?.startsWith("oci://") === true;
+}
+
+export function isPublishedChart(source: JsonObject): boolean {
+  return nonEmptyAt(source, "chart") !== undefined || (isOci(source) && !isZero(source["helm"]));
+}
+
+/** The keys of `source` for a Git source's repository and revision. */
+export function repositoryOf(source: JsonObject): JsonObject {
+  const revision = nonEmptyAt(source, "targetRevision") ?? "HEAD";
+  return { url: textAt(source, "repoURL") ?? "", revision };
+}
+
+/** The source that a path such as `$values/prod.yaml` starts with. */
+export function findReferenced(
+  path: string,
+  sources: readonly JsonObject[],
+): JsonObject | undefined {
+  const name = /^\$([^/]+)\//.exec(path)?.[1];
+  return name === undefined ? undefined : sources.find((each) => each["ref"] === name);
+}
+
+/** The sources that a chart's values files and file parameters are in. */
+export function referencesOf(
+  { helm }: JsonObject,
+  sources: readonly JsonObject[],
+): readonly JsonObject[] {
+  const files = listAt(helm, "fileParameters").flatMap((each) => textAt(each, "path") ?? []);
+  return [...textsAt(helm, "valueFiles"), ...files].flatMap(
+    (path) => [findReferenced(path, sources)].filter((each) => each !== undefined),
+  );
+}
+
+/**
+ * Divides an Application into stacks, at least one. The first has the Application's name. The others
+ * are named after their source, so that reordering them renames none.
+ */
+export function partsOf({ id, body }: ToolObject): readonly Part[] {
+  const sources = sourcesOf(body);
+  const rendered = sources.filter(
+    (each) =>
+      nonEmptyAt(each, "ref") === undefined ||
+      (nonEmptyAt(each, "path") ?? nonEmptyAt(each, "chart")) !== undefined,
+  );
+  const chart = rendered.find(isPublishedChart);
+  const folder = chart && rendered.find((each) => fitsBeside(each, referencesOf(chart, sources)));
+  const [first = {}, ...others] = rendered.filter((each) => each !== folder);
+  const labels = others.map(labelOf);
+  return [first, ...others].map((source, index) => {
+    const label = labels[index - 1];
+    const suffix = label !== undefined && labels.indexOf(label) < index - 1 ? `-${index + 1}` : "";
+    const name = toStackName(label === undefined ? id.name : `${id.name}-${label}${suffix}`);
+    return { name, source, folder: source === chart ? folder : undefined };
+  });
+}
+
+/** Whether a source is a folder without settings of a build, at the commit of a chart's values. */
+function fitsBeside(source: JsonObject, references: readonly JsonObject[]): boolean {
+  return (
+    !isPublishedChart(source) &&
+    !isOci(source) &&
+    isZero(source["helm"]) &&
+    isZero(source["kustomize"]) &&
+    references.every((each) => commitKeyOf(each) === commitKeyOf(source))
+  );
+}
+
+function commitKeyOf(source: JsonObject): string {
+  const repository = repositoryOrFolderKey(textAt(source, "repoURL") ?? "");
+  return `${repository} ${nonEmptyAt(source, "targetRevision") ?? "HEAD"}`;
+}
+
+function labelOf(source: JsonObject): string {
+  const path = normalizeFolder(textAt(source, "path") ?? "");
+  const location = path === "." ? normalizeFolder(textAt(source, "repoURL") ?? "") : path;
+  const lastName = location.slice(location.lastIndexOf("/") + 1);
+  return nonEmptyAt(source, "name") ?? nonEmptyAt(source, "chart") ?? lastName;
+}

@@ -1,0 +1,112 @@
+// Source: controller/sync.go and controller/appcontroller.go in github.com/argoproj/argo-cd.
+
+import { type JsonObject, objectAt, textAt, textsAt, valueAt } from "../../../model/object/json.ts";
+import type { FieldRule } from "../fields.ts";
+import type { Remarks } from "./remarks.ts";
+import { compact } from "./values.ts";
+
+/** The options that Argo CD reads from an Application. */
+const SYNC_OPTIONS: Readonly<Record<FieldRule["status"], readonly string[]>> = {
+  honoured: [
+    "CreateNamespace=true",
+    "Prune=false",
+    "Prune=confirm",
+    "Delete=false",
+    "Delete=confirm",
+  ],
+  "no-effect": [
+    "ApplyOutOfSyncOnly=true",
+    "ClientSideApplyMigration=true",
+    "FailOnSharedResource=true",
+    "PruneLast=true",
+    "PrunePropagationPolicy=background",
+    "PrunePropagationPolicy=foreground",
+    "RespectIgnoreDifferences=true",
+    "ServerSideApply=true",
+    "SkipDryRunOnMissingResource=true",
+    "Validate=true",
+  ],
+  warns: ["Replace=true"],
+  unsupported: ["PrunePropagationPolicy=orphan"],
+};
+
+const OPTIONS_FIELD = "spec.syncPolicy.syncOptions";
+const FINALIZER = /^resources-finalizer\.argocd\.argoproj\.io(?:\/|$)/;
+
+export function describeSyncOptions(): string {
+  const { honoured, warns, unsupported } = SYNC_OPTIONS;
+  return `${honoured.join(", ")}; ${warns.join(", ")} warns, ${unsupported.join(", ")} is unsupported, and the others have no effect`;
+}
+
+/** Whether Argo CD syncs the Application without being asked. */
+export function syncsAutomatically(application: JsonObject): boolean {
+  return isAutomated(application) && !skipsReconcile(application);
+}
+
+function isAutomated(application: JsonObject): boolean {
+  const automated = objectAt(application, "spec", "syncPolicy", "automated");
+  return automated !== undefined && automated["enabled"] !== false;
+}
+
+function skipsReconcile(application: JsonObject): boolean {
+  return /^(?:1|t|true)$/i.test(annotationOf(application, "skip-reconcile"));
+}
+
+export function annotationOf(application: JsonObject, name: string): string {
+  return textAt(application, "metadata", "annotations", `argocd.argoproj.io/${name}`) ?? "";
+}
+
+function optionsOf(application: JsonObject): readonly string[] {
+  return textsAt(application, "spec", "syncPolicy", "syncOptions");
+}
+
+/** The keys of a stack that say when and how it is applied. */
+export function mapSyncPolicy(application: JsonObject, remarks: Remarks): JsonObject {
+  const options = optionsOf(application);
+  for (const option of options) checkOption(option, remarks);
+  const policy = objectAt(application, "spec", "syncPolicy");
+  const isAutomatic = isAutomated(application);
+  const prunes =
+    isAutomatic &&
+    valueAt(policy, "automated", "prune") === true &&
+    !options.some((each) => /^Prune=(?:false|confirm)$/.test(each));
+  const selfHeal = valueAt(policy, "automated", "selfHeal") === true && undefined;
+  const createsNamespace =
+    options.includes("CreateNamespace=true") &&
+    (textAt(application, "spec", "destination", "namespace") ?? "") !== "";
+  return compact({
+    mode: skipsReconcile(application) ? "observe" : undefined,
+    apply: isAutomatic ? compact({ selfHeal }) : { manual: true },
+    prune: { enabled: prunes },
+    ...(createsNamespace && {
+      createNamespace: true,
+      namespaceMetadata: compact(objectAt(policy, "managedNamespaceMetadata") ?? {}),
+    }),
+  });
+}
+
+function checkOption(option: string, remarks: Remarks): void {
+  const { honoured, unsupported, warns, "no-effect": harmless } = SYNC_OPTIONS;
+  const topic = `Application.${OPTIONS_FIELD}`;
+  if (unsupported.includes(option)) remarks.refuse(OPTIONS_FIELD, option);
+  else if (warns.includes(option)) {
+    remarks.warn(`has ${option}, which is ignored: Lockstep always applies`, topic);
+  } else if (![...honoured, ...harmless].includes(option) && !option.endsWith("=false")) {
+    const quoted = JSON.stringify(option.slice(0, 100));
+    remarks.warn(`has the sync option ${quoted}, which Argo CD and Lockstep ignore`, topic);
+  }
+}
+
+/**
+ * Whether removing the Application from Git deletes its objects. The annotation protects the
+ * Application itself from its parent, and the option protects its objects.
+ */
+export function prunesOnRemoval(application: JsonObject): boolean {
+  const protections = annotationOf(application, "sync-options").split(",");
+  return (
+    textsAt(application, "metadata", "finalizers").some((each) => FINALIZER.test(each)) &&
+    !skipsReconcile(application) &&
+    !protections.some((each) => /^(?:Prune|Delete)=(?:false|confirm)$/.test(each.trim())) &&
+    !optionsOf(application).some((each) => /^Delete=(?:false|confirm)$/.test(each))
+  );
+}

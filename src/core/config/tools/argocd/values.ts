@@ -1,0 +1,31 @@
+import { type Json, type JsonObject, textAt, valueAt } from "../../../model/object/json.ts";
+
+/** Leaves out the keys that are undefined or empty, so that they keep their defaults. */
+export function compact(keys: Readonly<Record<string, Json | undefined>>): JsonObject {
+  return Object.fromEntries(
+    Object.entries(keys).flatMap(([key, value]) =>
+      value === undefined || (typeof value === "object" && Object.keys(value ?? {}).length === 0)
+        ? []
+        : [[key, value]],
+    ),
+  );
+}
+
+/** Go does not tell an empty string from a missing one. */
+export function nonEmptyAt(
+  value: Json | undefined,
+  ...keys: readonly string[]
+): string | undefined {
+  const text = textAt(value, ...keys);
+  return text === "" ? undefined : text;
+}
+
+export function flagAt(value: Json | undefined, key: string): true | undefined {
+  return valueAt(value, key) === true ? true : undefined;
+}
+
+/** Whether Go reads the value as the zero value of its type. */
+export function isZero(value: Json = null): boolean {
+  if (typeof value !== "object") return value === false || value === "";
+  return value === null || Object.values(value).every(isZero);
+}

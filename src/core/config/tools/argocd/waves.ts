@@ -1,0 +1,54 @@
+import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import { groupBy } from "../../../model/base/group-by.ts";
+import { memoize } from "../../../model/base/memoize.ts";
+import { textAt } from "../../../model/object/json.ts";
+import type { StackConfig } from "../../agent-config.ts";
+import { locateSource } from "../repositories.ts";
+import type { MappingContext, ToolObject } from "../tool.ts";
+import { findOtherCluster } from "./destination.ts";
+import { isPublishedChart, partsOf, repositoryOf } from "./sources.ts";
+import { annotationOf, syncsAutomatically } from "./sync-policy.ts";
+
+/** The stacks of the nearest earlier sync wave among an Application's siblings. */
+export function findPreviousWave(
+  application: ToolObject,
+  { parent, siblings }: MappingContext,
+  clusterName: string | undefined,
+): readonly string[] {
+  // Waves order a sync, and an ApplicationSet does not sync its Applications.
+  if (parent.parent?.tool?.id.kind === "ApplicationSet") return [];
+  const own = waveOf(application);
+  return wavesOf(siblings, parent, clusterName).findLast(({ wave }) => wave < own)?.names ?? [];
+}
+
+/** In ascending order. An Application that does not roll out on its own would hold the later waves forever. */
+const wavesOf = memoize(
+  (siblings: readonly ToolObject[], parent: StackConfig, clusterName: string | undefined) => {
+    const applications = siblings.filter(
+      (each) =>
+        each.id.kind === "Application" &&
+        syncsAutomatically(each.body) &&
+        findOtherCluster(each.body, clusterName) === undefined &&
+        !declaresParent(each, parent),
+    );
+    return Array.from(groupBy(applications, waveOf), ([wave, members]) => ({
+      wave,
+      names: members.flatMap((each) => partsOf(each).map(({ name }) => name)).toSorted(),
+    })).toSorted((a, b) => a.wave - b.wave);
+  },
+);
+
+function waveOf({ body }: ToolObject): number {
+  const text = annotationOf(body, "sync-wave");
+  return /^[+-]?\d+$/.test(text) ? Number(text) : 0;
+}
+
+function declaresParent(application: ToolObject, parent: StackConfig): boolean {
+  return partsOf(application).some(
+    ({ name, source }) =>
+      name === parent.name ||
+      (!isPublishedChart(source) &&
+        normalizeFolder(textAt(source, "path") ?? "") === normalizeFolder(parent.source.path) &&
+        Object.keys(locateSource(repositoryOf(source), parent)).length === 0),
+  );
+}

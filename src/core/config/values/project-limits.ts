@@ -1,0 +1,67 @@
+import { matchesGlob } from "../../model/base/glob.ts";
+import type { ObjectId } from "../../model/object/object-id.ts";
+
+/**
+ * An entry of `allow.projects`: the limits of an Argo CD AppProject in this cluster. A namespace
+ * pattern may start with `!`. A kind pattern is `group/kind`, or `group/kind/name`.
+ */
+export interface ProjectLimits {
+  readonly name: string;
+  readonly namespace: string;
+  readonly namespaces: readonly string[];
+  readonly deniedNamespaces: readonly string[];
+  readonly kinds: readonly string[];
+  readonly deniedKinds: readonly string[];
+  readonly clusterKinds: readonly string[];
+  readonly deniedClusterKinds: readonly string[];
+}
+
+export function matchesNegatable(pattern: string, text: string, separator?: string): boolean {
+  if (pattern.startsWith("!")) return !matchesGlob(pattern.slice(1), text, separator);
+  return pattern === "*" || matchesGlob(pattern, text, separator);
+}
+
+export function permitsNamespace(project: ProjectLimits, namespace: string): boolean {
+  return (
+    project.namespaces.some((each) => matchesNegatable(each, namespace)) &&
+    !project.deniedNamespaces.some((each) => matchesNegatable(each, namespace))
+  );
+}
+
+export function permitsAllNamespaces({ namespaces, deniedNamespaces }: ProjectLimits): boolean {
+  return namespaces.includes("*") && deniedNamespaces.length === 0;
+}
+
+/** Why the project does not permit an object; `undefined` if it does. */
+export function denyInProject(project: ProjectLimits, id: ObjectId): string | undefined {
+  function matches(pattern: string): boolean {
+    const [group = "", kind = "", name = "*"] = pattern.split("/");
+    return matchesGlob(group, id.group) && matchesGlob(kind, id.kind) && matchesGlob(name, id.name);
+  }
+  const [allowed, denied] =
+    id.namespace === ""
+      ? [project.clusterKinds, project.deniedClusterKinds]
+      : [project.kinds, project.deniedKinds];
+  if (!allowed.some(matches) || denied.some(matches)) {
+    return `project ${project.name} does not permit this ${id.kind}`;
+  }
+  return id.namespace === "" || permitsNamespace(project, id.namespace)
+    ? undefined
+    : `project ${project.name} does not permit the namespace ${id.namespace}`;
+}
+
+/**
+ * Why a stack in the project may not declare this. A child takes no limits from the stack that
+ * declares it, so only what Argo CD would apply and then read is accepted. The namespace of an
+ * Application is checked against its own project.
+ */
+export function denyDeclaration(project: ProjectLimits, id: ObjectId): string | undefined {
+  if (id.group !== "argoproj.io") {
+    return `a stack in project ${project.name} can declare children only with Argo CD's kinds`;
+  }
+  const isIgnored = id.kind !== "Application" && id.namespace !== project.namespace;
+  return (
+    denyInProject(project, id) ??
+    (isIgnored ? `Argo CD reads this kind only in namespace ${project.namespace}` : undefined)
+  );
+}

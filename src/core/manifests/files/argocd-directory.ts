@@ -1,0 +1,76 @@
+// Source: GetAppSourceType and findManifests in reposerver/repository/repository.go, in
+// github.com/argoproj/argo-cd.
+
+import { matchesGlob } from "../../model/base/glob.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { OVERRIDE_FILE } from "./argocd-files.ts";
+import { type FolderFilter, KUSTOMIZATION_FILE } from "./selection.ts";
+import { folderOf, isWithin } from "./source-tree.ts";
+
+/** `stacks[].source.directory`. */
+export interface DirectorySettings {
+  readonly recurse?: boolean | undefined;
+  readonly include?: string | undefined;
+  readonly exclude?: string | undefined;
+  readonly build?: "helm" | "kustomize" | undefined;
+  readonly application?: string | undefined;
+}
+
+const MANIFEST_FILE = /\.(?:yaml|yml|json|jsonnet)$/;
+const CHART_FILE = /(?:^|\/)Chart\.yaml$/;
+
+const MARKERS = { helm: CHART_FILE, kustomize: KUSTOMIZATION_FILE };
+
+/** Keeps what Argo CD reads in a folder: its own chart or kustomization, or else plain files. */
+export function filterDirectory(settings: DirectorySettings): FolderFilter {
+  const { recurse = false, include, exclude, build } = settings;
+  const isPlain = recurse || (include ?? exclude) !== undefined;
+  return (entries, folder) => {
+    const own = entries.filter(({ path }) => folderOf(path) === folder);
+    const tool = (["kustomize", "helm"] as const).find(
+      (each) =>
+        !isPlain && (build ?? each) === each && own.some(({ path }) => MARKERS[each].test(path)),
+    );
+    if (tool !== undefined) {
+      // A build reads other kustomizations only if it refers to them.
+      const kept = entries.filter(
+        ({ path }) =>
+          !KUSTOMIZATION_FILE.test(path) || (tool === "kustomize" && folderOf(path) === folder),
+      );
+      return { entries: kept, problems: [] };
+    }
+    const overrides = own.filter(({ path }) => OVERRIDE_FILE.test(path));
+    if (build !== undefined) {
+      const expected = `${build === "helm" ? "a Chart.yaml" : "a kustomization.yaml"}, and no recurse, include or exclude`;
+      const what = `the folder cannot be built with ${build}`;
+      return { entries: overrides, problems: [{ where: folder, what, expected }] };
+    }
+    const read = entries.filter(
+      ({ path, target }) =>
+        isWithin(path, folder) &&
+        (target.kind === "submodule"
+          ? recurse
+          : isRead(folder === "." ? path : path.slice(folder.length + 1), settings)),
+    );
+    const problems = read.flatMap(({ path }) => findUnreadable(path) ?? []);
+    return { entries: problems.length > 0 ? overrides : [...overrides, ...read], problems };
+  };
+}
+
+function isRead(path: string, { recurse, include, exclude }: DirectorySettings): boolean {
+  return (
+    (recurse === true || !path.includes("/")) &&
+    MANIFEST_FILE.test(path) &&
+    !CHART_FILE.test(path) &&
+    !OVERRIDE_FILE.test(path) &&
+    (include === undefined || matchesGlob(include, path)) &&
+    (exclude === undefined || !matchesGlob(exclude, path))
+  );
+}
+
+function findUnreadable(where: string): Problem | undefined {
+  const expected = "the file in the directory's exclude pattern";
+  if (where.endsWith(".jsonnet")) return { where, what: "Jsonnet is not supported", expected };
+  const what = "a kustomization is not built in a directory of plain manifests";
+  return KUSTOMIZATION_FILE.test(where) ? { where, what, expected } : undefined;
+}

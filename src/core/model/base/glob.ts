@@ -1,0 +1,49 @@
+/** An escaped character, a class, `**`, or any other character. */
+const TOKEN = /\\.|\[[^\]]+\]|\*\*+|./gsu;
+
+/** The end positions in the text at which the pattern so far can match. */
+type Positions = ReadonlySet<number>;
+
+/**
+ * Matches a glob as Argo CD does: `*`, `**`, `?`, `[a-z]`, `[!a-z]` and `{a,b}`. It tracks positions
+ * instead of backtracking, because patterns come from Git.
+ *
+ * @param separator A character that `*` and `?` do not match.
+ * @see https://github.com/gobwas/glob
+ */
+export function matchesGlob(pattern: string, text: string, separator?: string): boolean {
+  const groups: { readonly starts: Positions; readonly ends: number[] }[] = [];
+  let positions: Positions = new Set([0]);
+  for (const token of pattern.match(TOKEN) ?? []) {
+    const group = groups.at(-1);
+    if (token === "{") groups.push({ starts: positions, ends: [] });
+    else if (group !== undefined && (token === "," || token === "}")) {
+      group.ends.push(...positions);
+      positions = token === "," ? group.starts : new Set(groups.pop()?.ends);
+    } else positions = advance(token, positions, text, separator);
+  }
+  return groups.length === 0 && positions.has(text.length);
+}
+
+function advance(token: string, from: Positions, text: string, separator?: string): Positions {
+  const repeats = token.startsWith("*");
+  const next = new Set(repeats ? from : []);
+  // For a star, the loop also visits the positions that it adds.
+  for (const position of repeats ? next : from) {
+    const character = text[position];
+    if (character !== undefined && accepts(token, character, separator)) next.add(position + 1);
+  }
+  return next;
+}
+
+function accepts(token: string, character: string, separator: string | undefined): boolean {
+  if (token.startsWith("**")) return true;
+  if (token === "*" || token === "?") return character !== separator;
+  if (token.length === 1 || !token.startsWith("[")) return token.at(-1) === character;
+  const isNegated = token.startsWith("[!");
+  const members = [...token.slice(isNegated ? 2 : 1, -1).matchAll(/(.)(?:-(.))?/gs)];
+  const isMember = members.some(
+    ([, low = "", high = low]) => low <= character && character <= high,
+  );
+  return isMember !== isNegated;
+}

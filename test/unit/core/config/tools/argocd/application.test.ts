@@ -1,0 +1,229 @@
+import { describe, expect, test } from "vitest";
+import {
+  AUTOMATED,
+  application,
+  REPOSITORY,
+  runApplication,
+  runArgoParent,
+} from "../../../../../support/agent/argocd-parent.ts";
+import { live } from "../../../../../support/agent/child-removal.ts";
+import { configMapText } from "../../../../../support/agent/fake-stack.ts";
+
+const WEB = { "web/a.yaml": configMapText("a", "1") };
+const FINALIZER = { finalizers: ["resources-finalizer.argocd.argoproj.io"] };
+
+function annotated(key: string, value: string) {
+  return { annotations: { [`argocd.argoproj.io/${key}`]: value } };
+}
+
+function withOptions(...syncOptions: readonly string[]) {
+  return { syncPolicy: { ...AUTOMATED, syncOptions } };
+}
+
+test("an app of apps runs to any depth, and no Application is applied", async () => {
+  const agent = await runArgoParent({
+    "clusters/prod/team.yaml": application("team"),
+    "team/web.yaml": application("web"),
+    ...WEB,
+  });
+  expect(agent.configOf("web")?.parent?.lineage).toEqual(["prod", "team"]);
+  expect(agent.values()).toEqual({ a: "1" });
+  expect(agent.has("Application.argoproj.io/argocd/web")).toBe(false);
+});
+
+test("an Application for another cluster is left out", async () => {
+  const agent = await runApplication({ destination: { server: "https://other.example" } }, WEB);
+  expect(agent.configOf("web")).toBeUndefined();
+  expect(agent.registry.children.tree.children.get("prod")?.leftOut).toMatchObject([
+    { reason: "its destination is the cluster https://other.example" },
+  ]);
+});
+
+test.each([
+  [{}, { manual: true }, false],
+  [{ automated: { enabled: false, prune: true } }, { manual: true }, false],
+  [{ automated: {} }, { selfHeal: false }, false],
+  [AUTOMATED, {}, true],
+  [withOptions("Prune=confirm").syncPolicy, {}, false],
+])("the sync policy %j gives %j, and pruning: %s", async (syncPolicy, apply, prunes) => {
+  const { configOf } = await runApplication({ syncPolicy }, WEB);
+  expect(configOf("web")?.apply).toEqual({ preflight: true, ...apply });
+  expect(configOf("web")?.prune.isEnabled).toBe(prunes);
+});
+
+test("skip-reconcile only observes", async () => {
+  const web = application("web", {}, annotated("skip-reconcile", "true"));
+  const agent = await runArgoParent({ "clusters/prod/web.yaml": web, ...WEB });
+  expect(agent.configOf("web")?.mode).toBe("observe");
+  expect(agent.values()).toEqual({});
+});
+
+test.each([
+  [{}, FINALIZER, {}],
+  [
+    { syncPolicy: { automated: {} } },
+    { finalizers: [`${FINALIZER.finalizers[0]}/background`] },
+    {},
+  ],
+  [{}, {}, { a: "1" }],
+  [{}, { ...FINALIZER, ...annotated("sync-options", "Validate=false, Prune=false") }, { a: "1" }],
+  [withOptions("Delete=false"), FINALIZER, { a: "1" }],
+])("removing an Application with %j and %j leaves %j", async (spec, metadata, remaining) => {
+  const agent = await runArgoParent({
+    "clusters/prod/web.yaml": application("web", spec, metadata),
+    "clusters/prod/other.yaml": application("other"),
+    "other/README.md": "",
+    ...WEB,
+  });
+  expect(agent.values()).toEqual({ a: "1" });
+  await agent.push({ "clusters/prod/web.yaml": null });
+  await agent.clock.advance(120_000);
+  expect(agent.values()).toEqual(remaining);
+});
+
+describe("sync options", () => {
+  test("an unsupported one holds the child, unless the field is accepted", async () => {
+    const files = {
+      "clusters/prod/web.yaml": application("web", withOptions("PrunePropagationPolicy=orphan")),
+      ...WEB,
+    };
+    expect((await runArgoParent(files)).problemsOf("web")).toEqual([
+      expect.stringContaining('"PrunePropagationPolicy=orphan"'),
+    ]);
+    const children = { accept: ["Application.spec.syncPolicy.syncOptions"] };
+    expect((await runArgoParent(files, { children })).values()).toEqual({ a: "1" });
+  });
+
+  test("Replace and unknown ones warn", async () => {
+    const agent = await runApplication(
+      withOptions("Replace=true", "Typo=true", "Validate=false", "PruneLast=true"),
+      WEB,
+    );
+    expect(agent.registry.children.tree.children.get("prod")?.warnings).toMatchObject([
+      { what: expect.stringContaining("Replace=true") },
+      { what: expect.stringContaining("Typo=true") },
+    ]);
+  });
+
+  test("managedNamespaceMetadata keeps a namespace's labels in sync, and never deletes it", async () => {
+    function web(level: string): string {
+      const managedNamespaceMetadata = { labels: { level } };
+      const syncPolicy = {
+        ...withOptions("CreateNamespace=true").syncPolicy,
+        managedNamespaceMetadata,
+      };
+      return application("web", { syncPolicy });
+    }
+    const agent = await runArgoParent(
+      { "clusters/prod/web.yaml": web("a"), ...WEB },
+      { prune: { allowKinds: ["Namespace"] } },
+    );
+    await agent.push({ "clusters/prod/web.yaml": web("b") });
+    expect(live(agent, "Namespace/shop")).toMatchObject({ metadata: { labels: { level: "b" } } });
+    await agent.push({ "clusters/prod/web.yaml": application("web") });
+    await agent.clock.advance(120_000);
+    expect(agent.deletes()).toEqual([]);
+  });
+});
+
+describe("ignoreDifferences", () => {
+  test.each([
+    [{ jsonPointers: ["/spec/ports/0", "/status"] }, { pointer: "/spec/ports/0" }],
+    [
+      { jqPathExpressions: [".webhooks[]?.clientConfig.caBundle"] },
+      { path: "/webhooks/*/clientConfig/caBundle" },
+    ],
+    [
+      { jqPathExpressions: ['.metadata.labels["a.b/c"]', ".status"] },
+      { path: "/metadata/labels/a.b~1c" },
+    ],
+    [{ jqPathExpressions: ['.data."a.b"'] }, { path: "/data/a.b" }],
+    [{ jqPathExpressions: [".spec.rules[1].host"] }, { pointer: "/spec/rules/1/host" }],
+    [
+      { jqPathExpressions: ['.spec.containers[] | select(.name == "a") | .image'] },
+      { path: "/spec/containers/[name=a]/image" },
+    ],
+    [{ managedFieldsManagers: ["scaler"] }, { path: "/*", manager: "scaler" }],
+    [
+      { jsonPointers: ["/a"], name: "a", namespace: "b" },
+      { pointer: "/a", names: ["a"], namespaces: ["b"] },
+    ],
+    [
+      { jsonPointers: ["/a"], group: "*", kind: "*" },
+      { pointer: "/a", kinds: [] },
+    ],
+    [
+      { jsonPointers: ["/a"], group: "", kind: "*" },
+      { pointer: "/a", kinds: [], target: { group: "^$", kind: ".*" } },
+    ],
+  ])("%j becomes %j", async (entry, rule) => {
+    const { configOf } = await runApplication({
+      ignoreDifferences: [{ group: "apps", kind: "Deployment", ...entry }],
+    });
+    expect(configOf("web")?.ignore).toEqual([{ kinds: ["Deployment.apps"], names: [], ...rule }]);
+  });
+
+  test("an entry for Argo CD's own kinds is dropped", async () => {
+    const entry = { group: "argoproj.io", kind: "Application", jqPathExpressions: ["del(.a)"] };
+    const agent = await runApplication({ ignoreDifferences: [entry] }, WEB);
+    expect([agent.configOf("web")?.ignore, agent.values()]).toEqual([[], { a: "1" }]);
+  });
+
+  test("other jq is named", async () => {
+    const jqPathExpressions = [".spec.rules[] | select(.port > 1)"];
+    const { problemsOf } = await runApplication({
+      ignoreDifferences: [{ kind: "Service", jqPathExpressions }],
+    });
+    expect(problemsOf("web")).toEqual([expect.stringContaining("select(.port > 1)")]);
+  });
+});
+
+test("an Application depends on the previous wave of those that roll out here", async () => {
+  function inWave(name: string, wave: string, spec = {}) {
+    return {
+      [`clusters/prod/${name}.yaml`]: application(name, spec, annotated("sync-wave", wave)),
+    };
+  }
+  const { configOf } = await runArgoParent({
+    ...inWave("first", "-1"),
+    "clusters/prod/second.yaml": application("second"),
+    ...inWave("manual", "2", { syncPolicy: {} }),
+    ...inWave("remote", "2", { destination: { name: "other" } }),
+    ...inWave("root", "2", { source: { ...REPOSITORY, path: "clusters/prod" } }),
+    ...inWave("last", "10"),
+  });
+  const names = ["first", "second", "manual", "last"];
+  expect(names.map((name) => configOf(name)?.dependsOn)).toEqual([
+    undefined,
+    ["first"],
+    ["second"],
+    ["second"],
+  ]);
+});
+
+test("Argo CD's installation is left out, but not what is kept beside it", async () => {
+  function labelled(kind: string, name: string, labels = {}): string {
+    const metadata = { name, labels: { "app.kubernetes.io/part-of": "argocd", ...labels } };
+    return JSON.stringify({ apiVersion: "v1", kind, metadata });
+  }
+  const documents = [
+    labelled("ConfigMap", "argocd-cm"),
+    labelled("Service", "cd-argocd-server", { "app.kubernetes.io/name": "argocd-server" }),
+    labelled("ConfigMap", "dashboards"),
+    labelled("Secret", "argocd-repo-secret", { "argocd.argoproj.io/secret-type": "repository" }),
+    application("web", {}, { labels: { "app.kubernetes.io/part-of": "argocd" } }),
+  ];
+  const { has } = await runArgoParent({
+    "clusters/prod/argocd.yaml": application("argocd"),
+    "argocd/all.yaml": documents.join("\n---\n"),
+    ...WEB,
+  });
+  const ids = [
+    "ConfigMap/shop/argocd-cm",
+    "Service/shop/cd-argocd-server",
+    "ConfigMap/shop/dashboards",
+    "Secret/shop/argocd-repo-secret",
+    "ConfigMap/shop/a",
+  ];
+  expect(ids.filter(has)).toEqual(ids.slice(2));
+});

@@ -1,0 +1,187 @@
+import { describe, expect, test } from "vitest";
+import {
+  AUTOMATED,
+  application,
+  argoObject,
+  runArgoParent,
+} from "../../../../../support/agent/argocd-parent.ts";
+import { stackDocument } from "../../../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../../../support/agent/fake-stack.ts";
+
+const OPEN = {
+  sourceRepos: ["*"],
+  destinations: [{ server: "*", namespace: "*" }],
+  clusterResourceWhitelist: [{ group: "*", kind: "*" }],
+};
+const SHOP_ONLY = { destinations: [{ server: "*", namespace: "sh*" }] };
+
+function object(kind: string, name: string, namespace?: string): string {
+  return JSON.stringify({ apiVersion: "v1", kind, metadata: { name, namespace } });
+}
+
+/** Runs `web` in the project `team`, with a ConfigMap and one more document. */
+async function runInProject(spec: object, document = "", { settings = {}, files = {} } = {}) {
+  return runArgoParent(
+    {
+      "clusters/prod/team.yaml": argoObject("AppProject", "team", { ...OPEN, ...spec }),
+      "clusters/prod/web.yaml": application("web", { project: "team" }),
+      "web/a.yaml": configMapText("a", "1"),
+      "web/more.yaml": document,
+      "inner/b.yaml": configMapText("b", "1"),
+      ...files,
+    },
+    settings,
+  );
+}
+
+test("a project without limits sets none", async () => {
+  const agent = await runInProject({});
+  expect(agent.configOf("web")?.allow).toBeUndefined();
+  expect(agent.values()).toEqual({ a: "1" });
+});
+
+test("a missing project is one error, until a stack declares it", async () => {
+  const agent = await runInProject({}, "", { files: { "clusters/prod/team.yaml": "" } });
+  expect(agent.problemsOf("web")).toEqual([
+    "Application argocd/web is in project team, which no stack declares",
+  ]);
+  await agent.push({
+    "clusters/prod/projects.yaml": application("projects"),
+    "projects/team.yaml": argoObject("AppProject", "team", OPEN),
+  });
+  expect(agent.values()).toEqual({ a: "1" });
+});
+
+test.each([
+  [{ sourceRepos: ["https://git.example/*"] }, "has a source"],
+  [{ sourceRepos: ["*", "!https://GIT.example/team/prod"] }, "has a source"],
+  [{ destinations: [{ server: "https://other.example", namespace: "*" }] }, "has a destination"],
+  [
+    { destinations: [...OPEN.destinations, { server: "*", namespace: "!shop" }] },
+    "has a destination",
+  ],
+  [
+    { destinations: [...OPEN.destinations, { name: "!in-cluster", namespace: "*" }] },
+    "has a destination",
+  ],
+  [
+    { destinations: [...OPEN.destinations, { server: "!https://kube*", namespace: "shop" }] },
+    "has a destination",
+  ],
+  [{ syncWindows: [{ kind: "deny" }] }, "spec.syncWindows of AppProject argocd/team"],
+  [{ signatureKeys: [{ keyID: "A" }] }, "spec.signatureKeys of AppProject argocd/team"],
+])("the project %j holds the Application", async (spec, error) => {
+  const agent = await runInProject(spec);
+  expect(agent.problemsOf("web")).toEqual([expect.stringContaining(error)]);
+  expect(agent.values()).toEqual({});
+});
+
+const NAMESPACES = { clusterResourceWhitelist: [{ group: "", kind: "Namespace", name: "team-*" }] };
+
+test.each([
+  [
+    { ...SHOP_ONLY, sourceRepos: ["https://git.example/**"] },
+    object("Secret", "s", "shop-2"),
+    object("Secret", "s", "other"),
+  ],
+  [
+    { destinations: [{ name: "in-cluster", namespace: "!kube-*" }] },
+    object("Secret", "s", "other"),
+    object("Secret", "s", "kube-system"),
+  ],
+  [
+    { namespaceResourceBlacklist: [{ group: "", kind: "Secret" }] },
+    object("Service", "s"),
+    object("Secret", "s"),
+  ],
+  [{ namespaceResourceWhitelist: [{ group: "*", kind: "Config*" }] }, "", object("Secret", "s")],
+  [{ clusterResourceWhitelist: [] }, "", object("Namespace", "shop")],
+  [NAMESPACES, object("Namespace", "team-a"), object("Namespace", "other")],
+  [
+    { clusterResourceBlacklist: NAMESPACES.clusterResourceWhitelist },
+    object("Namespace", "other"),
+    object("Namespace", "team-a"),
+  ],
+])("the project %j permits %s, but not %s", async (spec, permitted, denied) => {
+  expect((await runInProject(spec, permitted)).values()).toEqual({ a: "1" });
+  const agent = await runInProject(spec, denied);
+  expect(agent.values()).toEqual({});
+  expect(agent.statusText("web")).toContain("project team does not permit");
+});
+
+test("a project does not widen the configured stack's allow", async () => {
+  const settings = { allow: { namespaces: ["shop"] } };
+  const agent = await runInProject(SHOP_ONLY, object("Secret", "s", "shop-2"), { settings });
+  expect(agent.statusText("web")).toContain("is not in the stack's allow.namespaces");
+  await agent.push({ "web/more.yaml": "" });
+  expect(agent.configOf("web")?.allow).toMatchObject({
+    namespaces: ["shop"],
+    projects: [{ name: "team" }],
+  });
+});
+
+test("CreateNamespace needs no permission that the project lacks", async () => {
+  const syncPolicy = { ...AUTOMATED, syncOptions: ["CreateNamespace=true"] };
+  const files = { "clusters/prod/web.yaml": application("web", { project: "team", syncPolicy }) };
+  const agent = await runInProject({ clusterResourceWhitelist: [] }, "", { files });
+  expect([agent.values(), agent.has("Namespace/shop")]).toEqual([{ a: "1" }, false]);
+});
+
+test("a chart's lookup has the project's limits", async () => {
+  const { policy } = (await runInProject(SHOP_ONLY)).stackOf("web").setup;
+  const denied = ["shop", "other", ""].filter(
+    (namespace) =>
+      policy.denyLookup({ group: "", kind: "Secret", namespace, name: "" }, true) !== undefined,
+  );
+  expect(denied).toEqual(["other", ""]);
+});
+
+describe("an Application with limits", () => {
+  const IN_SHOP = { namespace: "shop" };
+
+  test.each([
+    [application("inner"), "does not permit the namespace argocd"],
+    [argoObject("AppProject", "default", OPEN), "does not permit the namespace argocd"],
+    [argoObject("AppProject", "own", OPEN, IN_SHOP), "only in namespace argocd"],
+    [stackDocument("inner", { source: { path: "inner" } }), "only with Argo CD's kinds"],
+  ])("cannot declare %s", async (document, error) => {
+    const settings = { children: { from: ["argocd", "lockstep"] } };
+    const agent = await runInProject(SHOP_ONLY, document, { settings });
+    expect(agent.values()).toEqual({});
+    expect(agent.statusText("web")).toContain(error);
+  });
+
+  test("cannot declare a kind that its project denies", async () => {
+    const namespaceResourceBlacklist = [{ group: "argoproj.io", kind: "*" }];
+    const agent = await runInProject({ namespaceResourceBlacklist }, application("inner"));
+    expect(agent.values()).toEqual({});
+  });
+
+  test.each([
+    ["default", IN_SHOP],
+    ["team", IN_SHOP],
+    ["default", { namespace: "" }],
+  ])("cannot start an Application of project %s with %j", async (project, metadata) => {
+    const agent = await runInProject(SHOP_ONLY, application("inner", { project }, metadata));
+    expect(agent.problemsOf("inner")).toEqual([
+      expect.stringContaining("outside Argo CD's namespace"),
+    ]);
+    expect(agent.values()).toEqual({ a: "1" });
+  });
+
+  test("can start one in a source namespace of that one's project", async () => {
+    const inner = application("inner", { project: "team" }, IN_SHOP);
+    const agent = await runInProject({ ...SHOP_ONLY, sourceNamespaces: ["sh*"] }, inner);
+    expect(agent.values()).toEqual({ a: "1", b: "1" });
+    expect(agent.configOf("inner")?.allow?.projects).toMatchObject([
+      { name: "team", namespace: "argocd" },
+    ]);
+  });
+
+  test("can start any if it may write to Argo CD's namespace", async () => {
+    const destinations = [{ server: "*", namespace: "{shop,argocd}" }];
+    const agent = await runInProject({ destinations }, application("inner"));
+    expect(agent.values()).toEqual({ a: "1", b: "1" });
+    expect(agent.configOf("inner")?.allow).toBeUndefined();
+  });
+});

@@ -1,0 +1,224 @@
+import { describe, expect, test } from "vitest";
+import { REPOSITORY, runApplication } from "../../../../../support/agent/argocd-parent.ts";
+import { configMapText } from "../../../../../support/agent/fake-stack.ts";
+
+const CHART = { repoURL: "https://registry.example/stable/", chart: "db", targetRevision: "1.2.3" };
+const VALUES = { ...REPOSITORY, ref: "values" };
+const WITH_VALUES = { ...CHART, helm: { valueFiles: ["$values/web/values.yaml"] } };
+
+function inGit(keys: object) {
+  return { source: { ...REPOSITORY, path: "web", ...keys } };
+}
+
+describe("a Helm source", () => {
+  test.each([
+    [CHART, "https://registry.example/stable"],
+    [{ ...CHART, repoURL: "registry.example/charts" }, "oci://registry.example/charts"],
+    [{ ...CHART, repoURL: "registry.example", chart: "a/db" }, "oci://registry.example/a"],
+    [{ ...CHART, repoURL: "oci://registry.example/charts/db" }, "oci://registry.example/charts"],
+  ])(
+    "%j is a chart of %s, with the Application's name as the release's",
+    async (source, repository) => {
+      const { configOf } = await runApplication({ source });
+      expect(configOf("web")).toMatchObject({
+        parent: { isChartOnly: true },
+        helm: { releaseName: "web", chart: { repository, name: "db", version: "1.2.3" } },
+      });
+    },
+  );
+
+  test("has Argo CD's values, parameters and build environment", async () => {
+    const helm = {
+      releaseName: "other",
+      valueFiles: ["values-$ARGOCD_APP_NAMESPACE.yaml"],
+      values: "a: 0\non: yes\na: 1",
+      parameters: [
+        { name: "twice", value: "first" },
+        { name: "twice", value: "$ARGOCD_APP_NAME,$$HOME$HOME" },
+        { name: "list", value: "{a,b}", forceString: true },
+      ],
+    };
+    const { configOf } = await runApplication({ source: { ...CHART, helm } });
+    expect(configOf("web")?.helm).toMatchObject({
+      releaseName: "other",
+      valuesFiles: ["chart:values-shop.yaml"],
+      values: { a: 1, true: true },
+      parameters: [
+        { name: "twice", value: String.raw`web\,$HOME` },
+        { name: "list", value: "{a,b}", forceString: true },
+      ],
+    });
+  });
+
+  test("uses valuesObject instead of values", async () => {
+    const { configOf } = await runApplication(
+      inGit({ helm: { values: "a: 1", valuesObject: { b: 2 } } }),
+    );
+    expect(configOf("web")?.helm.values).toEqual({ b: 2 });
+  });
+});
+
+test("a kustomize source has the edits that Argo CD makes", async () => {
+  const kustomize = {
+    images: ["a:1", "b=host:5000/b:2", "host:5000/c@sha256:0", "d=e"],
+    replicas: [{ name: "web", count: "3" }],
+    commonLabels: { app: "$ARGOCD_APP_NAME" },
+    commonAnnotations: { kept: "$ARGOCD_APP_NAME" },
+  };
+  const { configOf } = await runApplication(inGit({ kustomize }));
+  expect(configOf("web")?.kustomize).toEqual({
+    images: [
+      { name: "a", newTag: "1" },
+      { name: "b", newName: "host:5000/b", newTag: "2" },
+      { name: "host:5000/c", digest: "sha256:0" },
+      { name: "d", newName: "e" },
+    ],
+    replicas: [{ name: "web", count: 3 }],
+    labels: [{ pairs: { app: "web" }, includeSelectors: true, includeTemplates: false }],
+    commonAnnotations: { kept: "$ARGOCD_APP_NAME" },
+    components: [],
+    patches: [],
+  });
+});
+
+describe("a folder", () => {
+  const FILES = {
+    "web/a.yaml": configMapText("a", "1"),
+    "web/b.yml": configMapText("b", "1"),
+    "web/upper.YAML": configMapText("upper", "1"),
+    "web/sub/c.yaml": configMapText("c", "1"),
+    "web/sub/Chart.yaml": "name: sub",
+  };
+
+  test.each([
+    [{}, ["a", "b"]],
+    [{ recurse: true, jsonnet: {} }, ["a", "b", "c"]],
+    [{ recurse: true, include: "*.yaml" }, ["a", "c"]],
+    [{ recurse: true, exclude: "{a.yaml,sub/*}" }, ["b"]],
+    [{ include: "[a-c].y*", exclude: "b*" }, ["a"]],
+  ])("with the directory %j gives %j", async (directory, names) => {
+    const { values } = await runApplication(inGit({ directory }), FILES);
+    expect(Object.keys(values()).toSorted()).toEqual(names);
+  });
+
+  test.each([
+    [{}, "web/kustomization.yaml"],
+    [{ helm: { releaseName: "x" } }, "web/Chart.yaml"],
+  ])("with a chart and a kustomization, and %j, builds %s", async (keys, built) => {
+    const files = { ...FILES, "web/Chart.yaml": "", "web/kustomization.yaml": "" };
+    const { values } = await runApplication(inGit(keys), files);
+    expect(values()).toEqual({ built });
+  });
+
+  test.each([
+    [{}, "web/x.jsonnet", "Jsonnet is not supported"],
+    [{ directory: { recurse: true } }, "web/sub/kustomization.yaml", "is not built"],
+    [{ helm: { releaseName: "x" } }, "web/values.yaml", "cannot be built with helm"],
+  ])("with %j and %s holds the child", async (keys, path, error) => {
+    const { values, statusText } = await runApplication(inGit(keys), { ...FILES, [path]: "{}" });
+    expect(values()).toEqual({});
+    expect(statusText("web")).toContain(error);
+  });
+});
+
+describe("several sources", () => {
+  test("a chart, its values and a folder are one stack", async () => {
+    const agent = await runApplication(
+      { sources: [{ ...REPOSITORY, path: "web" }, WITH_VALUES, VALUES] },
+      { "web/values.yaml": "replicas: 1", "web/a.yaml": configMapText("a", "1") },
+    );
+    expect([...agent.registry.children.tree.byName.keys()]).toEqual(["prod", "web"]);
+    expect(agent.configOf("web")?.helm.valuesFiles).toEqual(["/web/values.yaml"]);
+    expect(Object.keys(agent.values()).toSorted()).toEqual(["a", "built"]);
+  });
+
+  test("further ones are stacks that are named after them", async () => {
+    const others = [
+      { ...CHART, chart: "cache" },
+      { ...CHART, chart: "cache" },
+      { ...REPOSITORY, path: "x/extra", kustomize: { namePrefix: "a" } },
+    ];
+    const { registry } = await runApplication({ sources: [VALUES, WITH_VALUES, ...others] });
+    expect([...registry.children.tree.byName.keys()].toSorted()).toEqual([
+      "prod",
+      "web",
+      "web-cache",
+      "web-cache-3",
+      "web-extra",
+    ]);
+  });
+});
+
+test.each([
+  [inGit({ plugin: {} }), "spec.source.plugin of Application argocd/web is not supported"],
+  [
+    inGit({ helm: { valuez: "a" } }),
+    "spec.source.helm.valuez of Application argocd/web is unknown",
+  ],
+  [inGit({ helm: { values: "a: [" } }), "of helm.values"],
+  [inGit({ helm: { values: "- a" } }), "invalid helm.values"],
+  [inGit({ helm: { valueFiles: ["envs/*.yaml"] } }), "a URL or a glob"],
+  [inGit({ helm: { namespace: "other" } }), "spec.source.helm.namespace"],
+  [
+    inGit({ helm: { parameters: [{ name: "a", value: "$ARGOCD_APP_REVISION" }] } }),
+    "uses $ARGOCD_APP_REVISION",
+  ],
+  [inGit({ helm: { skipCrds: true }, kustomize: { namePrefix: "a" } }), "helm and kustomize"],
+  [inGit({ repoURL: "https://git.example/team/other" }), "another repository"],
+  [{ source: WITH_VALUES }, "no source has this ref"],
+  [{ sources: [VALUES] }, "no source to render"],
+  [
+    {
+      sources: [
+        VALUES,
+        { repoURL: "https://git.example/team/other", path: "db", helm: WITH_VALUES.helm },
+      ],
+    },
+    "several Git repositories",
+  ],
+])("%j is an error", async (spec, error) => {
+  const { problemsOf } = await runApplication(spec);
+  expect(problemsOf("web")).toEqual([expect.stringContaining(error)]);
+});
+
+describe("override files", () => {
+  const OWN = "web/.argocd-source-web.yaml";
+
+  test("replace lists in order, and a commit of only that file reaches the child", async () => {
+    const agent = await runApplication(inGit({ kustomize: { images: ["a:1", "b:1"] } }), {
+      "web/kustomization.yaml": "",
+      "web/.argocd-source.yaml": "kustomize: { images: [a:2], namePrefix: p- }",
+      "web/.argocd-source-other.yaml": "kustomize: { images: [a:9] }",
+    });
+    expect(agent.values()).toEqual({ built: "web/kustomization.yaml a:2 p-" });
+    await agent.push({ [OWN]: "kustomize: { images: [a:3] }\npath: ignored" });
+    expect(agent.values()).toEqual({ built: "web/kustomization.yaml a:3 p-" });
+  });
+
+  test("set the parameters of a chart", async () => {
+    const { values } = await runApplication(
+      {},
+      { "web/Chart.yaml": "", [OWN]: "helm: { parameters: [{ name: tag, value: v2 }] }" },
+    );
+    expect(values()).toEqual({ built: "web/Chart.yaml tag=v2" });
+  });
+
+  test("select the files of a directory", async () => {
+    const { values } = await runApplication(
+      {},
+      { "web/sub/a.yaml": configMapText("a", "1"), [OWN]: "directory: { recurse: true }" },
+    );
+    expect(values()).toEqual({ a: "1" });
+  });
+
+  test.each([
+    ["helm: { releaseName: other }", "sets helm.releaseName"],
+    ["plugin: { name: x }", "sets plugin"],
+    ["helm: [", "cannot be parsed"],
+    ["helm: { parameters: [{ value: a }] }", "invalid helm.parameters.0.name"],
+  ])("with %s hold the child", async (text, error) => {
+    const { values, statusText } = await runApplication({}, { "web/Chart.yaml": "", [OWN]: text });
+    expect(values()).toEqual({});
+    expect(statusText("web")).toContain(error);
+  });
+});
