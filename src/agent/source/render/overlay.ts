@@ -37,7 +37,7 @@ export async function withOverlay(selection: Selection, options: Options): Promi
     const problem = {
       where: chart.path,
       what: "the stack's kustomize settings cannot be applied to a chart",
-      expected: "helm.values, or a kustomization that lists the chart in helmCharts",
+      expected: "helm.postRenderers, or a kustomization that lists the chart in helmCharts",
     };
     return { ...selection, plain: [], builds: [], problems: [...selection.problems, problem] };
   }
