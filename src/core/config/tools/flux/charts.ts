@@ -81,7 +81,8 @@ function locateInGit(request: SourceRequest, template: ChartTemplate): Parsed<Ch
   if (template.chart.endsWith(".tgz")) {
     return refuse(request.user, "names a packaged chart in Git", "the folder of a chart");
   }
-  const folder = locateFolder(request, template.chart);
+  // The folder alone would also be read as plain manifests or a kustomization.
+  const folder = locateFolder(request, `${template.chart}/Chart.yaml`);
   if (!folder.ok) return folder;
   const helm = {
     ...valuesFilesOf(template, "/"),

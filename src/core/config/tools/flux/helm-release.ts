@@ -54,9 +54,23 @@ function helmKeysOf({ object: { id }, spec }: Application<HelmReleaseSpec>): Jso
       kustomize === undefined ? [] : overlayKeysOf(kustomize),
     ),
     postRenderStrategy: spec.postRenderStrategy,
-    crds: { install: CRD_POLICIES[install.crds], upgrade: CRD_POLICIES[upgrade.crds] },
+    crds: crdPoliciesOf(spec),
     wait: ifAny(install.disableWait, upgrade.disableWait) === true ? false : undefined,
     skipHooks: ifAny(install.disableHooks === true && upgrade.disableHooks),
     skipSchemaValidation: ifAny(install.disableSchemaValidation, upgrade.disableSchemaValidation),
+  });
+}
+
+/**
+ * With server-side apply, which is Flux's default, `Create` also updates existing CRDs. It then maps
+ * to no policy, under which Lockstep updates them unless that narrows someone else's.
+ */
+function crdPoliciesOf({ install, upgrade }: HelmReleaseSpec): JsonObject {
+  const { serverSideApply: installApplies = true } = install;
+  const { serverSideApply: method = "auto" } = upgrade;
+  const upgradeApplies = method === "auto" ? installApplies : method === "enabled";
+  return withoutUnset({
+    install: install.crds === "Create" && installApplies ? undefined : CRD_POLICIES[install.crds],
+    upgrade: upgrade.crds === "Create" && upgradeApplies ? undefined : CRD_POLICIES[upgrade.crds],
   });
 }

@@ -93,13 +93,15 @@ export const HELM_RELEASE_SPEC = application.extend({
   driftDetection: z
     .object({ mode: z.enum(["enabled", "warn", "disabled"]).optional(), ignore: ignoreRules })
     .prefault({}),
-  install: action.extend({ createNamespace: flag }).prefault({}),
+  install: action.extend({ createNamespace: flag, serverSideApply: flag }).prefault({}),
   postRenderers: list(z.object({ kustomize: overlay.optional() })),
   postRenderStrategy: text,
   releaseName: text,
   storageNamespace: text,
   uninstall: z.object({ deletionPropagation: text }).prefault({}),
-  upgrade: action.prefault({}),
+  upgrade: action
+    .extend({ serverSideApply: z.enum(["auto", "enabled", "disabled"]).optional() })
+    .prefault({}),
   values: unchanged,
   valuesFrom: list(mapping),
 });

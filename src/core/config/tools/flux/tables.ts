@@ -94,7 +94,8 @@ function actionFields(path: string): FieldTable {
     [`${path}.disableWait`]: honoured("helm.wait"),
     [`${path}.disableWaitForJobs`]: { status: "warns", note: "Lockstep always waits for Jobs" },
     [`${path}.timeout`]: honoured("gates.progressDeadline"),
-    ...each(path, "disableOpenAPIValidation serverSideApply", NO_EFFECT),
+    [`${path}.disableOpenAPIValidation`]: NO_EFFECT,
+    [`${path}.serverSideApply`]: honoured("helm.crds"),
     ...each(path, "remediation strategy", ON_FAILURE),
   };
 }
