@@ -174,3 +174,23 @@ test("templateOnly renders an install, with the configured capabilities", async 
   );
   expect(objects).toMatchObject(printed([1, false, "v1.29.3", true]));
 });
+
+test("a path that names Chart.yaml renders the chart beside a kustomization, with Flux's values files", async () => {
+  const dependencies = [{ name: "db", version: "1.0.0", repository: "file://../db" }];
+  const { errors, objects } = await renderOnce(
+    {
+      ...chart("app", "words", { dependencies }),
+      ...chart("db", "db"),
+      "app/kustomization.yaml": "resources: [missing.yaml]",
+      "prod.yaml": "db: { greeting: hi }",
+    },
+    {
+      source: { path: "app/Chart.yaml", conventions: "flux" },
+      config: {
+        helm: { valuesFiles: ["/app/values.yaml", "/prod.yaml"], replacesDefaultValues: true },
+      },
+    },
+  );
+  expect(errors).toEqual([]);
+  expect(objects).toMatchObject([{ data: { value: "hello" } }, { data: { value: "hi" } }]);
+});

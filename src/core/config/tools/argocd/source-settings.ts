@@ -40,7 +40,12 @@ export function mapSources(part: Part, context: Context): JsonObject {
   const helm = mapHelm(source["helm"], { expand, remarks, locateFile });
   return compact({
     source: { ...locationOf(part, context), conventions: "argocd" },
-    helm: { releaseName: application.id.name, ...helm, ...(isChart && { chart: chartOf(source) }) },
+    helm: {
+      releaseName: application.id.name,
+      templateOnly: true,
+      ...helm,
+      ...(isChart && { chart: chartOf(source) }),
+    },
     kustomize: mapKustomize(source["kustomize"], expand, remarks),
   });
 }

@@ -41,6 +41,7 @@ describe("a Helm source", () => {
     const { configOf } = await runApplication({ source: { ...CHART, helm } });
     expect(configOf("web")?.helm).toMatchObject({
       releaseName: "other",
+      templateOnly: true,
       valuesFiles: ["chart:values-shop.yaml"],
       values: { a: 1, true: true },
       parameters: [
