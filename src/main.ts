@@ -38,6 +38,7 @@ import { ClusterPins, chooseCredentials } from "./adapters/kubernetes/credential
 import { createLog, createLogSink } from "./adapters/log/log.ts";
 import { createMetrics } from "./adapters/metrics/metrics.ts";
 import { Receiver } from "./adapters/notifications/receiver.ts";
+import { openArtifactOrRepository } from "./adapters/render/artifact/opener.ts";
 import { abortRenders } from "./adapters/render/process/exit-handlers.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { tuneV8 } from "./adapters/runtime/v8-flags.ts";
@@ -46,6 +47,7 @@ import { PreviewRepositories } from "./agent/previews/repository/repository.ts";
 import { OutputPool, type Outputs } from "./agent/publish/children/outputs.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { createSetup } from "./agent/runtime/setup.ts";
+import { limitToMergedUses, openSecretReader } from "./agent/source/secret-reader.ts";
 import { StackRegistry } from "./agent/stacks/registry.ts";
 import { shareLeases } from "./agent/state/shared-leases.ts";
 import type { Command, PreviewSource } from "./cli/arguments/command.ts";
@@ -90,6 +92,8 @@ const log = createLog({
  */
 const SHUTDOWN_TIMEOUT_MS = 4_000;
 
+const OFFLINE_COMMANDS: ReadonlySet<string> = new Set(["graph", "init", "validate"]);
+
 const registry = new StackRegistry();
 
 /** The cluster connection that all stacks share. It is opened on first use. */
@@ -97,12 +101,21 @@ let connection:
   | (ReturnType<typeof connectKubernetes> & { readonly openLeasePort: () => LeasePort })
   | undefined;
 const clusterPins = new ClusterPins();
-const sources = new SourcePool();
+const sources = openSourcePool();
 const outputs = new OutputPool(clock);
-const previewSources = new SourcePool();
+const previewSources = openSourcePool();
 const previewRepositories = new PreviewRepositories();
 /** The embedded cluster, which is started on first use. */
 let embeddedClusterPromise: Promise<EmbeddedClusterHandle> | undefined;
+
+/** Connects to the cluster that has the stacks' Secrets. Unset for a command that uses no cluster. */
+let connectForSecrets: ((config: AgentConfig) => ReturnType<typeof connectOnce>) | undefined;
+
+function openSourcePool(): SourcePool {
+  return new SourcePool((config, options) =>
+    openArtifactOrRepository(config, options, process.env),
+  );
+}
 
 export function rejectArguments(problems: readonly Problem[]): number {
   screen.write(renderValidationErrors(problems, screen.palette));
@@ -116,6 +129,10 @@ export async function main(
 ): Promise<number> {
   tuneV8(process.versions.node);
   if (command.logFormat !== undefined) useLogFormat(command.logFormat);
+  if (!OFFLINE_COMMANDS.has(command.name)) {
+    const configFolder = dirname(resolve(command.config));
+    connectForSecrets = async (config) => connectOnce({ config, configFolder, version });
+  }
   // An uncaught error, such as one from a timer, is an internal error.
   process.on("uncaughtException", (error) => process.exit(handleError(error, "text")));
   process.once("exit", abortRenders);
@@ -297,7 +314,8 @@ const workingTrees = new FolderReads();
 function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSource): SourcePort {
   const { source } = stack;
   if (stack.parent?.isRemoved === true) return sources.openForRemoval(source, options);
-  return (preview.byStack?.get(stack.name) ?? preview).adHoc === "working-tree"
+  const { adHoc } = preview.byStack?.get(stack.name) ?? preview;
+  return adHoc === "working-tree" && source.artifact === undefined
     ? openFolderRevision(source.url, source.path, workingTrees)
     : openPinned(stack, preview, (own) => sources.openPreviewed(source, options, own));
 }
@@ -357,13 +375,16 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
  * passes neither wait for them nor read what they fetched.
  */
 function openPreviewPorts(
-  { config, stack, configFolder }: OpenStackOptions,
+  { config, stack, configFolder, stacks }: OpenStackOptions,
   forge: PullRequestConfig,
 ): PublisherPorts {
   const { workDir } = sourceOptionsOf(config, stack, configFolder);
   function isolatedOptions(each: StackConfig): SourceOptions {
+    const { readSecret, ...options } = sourceOptionsOf(config, each, configFolder);
     return {
-      ...sourceOptionsOf(config, each, configFolder),
+      ...options,
+      readSecret:
+        readSecret && limitToMergedUses(readSecret, () => stacks?.current.all ?? config.stacks),
       workDir: resolve(workDir, "previews", each.parent?.lineage[0] ?? each.name),
     };
   }
@@ -497,5 +518,16 @@ function sourceOptionsOf(
     { config, stack, configFolder },
     { ...environment, token, clock },
   );
-  return { ...options, githubApp: githubApp && openGitHubApp(githubApp, options) };
+  const connectNow = connectForSecrets;
+  return {
+    ...options,
+    githubApp: githubApp && openGitHubApp(githubApp, options),
+    readSecret:
+      connectNow &&
+      openSecretReader(async (account) => {
+        const { cluster, clusterAs } = await connectNow(config);
+        return account === undefined ? cluster : clusterAs(account);
+      }),
+    maskSecrets: (values) => log.maskSecrets(values),
+  };
 }

@@ -21,6 +21,7 @@ export interface Renderer {
 
 export interface RenderContext {
   readonly source: Pick<SourcePort, "readBytes">;
+  readonly commit?: string;
   /** The commit's whole tree. */
   readonly entries: () => Promise<readonly TreeEntry[]>;
   readonly namespace: string;

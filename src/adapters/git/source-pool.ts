@@ -8,7 +8,12 @@ import { openSource, type SourceOptions } from "./source.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;
 
-type Repository = ReturnType<typeof openSource>;
+/** A source whose `readTree` can list any path. */
+export interface Repository extends SourcePort {
+  readTree(commit: string, path?: string): ReturnType<SourcePort["readTree"]>;
+}
+
+type RepositoryOpener = (config: SourceConfig, options: SourceOptions) => Repository;
 
 /**
  * The settings in which stacks must agree to share a clone. They are all but those cleared here, so
@@ -19,6 +24,7 @@ export function sharedSettingsOf(config: SourceConfig): object {
     ...config,
     path: undefined,
     conventions: undefined,
+    ignore: undefined,
     allowHosts: undefined,
     credentials: undefined,
   };
@@ -31,6 +37,11 @@ export function sharedSettingsOf(config: SourceConfig): object {
 export class SourcePool {
   readonly #repositories = new Map<string, SharedRepository>();
   readonly #usedFolders = new Set<string>();
+  readonly #openRepository: RepositoryOpener;
+
+  constructor(openRepository: RepositoryOpener = openSource) {
+    this.#openRepository = openRepository;
+  }
 
   open(config: SourceConfig, options: SourceOptions): SourcePort {
     const key = JSON.stringify([
@@ -66,7 +77,7 @@ export class SourcePool {
     for (let count = 2; this.#usedFolders.has(workDir); count += 1) {
       workDir = join(options.workDir, `clone-${count}`);
     }
-    const repository = openSource(config, { ...options, workDir });
+    const repository = this.#openRepository(config, { ...options, workDir });
     this.#usedFolders.add(workDir);
     return new SharedRepository(repository, () => {
       this.#repositories.delete(key);
@@ -91,7 +102,7 @@ export class SourcePool {
     }
     if (ref === undefined) return this.open(config, options);
     if (COMMIT.test(ref)) return this.open({ ...config, commit: ref }, options);
-    const unpinned = { tag: undefined, semver: undefined, commit: undefined };
+    const unpinned = { tag: undefined, semver: undefined, commit: undefined, revision: undefined };
     return this.open({ ...config, ...unpinned, branch: ref, mayBeTag: true }, options);
   }
 }

@@ -1,5 +1,6 @@
 import { dirname, join, resolve } from "node:path";
 import type { AgentConfig, SourceConfig, StackConfig } from "../../core/config/agent-config.ts";
+import type { RemoteSettings } from "../../core/manifests/render/settings.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import { seedRepository } from "./example/repository.ts";
 import { LocalRepository } from "./local/repository.ts";
@@ -12,6 +13,8 @@ export interface SourceOptions extends RepositoryOptions {
   readonly clock: ClockPort;
   /** The manifests from which the first start creates the repository, if it is the example. */
   readonly seedFolder?: string | undefined;
+  /** The allowed hosts and their credentials, if the source is an OCI artifact. */
+  readonly remotes?: RemoteSettings | undefined;
 }
 
 /**
@@ -29,18 +32,20 @@ export function openSource(
     verify &&
     new CommitVerifier({ keysFile: resolve(configFolder, verify.keysFile), workDir, searchPath });
   const location = locateRepository(config.url, configFolder);
+  const isCommit = /^[0-9a-f]{40}$/i.test(config.revision ?? "") && config.commit === undefined;
+  const ref = isCommit ? { branch: config.branch, commit: config.revision?.toLowerCase() } : config;
   if (location.kind === "folder") {
     const folder = location.path;
     return new LocalRepository({
       folder,
-      ref: config,
+      ref,
       verifier,
       path,
       clock,
       seedFolder,
     });
   }
-  const clone = openRemoteClone(config, { url: location.url, ref: config }, options);
+  const clone = openRemoteClone(config, { url: location.url, ref }, options);
   return new RemoteRepository({ clone, verifier, path });
 }
 
@@ -56,7 +61,8 @@ export function resolveSourceOptions(
   const { config, stack, configFolder } = target;
   const workDir = join(resolve(configFolder, config.agent.workDir), "stacks", stack.name);
   const seedFolder = locateExample(config, stack, configFolder)?.manifests;
-  return { ...base, workDir, configFolder, seedFolder };
+  const remotes = stack.source.artifact && stack.remotes;
+  return { ...base, workDir, configFolder, seedFolder, remotes };
 }
 
 /** The result of `seedExample`. `not-example` means that the stack has another source. */

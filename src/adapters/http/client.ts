@@ -13,7 +13,7 @@ interface HttpRequest {
   readonly url: URL;
   /** A path to send unchanged, in place of the path and query of `url`. Redirects do not use it. */
   readonly rawPath?: string;
-  readonly method: "GET" | "POST" | "PATCH" | "PUT";
+  readonly method: "GET" | "HEAD" | "POST" | "PATCH" | "PUT";
   /**
    * The headers, or a function that is called for each redirect, so that credentials can depend on
    * the target.

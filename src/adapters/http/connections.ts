@@ -22,10 +22,19 @@ export type AddressCheck = (
   route: "direct" | "proxy",
 ) => Promise<readonly PinnedAddress[] | undefined>;
 
+/** PEM texts for one origin: a further authority, and a client certificate with its key. */
+export interface Certificates {
+  readonly origin: string;
+  readonly ca: string | undefined;
+  readonly cert: string | undefined;
+  readonly key: string | undefined;
+}
+
 /** Connections to a configured server. HTTPS goes through the proxy, if there is one. */
 interface StandardConnection extends NetworkSettings {
   /** A PEM file that is trusted in addition to Node's root certificates. */
   readonly caFile?: string | undefined;
+  readonly certificates?: Certificates | undefined;
   readonly connectTimeoutMs: number;
   /** Called before each request, including redirects. */
   readonly checkAddresses?: AddressCheck;
@@ -73,15 +82,16 @@ export async function createDispatcher(
   pinned: ReadonlyMap<string, readonly PinnedAddress[]>,
 ): Promise<Dispatcher> {
   if ("addresses" in settings) return createPinnedDispatcher(settings);
-  const { caFile, extraCaFile, httpsProxy, noProxy, connectTimeoutMs } = settings;
-  const caOptions =
-    caFile === undefined
-      ? {}
-      : {
-          secureContext: secureContextFor(
-            [await readCa(caFile), ...extraCertificates(extraCaFile)].join("\n"),
-          ),
-        };
+  const { caFile, extraCaFile, certificates, httpsProxy, noProxy, connectTimeoutMs } = settings;
+  const configured = caFile === undefined ? [] : [await readCa(caFile)];
+  function tlsOptionsFor({ origin }: URL): { readonly secureContext?: SecureContext } {
+    const { ca, cert, key } = certificates?.origin === origin ? certificates : {};
+    const added = ca === undefined ? configured : [...configured, ca];
+    if (added.length === 0 && cert === undefined) return {};
+    const pem = [...added, ...extraCertificates(extraCaFile)].join("\n");
+    if (cert === undefined) return { secureContext: secureContextFor(pem) };
+    return { secureContext: createSecureContext({ ca: [...rootCertificates, pem], cert, key }) };
+  }
   return new Agent({
     factory(origin) {
       const url = new URL(origin);
@@ -90,7 +100,7 @@ export async function createDispatcher(
         : {};
       return openPool(url, url.protocol === "https:" ? { proxy: httpsProxy, noProxy } : {}, {
         connections: 2,
-        connect: { timeout: connectTimeoutMs, ...caOptions, ...lookupOptions },
+        connect: { timeout: connectTimeoutMs, ...tlsOptionsFor(url), ...lookupOptions },
       });
     },
   });

@@ -3,7 +3,11 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
-import type { RemoteSettings } from "../../core/manifests/render/settings.ts";
+import type {
+  PublishedChart,
+  RemoteSettings,
+  SecretRefs,
+} from "../../core/manifests/render/settings.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import { sha256Hex } from "../digest/digests.ts";
 import type { SourceOptions } from "../git/source.ts";
@@ -15,7 +19,7 @@ import { postRender } from "./kustomize/post-render.ts";
 import { kustomizeRenderer } from "./kustomize/renderer.ts";
 import { plainRenderer } from "./plain/renderer.ts";
 import type { Host, Variables } from "./process/program.ts";
-import { type HostResolver, RemoteAccess } from "./remote/access.ts";
+import { describeServer, type HostResolver, RemoteAccess } from "./remote/access.ts";
 import { DownloadCache } from "./remote/cache.ts";
 import { ChartPuller } from "./remote/chart-puller.ts";
 import { Downloader } from "./remote/downloader.ts";
@@ -55,14 +59,26 @@ export function openRenderers(
     options.isUnmerged === true && stack.decryption !== undefined
       ? SOPS_PLACEHOLDERS
       : new Sops(
-          stack.decryption && { ageKeyFile: keyFile && resolve(configFolder, keyFile) },
+          stack.decryption && {
+            ...stack.decryption,
+            ageKeyFile: keyFile && resolve(configFolder, keyFile),
+          },
           host,
+          options,
         );
   const cache = new DownloadCache(join(workDir, "downloads"));
-  const fileCache =
-    stack.parent === undefined ? cache : new DownloadCache(sharedFolderOf(stack, workDir));
-  function openRemotes(remotes: RemoteSettings): { access: RemoteAccess; downloads: Downloads } {
-    const access = new RemoteAccess(remotes, configFolder, variables, options.resolveHost);
+  function openRemotes(
+    remotes: RemoteSettings,
+    chart?: PublishedChart,
+  ): { access: RemoteAccess; downloads: Downloads } {
+    const server = chart && describeServer("helm.chart", chart.repository, chart, options);
+    const access = new RemoteAccess(
+      { ...remotes, server },
+      configFolder,
+      variables,
+      options.resolveHost,
+    );
+    const fileCache = new DownloadCache(downloadFolderOf(stack, workDir, chart));
     access.onDenied = options.onDeniedHost;
     const http = new Downloader(access, { httpsProxy, noProxy, timeoutMs });
     const puller = new ChartPuller(HELM, host, access, http);
@@ -76,19 +92,29 @@ export function openRenderers(
     postRender,
     // A child's chart is chosen by a committer, so its host must be in `source.allowHosts`.
     downloadsFrom: (repository: string) =>
-      stack.parent === undefined
-        ? openRemotes(withRepositoryHost(stack.remotes, repository)).downloads
-        : downloads,
+      openRemotes(
+        stack.parent === undefined ? withRepositoryHost(stack.remotes, repository) : stack.remotes,
+        // Earlier inputs may name another repository, which must not get this one's Secret.
+        stack.helm.chart?.repository === repository ? stack.helm.chart : undefined,
+      ).downloads,
     repositories: new Repositories({ source: stack.source, sourceOptions: options, access, cache }),
   };
   return RENDERERS.map((open) => open(tools));
 }
 
 /**
- * Where the children of one configured stack keep their charts and files. Only those with the same
- * credentials and allowed hosts share a folder, so that none reads what it could not download.
+ * Where a stack keeps its charts and files. The children of one configured stack share a folder, but
+ * only those with the same credentials, Secrets and allowed hosts, so that none reads what it could
+ * not download.
  */
-function sharedFolderOf(child: StackConfig, workDir: string): string {
-  const access = sha256Hex(JSON.stringify(child.remotes)).slice(0, 32);
-  return join(dirname(workDir), rootNameOf(child), `downloads-${access}`);
+function downloadFolderOf(
+  stack: StackConfig,
+  workDir: string,
+  { secretRef, certSecretRef }: SecretRefs = {},
+): string {
+  const refs = (secretRef ?? certSecretRef) ? JSON.stringify([secretRef, certSecretRef]) : "";
+  if (stack.parent === undefined && refs === "") return join(workDir, "downloads");
+  const access = sha256Hex(JSON.stringify(stack.remotes) + refs).slice(0, 32);
+  const owner = stack.parent === undefined ? workDir : join(dirname(workDir), rootNameOf(stack));
+  return join(owner, `downloads-${access}`);
 }

@@ -122,6 +122,8 @@ function initialView(config: StackConfig, root: StackConfig): PageStack {
       tag: source.tag,
       semver: source.semver,
       commit: source.commit,
+      revision: source.revision,
+      artifact: source.artifact,
       path: source.path,
     },
     lastPassAt: "",

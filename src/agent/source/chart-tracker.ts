@@ -36,8 +36,8 @@ interface FailedCheck {
 }
 
 /**
- * Chooses the version of a stack's published chart. A range is checked in the background, so that a
- * repository that hangs delays no pass.
+ * Chooses the version of a stack's published chart. A range or moving tag is checked in the background,
+ * so that a repository that hangs delays no pass.
  */
 export class ChartTracker {
   readonly #setup: Pick<StackSetup, "config" | "ports" | "renderers">;
@@ -108,7 +108,7 @@ export class ChartTracker {
     await this.#checkIfDue();
     const floor = keptVersion(chart, await readApplied());
     const newest = this.#newestMatch;
-    const isBelowFloor = newest !== undefined && floor !== undefined && semver.lt(newest, floor);
+    const isBelowFloor = newest !== undefined && floor !== undefined && isLower(newest, floor);
     const version = (isBelowFloor ? floor : (newest ?? floor)) ?? chart.version;
     const previous = this.#pinned.helm;
     this.#pinned = {
@@ -185,6 +185,11 @@ export class ChartTracker {
       errors.set("chart", { code: "not-found", message: describeValidationError(error.problem) });
     } else throw error instanceof Error ? error : new Error("the check failed", { cause: error });
   }
+}
+
+/** The digests of a tag have no order. */
+function isLower(version: string, other: string): boolean {
+  return [version, other].every((each) => semver.valid(each) !== null) && semver.lt(version, other);
 }
 
 function downgradeError(chart: PublishedChart, applied: string, newest: string): SourceError {

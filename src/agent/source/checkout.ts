@@ -236,6 +236,7 @@ export function buildCheckOutOptions(
     now: () => dependencies.clock.now(),
     path: config.source.path,
     conventions: config.source.conventions,
+    sourceIgnore: config.source.ignore,
     reportsPath: config.reports.path,
     defaultNamespace: config.namespace,
     associations: config.associations,

@@ -27,7 +27,7 @@ export async function readEarlierManifests(
   wantedDigests: ReadonlyMap<ObjectKey, string | undefined>,
   { setup, ...reader }: Reader,
 ): Promise<EarlierManifests> {
-  if (!/^[0-9a-f]{40}$/.test(commit)) return "lost";
+  if (!isCommitOf(setup.config.source, commit)) return "lost";
   const foundManifests = new Map<ObjectKey, Manifest>();
   async function search(inputs: InputOptions): Promise<void> {
     const manifests = await reader.readManifests(inputs);
@@ -71,6 +71,11 @@ export async function readEarlierManifests(
     });
     return result;
   }
+}
+
+/** An artifact's revision is a SHA-256 digest. */
+function isCommitOf({ artifact }: StackSetup["config"]["source"], id: string): boolean {
+  return (artifact === undefined ? /^[0-9a-f]{40}$/ : /^[0-9a-f]{64}$/).test(id);
 }
 
 /** Whether the commit is from before the stack's folder moved. That needs no warning. */

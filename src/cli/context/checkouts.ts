@@ -159,6 +159,7 @@ function optionsOf(
     now: context.now,
     path: stack.source.path,
     conventions: stack.source.conventions,
+    sourceIgnore: stack.source.ignore,
     reportsPath: stack.reports.path,
     defaultNamespace: stack.namespace,
     associations: stack.associations,

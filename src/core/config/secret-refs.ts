@@ -20,6 +20,10 @@ export function listSecretUses({ source, helm, decryption }: StackConfig): reado
   ];
 }
 
+export function describeUse({ key, ref }: SecretUse): string {
+  return `the Secret ${ref.namespace}/${ref.name} (${key})`;
+}
+
 export function usesOf(section: string, url: string, refs: SecretRefs): readonly SecretUse[] {
   return (["secretRef", "certSecretRef"] as const).flatMap((key) => {
     const ref = refs[key];

@@ -12,6 +12,7 @@ import { type GitFixture, makeFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
 import { errorOf, readFileAt } from "../../support/git/source-helpers.ts";
 import { generateSshKey, type SshServer, startSshServer } from "../../support/git/ssh-server.ts";
+import { SECRET_REF, secretReaderOf } from "../../support/network/secrets.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 import { programPath } from "../../support/real/programs.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
@@ -278,3 +279,16 @@ test("closing the source aborts a hanging request", async () => {
 function change(text: string): { files: Map<string, string>; message: string } {
   return { files: new Map([["a", text]]), message: text };
 }
+
+test("takes the key and the host keys from a Secret, and needs both", async () => {
+  const login: Record<string, string> = { identity: await readFile(server.sshKeyFile, "utf8") };
+  const source = fixture.openSource(shop.url, {
+    config: { sshKeyFile: undefined, knownHostsFile: undefined, secretRef: SECRET_REF },
+    readSecret: secretReaderOf({ login }),
+  });
+  expect(await errorOf(source.findTip())).toContain("needs the keys identity and known_hosts");
+  login["known_hosts"] = await readFile(join(fixture.root, "changed-known-hosts"), "utf8");
+  expect(await errorOf(source.findTip())).toContain("host-key-rejected");
+  login["known_hosts"] = await readFile(server.knownHostsFile, "utf8");
+  expect(await source.findTip()).toBe(tip);
+});

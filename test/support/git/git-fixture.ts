@@ -10,6 +10,7 @@ import type { SourceConfig } from "../../../src/core/config/agent-config.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ProposalBranchPort } from "../../../src/ports/proposal-branch-port.ts";
 import type { ReportBranchPort } from "../../../src/ports/report-branch-port.ts";
+import type { SecretReader } from "../../../src/ports/secret-reader.ts";
 import type { SourcePort } from "../../../src/ports/source-port.ts";
 import { realClock } from "../time/real-clock.ts";
 import { makeRepository } from "./git-repository.ts";
@@ -23,6 +24,7 @@ interface OpenOptions {
   readonly isRemoved?: boolean;
   readonly workDir?: string;
   readonly token?: string;
+  readonly readSecret?: SecretReader;
   readonly httpsProxy?: string;
   readonly noProxy?: string;
   readonly extraCaFile?: string;
@@ -95,6 +97,7 @@ export function makeFixture(hosting: {
       workDir,
       configFolder: root,
       token: options.token,
+      readSecret: options.readSecret,
       httpsProxy: options.httpsProxy,
       noProxy: options.noProxy,
       extraCaFile: options.extraCaFile,

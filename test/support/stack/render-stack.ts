@@ -22,6 +22,7 @@ import {
   type JsonObject,
 } from "../../../src/core/model/object/json.ts";
 import type { Release, Renderer } from "../../../src/ports/renderer.ts";
+import type { SecretReader } from "../../../src/ports/secret-reader.ts";
 import { type FakeEntry, FakeSource } from "../agent/fake-source.ts";
 import { pathWith, programPath } from "../real/programs.ts";
 import { SYSTEM_CLOCK } from "../time/system-ports.ts";
@@ -45,6 +46,7 @@ interface Options {
     readonly httpsProxy?: string;
     readonly noProxy?: string;
     readonly resolveHost?: HostResolver;
+    readonly readSecret?: SecretReader;
   };
 }
 

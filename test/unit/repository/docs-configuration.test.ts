@@ -103,6 +103,7 @@ function listFields(schema: z.core.$ZodType, key: string): [string, z.core.$ZodT
 }
 
 function unwrap(schema: z.core.$ZodType): z.core.$ZodType {
+  if (schema instanceof z.ZodPipe && schema.in instanceof z.ZodObject) return schema.in;
   const isWrapper =
     schema instanceof z.ZodOptional ||
     schema instanceof z.ZodDefault ||

@@ -5,6 +5,7 @@ import { followsBranch, type SourceRef } from "../../../core/config/git/ref.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { TokenFile } from "../../files/secrets.ts";
 import type { AddressCheck, NetworkSettings } from "../../http/connections.ts";
+import { type SecretOptions, ServerSecrets } from "../../http/server-secrets.ts";
 import { HttpTransport } from "../transport/http-transport.ts";
 import { SshTransport } from "../transport/ssh-transport.ts";
 import type { Transport } from "../transport/transport.ts";
@@ -12,7 +13,7 @@ import { RemoteClone } from "./clone.ts";
 import { DEFAULT_GIT_LIMITS, type GitLimits } from "./limits.ts";
 
 /** What a Git repository needs from the environment. `main.ts` reads it. */
-export interface RepositoryOptions extends NetworkSettings {
+export interface RepositoryOptions extends NetworkSettings, SecretOptions {
   /** The stack's own work folder. */
   readonly workDir: string;
   /** The folder of the config file; paths in the config are relative to it. */
@@ -38,11 +39,14 @@ export function openRemoteClone(
 ): RemoteClone {
   const { url, ref } = target;
   const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
-  const transport = openTransport({ ...source, url }, options, limits);
+  const transport = openTransport({ ...source, url }, options, limits, source.url);
   // All tags and commits share one clone, so that pinning another one leaves no old clone
   // behind.
   const key = followsBranch(ref) ? ref.branch : "";
-  const name = sha256Hex(`${url}\0${key}`).slice(0, 20);
+  // What was fetched with a Secret must not serve a stack that names none, or another one.
+  const { secretRef, certSecretRef } = source;
+  const refs = (secretRef ?? certSecretRef) ? JSON.stringify([secretRef, certSecretRef]) : "";
+  const name = sha256Hex(`${url}\0${key}${refs}`).slice(0, 20);
   return new RemoteClone({
     url,
     ref,
@@ -56,9 +60,11 @@ export function openTransport(
   source: SourceConfig,
   options: RepositoryOptions,
   limits: GitLimits,
+  configuredUrl = source.url,
 ): Transport {
   const { configFolder, token, githubApp, ...otherOptions } = options;
-  const transportOptions = { ...otherOptions, ...limits, url: source.url };
+  const secrets = new ServerSecrets("source", configuredUrl, source, options);
+  const transportOptions = { ...otherOptions, ...limits, secrets, url: source.url };
   const address = parseSshAddress(source.url);
   if (address !== undefined) {
     return new SshTransport({

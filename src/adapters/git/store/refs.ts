@@ -1,4 +1,5 @@
 import { highestTag, type SourceRef } from "../../../core/config/git/ref.ts";
+import { parseVersionRange } from "../../../core/manifests/render/published-chart.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { ObjectStore } from "./object-store.ts";
 
@@ -29,6 +30,15 @@ export async function findRef(
   async function findByName(name: string): Promise<GitRef | undefined> {
     return (await listRefs(name)).find(({ ref }) => ref === name);
   }
+  const { revision } = sourceRef;
+  if (revision !== undefined) {
+    const highest = isRange(revision)
+      ? await findRef({ branch: "", semver: revision }, listRefs)
+      : undefined;
+    if (highest !== undefined) return highest;
+    if (revision === "HEAD" || revision.startsWith("refs/")) return await findByName(revision);
+    return await findRef({ branch: revision, mayBeTag: true }, listRefs);
+  }
   if (sourceRef.tag !== undefined) return await findByName(TAGS + sourceRef.tag);
   if (sourceRef.semver !== undefined) {
     const tags = (await listRefs(TAGS)).filter(({ ref }) => ref.startsWith(TAGS));
@@ -44,13 +54,24 @@ export async function findRef(
   );
 }
 
+/** As in Argo CD, a partial version such as `1.2` is a name. Source: `MaxVersion` in its util/versions. */
+function isRange(revision: string): boolean {
+  return (
+    !/^v?\d+(?:\.\d+){0,2}(?:[-+]\S+)?$/.test(revision) && parseVersionRange(revision) !== undefined
+  );
+}
+
 /** The error for a ref that `findRef` did not find. Its message lists some existing refs. */
 export async function missingRefError(
   where: string,
   sourceRef: SourceRef,
   listRefs: ListRefs,
 ): Promise<SourceError> {
-  const { branch, tag, semver } = sourceRef;
+  const { branch, tag, semver, revision } = sourceRef;
+  if (revision !== undefined) {
+    const message = `${where}: revision ${revision} matches no branch or tag; a commit needs all 40 digits`;
+    return new SourceError("not-found", message);
+  }
   const namespace = (tag ?? semver) === undefined ? HEADS : TAGS;
   const names = (await listRefs(namespace))
     .map(({ ref }) => ref.slice(namespace.length))

@@ -1,10 +1,18 @@
+import { dequal } from "dequal";
 import type { HttpClient as GitHttpClient, GitHttpRequest, GitHttpResponse } from "isomorphic-git";
+import { describeUse } from "../../../core/config/secret-refs.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { HttpClient } from "../../http/client.ts";
-import { type AddressCheck, CaFileError, type NetworkSettings } from "../../http/connections.ts";
+import {
+  type AddressCheck,
+  CaFileError,
+  type Certificates,
+  type NetworkSettings,
+} from "../../http/connections.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import { translateNetworkError } from "../../http/network-errors.ts";
 import type { HttpResponse } from "../../http/response.ts";
+import type { ServerSecrets } from "../../http/server-secrets.ts";
 import { findErrorPacket, formatServerMessage, serverError } from "./server-message.ts";
 import { bodyFrom, bytesOf, type RequestLimits, type Transport } from "./transport.ts";
 
@@ -15,6 +23,7 @@ interface HttpAccess extends NetworkSettings {
   readonly readToken: (() => Promise<string>) | undefined;
   /** The variable that should hold the token, for messages. */
   readonly tokenEnv: string | undefined;
+  readonly secrets?: ServerSecrets;
   readonly checkRedirect?: (url: URL) => void;
   readonly checkAddresses?: AddressCheck;
   /** A PEM file that is trusted in addition to Node's root certificates. */
@@ -38,7 +47,9 @@ const DEFAULT_USERNAME = "x-access-token";
 export class HttpTransport implements Transport {
   readonly #access: HttpAccess;
   readonly #origin: string;
-  readonly #http: HttpClient;
+  #http: HttpClient;
+  #certificates: Certificates | undefined;
+  #isClosed = false;
   /** The repository's URL after a redirect. Later requests go there, as with Git itself. */
   #redirectedUrl: string | undefined;
   #secrets: readonly string[] = [];
@@ -58,13 +69,25 @@ export class HttpTransport implements Transport {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await this.#http.close();
+  }
+
+  /** Replaces the client when the certificates in the Secret have changed. */
+  async #updateCertificates(): Promise<void> {
+    const certificates = await this.#access.secrets?.readCertificates(this.#origin);
+    if (this.#isClosed || dequal(certificates, this.#certificates)) return;
+    const previous = this.#http;
+    this.#certificates = certificates;
+    this.#http = new HttpClient({ ...this.#access, certificates });
+    await previous.close();
   }
 
   async #request(request: GitHttpRequest, requestLimits: RequestLimits): Promise<GitHttpResponse> {
     const url = new URL(this.#applyRedirect(request.url));
     const method = request.method === "POST" ? "POST" : "GET";
     const body = request.body === undefined ? undefined : await bytesOf(request.body);
+    await this.#updateCertificates();
     try {
       const response = await this.#http.send({
         url,
@@ -124,6 +147,14 @@ export class HttpTransport implements Transport {
   }
 
   async #authorization(): Promise<Record<string, string>> {
+    const { secrets } = this.#access;
+    if (secrets?.login !== undefined) {
+      const authorization = await secrets.readAuthorization();
+      if (authorization === undefined) return {};
+      const [, value = ""] = authorization.split(" ");
+      this.#secrets = [value, String(Buffer.from(value, "base64")).replace(/^[^:]*:/, "")];
+      return { authorization };
+    }
     const token = await this.#access.readToken?.();
     if (token === undefined) return {};
     const userAndToken = `${this.#access.username ?? DEFAULT_USERNAME}:${token}`;
@@ -171,6 +202,16 @@ export class HttpTransport implements Transport {
   }
 }
 
+function isAnonymous({ readToken, secrets }: HttpAccess): boolean {
+  return (readToken ?? secrets?.login) === undefined;
+}
+
+function loginAdvice({ secrets }: HttpAccess): string {
+  return secrets?.login === undefined
+    ? "check the token and source.username (Bitbucket access tokens need x-token-auth)"
+    : `check ${describeUse(secrets.login)}`;
+}
+
 function statusError(status: number, serverText: string, access: HttpAccess): SourceError {
   function error(code: SourceError["code"], cause: string, advice?: string): SourceError {
     const message = `${access.url}: ${cause} (HTTP ${status}${serverText === "" ? "" : `: ${serverText}`})`;
@@ -184,17 +225,13 @@ function statusError(status: number, serverText: string, access: HttpAccess): So
     // Status 203 is treated as a sign-in page.
     case 401:
     case 203:
-      return access.readToken === undefined
+      return isAnonymous(access)
         ? error(
             "unauthorized",
             "authentication required",
             unsetVariableAdvice ?? "set source.tokenFile or source.tokenEnv",
           )
-        : error(
-            "unauthorized",
-            "authentication failed",
-            "check the token and source.username (Bitbucket access tokens need x-token-auth)",
-          );
+        : error("unauthorized", "authentication failed", loginAdvice(access));
     case 403:
       return error("forbidden", "access denied", unsetVariableAdvice);
     case 404:

@@ -4,6 +4,7 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import { readKeyFile } from "../../files/secrets.ts";
 import type { AddressCheck } from "../../http/connections.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
+import type { ServerSecrets } from "../../http/server-secrets.ts";
 import { parseSigningKey } from "../keys/private-key.ts";
 import { requireProgram, withPrivateFiles } from "../keys/programs.ts";
 import { PKT_FLUSH, renderPktLine } from "./pkt-line.ts";
@@ -17,12 +18,16 @@ interface SshAccess {
   readonly keyFile: string | undefined;
   /** The trusted host keys. If unset, ssh uses the user's and the system's known hosts. */
   readonly knownHostsFile: string | undefined;
+  /** If they name a Secret, it has both the key and the host keys. */
+  readonly secrets?: ServerSecrets;
   readonly checkAddresses?: AddressCheck;
   readonly workDir: string;
   readonly searchPath: string;
   readonly connectTimeoutMs: number;
   readonly idleTimeoutMs: number;
 }
+
+type SshFiles = Readonly<Record<"identity" | "known_hosts", string | undefined>>;
 
 /**
  * The ssh options for every connection. They override ssh_config, so no configuration file can turn
@@ -97,11 +102,17 @@ export class SshTransport implements Transport {
     const service = request.url.endsWith("git-receive-pack")
       ? "git-receive-pack"
       : "git-upload-pack";
+    const files = await readFiles(this.#access);
+    const options = [
+      ...(files.identity === undefined ? [] : KEY_OPTIONS),
+      ...(files.known_hosts === undefined ? [] : KNOWN_HOSTS_OPTIONS),
+    ];
     const args = [
       ...(await pinningArguments(this.#access)),
+      ...options.flatMap((option) => ["-o", option]),
       ...sshArguments(this.#access, service, request.headers?.["Git-Protocol"]),
     ];
-    const advertisement = await this.#connect(args, requestLimits);
+    const advertisement = await this.#connect(args, files, requestLimits);
     const chunks = advertisement[0]?.equals(PKT_FLUSH) === true ? NO_REFS : advertisement;
     return {
       ...ok,
@@ -116,17 +127,12 @@ export class SshTransport implements Transport {
    */
   async #connect(
     args: readonly string[],
+    files: SshFiles,
     requestLimits: RequestLimits,
   ): Promise<readonly Buffer[]> {
-    const { url, keyFile, knownHostsFile, workDir, searchPath, idleTimeoutMs } = this.#access;
+    const { url, workDir, searchPath, idleTimeoutMs } = this.#access;
     await this.release();
     const program = await requireProgram("ssh", searchPath);
-    const files = {
-      identity: keyFile && (await readIdentity(keyFile)),
-      known_hosts:
-        knownHostsFile &&
-        (await readKeyFile(knownHostsFile, "source.knownHostsFile", "host-key-rejected")),
-    };
     return await withPrivateFiles(workDir, files, async (cwd) => {
       if (this.#isClosed) throw new SourceError("unreachable", `${url}: the connection is closed`);
       this.#session = new SshSession({ program, args, cwd, url, idleTimeoutMs });
@@ -160,8 +166,6 @@ function sshArguments(
     ...OPTIONS,
     `ConnectTimeout=${Math.ceil(access.connectTimeoutMs / 1000)}`,
     `SetEnv=GIT_PROTOCOL=${protocol ?? "version=0"}`,
-    ...(access.keyFile === undefined ? [] : KEY_OPTIONS),
-    ...(access.knownHostsFile === undefined ? [] : KNOWN_HOSTS_OPTIONS),
     ...(user === undefined ? [] : [`User=${user}`]),
     ...(port === undefined ? [] : [`Port=${port}`]),
   ];
@@ -170,16 +174,27 @@ function sshArguments(
   return [...options.flatMap((option) => ["-o", option]), "--", host, command];
 }
 
-/**
- * Reads the private key. It rejects a public key or a passphrase, which ssh would only report as
- * "Permission denied".
- */
-async function readIdentity(path: string): Promise<string> {
-  const text = await readKeyFile(path, "source.sshKeyFile", "unauthorized");
+async function readFiles({ secrets, keyFile, knownHostsFile }: SshAccess): Promise<SshFiles> {
+  const files = await secrets?.readSshFiles();
+  if (files !== undefined) {
+    return { ...files, identity: checkIdentity(files.identity, "identity", "source.secretRef") };
+  }
+  const key = "source.sshKeyFile";
+  return {
+    identity:
+      keyFile && checkIdentity(await readKeyFile(keyFile, key, "unauthorized"), keyFile, key),
+    known_hosts:
+      knownHostsFile &&
+      (await readKeyFile(knownHostsFile, "source.knownHostsFile", "host-key-rejected")),
+  };
+}
+
+/** Rejects a public key or a passphrase, which ssh would only report as "Permission denied". */
+function checkIdentity(text: string, path: string, key: string): string {
   const { kind } = parseSigningKey(text);
   if (kind !== "encrypted" && kind !== "public") return text;
   throw new SourceError(
     "unauthorized",
-    `${path} ${kind === "public" ? "is a public key" : "has a passphrase"}; source.sshKeyFile must be a private key without a passphrase`,
+    `${path} ${kind === "public" ? "is a public key" : "has a passphrase"}; ${key} must be a private key without a passphrase`,
   );
 }

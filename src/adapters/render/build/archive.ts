@@ -5,6 +5,8 @@ import { RenderError } from "../../../core/manifests/render/error.ts";
 /** Helm's own limit for an unpacked chart. */
 const UNPACKED_MIB_MAX = 100;
 
+const ARTIFACT_FILES_MAX = 50_000;
+
 const DEPENDENCY_ARCHIVE = /\/charts\/[^/]+\.tgz$/;
 
 /** How deep archives are unpacked inside other archives. */
@@ -27,12 +29,39 @@ export function unpackCharts(
 
 /** The regular files of a chart archive, by their path below its top folder. */
 export function unpackChart(archive: Buffer, where: string): ReadonlyMap<string, Buffer> {
+  try {
+    const files = unpack(archive, "chart", (path) => path.split("/").slice(1));
+    if (!files.has("Chart.yaml")) throw new Error("Chart.yaml is missing");
+    return files;
+  } catch (error) {
+    throw archiveError(error, where, "chart", "helm package");
+  }
+}
+
+/** The regular files of an artifact's layer. Symlinks are skipped, as in Flux. */
+export function unpackArtifact(archive: Buffer, where: string): ReadonlyMap<string, Buffer> {
+  try {
+    const files = unpack(archive, "artifact", (path) =>
+      path.split("/").filter((name) => name !== "" && name !== "."),
+    );
+    if (files.size > ARTIFACT_FILES_MAX) throw new Error(`more than ${ARTIFACT_FILES_MAX} files`);
+    return files;
+  } catch (error) {
+    throw archiveError(error, where, "artifact", "flux push artifact");
+  }
+}
+
+function unpack(
+  archive: Buffer,
+  subject: string,
+  segmentsOf: (path: string) => readonly string[],
+): ReadonlyMap<string, Buffer> {
   const files = new Map<string, Buffer>();
   const parser = new Parser({
     strict: true,
     onReadEntry(entry) {
-      const segments = entry.path.split("/").slice(1);
-      if (segments.includes("..")) throw new Error("a path leaves the chart");
+      const segments = segmentsOf(entry.path);
+      if (segments.includes("..")) throw new Error(`a path leaves the ${subject}`);
       const chunks: Buffer[] = [];
       entry.on("end", () => {
         if (entry.type === "File") files.set(segments.join("/"), Buffer.concat(chunks));
@@ -40,14 +69,13 @@ export function unpackChart(archive: Buffer, where: string): ReadonlyMap<string,
       entry.on("data", (chunk) => chunks.push(chunk));
     },
   });
-  try {
-    // The parser is synchronous, and throws because it has no error listener.
-    parser.end(gunzipSync(archive, { maxOutputLength: UNPACKED_MIB_MAX * 2 ** 20 }));
-    if (!files.has("Chart.yaml")) throw new Error("Chart.yaml is missing");
-    return files;
-  } catch (error) {
-    const what = `invalid chart archive: ${error instanceof Error ? error.message : "unreadable"}`;
-    const expected = `the output of helm package, at most ${UNPACKED_MIB_MAX} MiB unpacked`;
-    throw new RenderError({ where, what, expected });
-  }
+  // The parser is synchronous, and throws because it has no error listener.
+  parser.end(gunzipSync(archive, { maxOutputLength: UNPACKED_MIB_MAX * 2 ** 20 }));
+  return files;
+}
+
+function archiveError(error: unknown, where: string, subject: string, maker: string): RenderError {
+  const what = `invalid ${subject} archive: ${error instanceof Error ? error.message : "unreadable"}`;
+  const expected = `the output of ${maker}, at most ${UNPACKED_MIB_MAX} MiB unpacked`;
+  return new RenderError({ where, what, expected });
 }

@@ -6,13 +6,17 @@ import { RenderError } from "../../../core/manifests/render/error.ts";
 import {
   hasVersionRange,
   PUBLISHED_CHART_FOLDER,
+  parseVersionRange,
+  splitDigest,
 } from "../../../core/manifests/render/published-chart.ts";
 import type { PublishedChart, RemoteSettings } from "../../../core/manifests/render/settings.ts";
 import type { Json } from "../../../core/model/object/json.ts";
+import type { RenderContext } from "../../../ports/renderer.ts";
 import { unpackChart } from "../build/archive.ts";
 import { readMappings } from "../build/document.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import type { Downloads } from "../remote/downloads.ts";
+import { withVersionSuffix } from "./version-suffix.ts";
 
 /** Opens downloads that may use this repository's host, besides those of `source.allowHosts`. */
 export type DownloadsFrom = (repository: string) => Downloads;
@@ -26,14 +30,32 @@ export function withRepositoryHost(remotes: RemoteSettings, repository: string):
   return host.ok ? { ...remotes, allowHosts: [...remotes.allowHosts, host.value] } : remotes;
 }
 
-/** The exact version that Helm would install now. */
+/** The exact version that Helm would install now, or `tag@digest` for a tag that is not a version. */
 export async function resolveVersion(
   chart: PublishedChart,
   downloadsFrom: DownloadsFrom,
 ): Promise<string> {
   if (!hasVersionRange(chart)) return chart.version;
   const where = PUBLISHED_CHART_FOLDER;
-  const version = await downloadsFrom(chart.repository).resolveVersion(chart, where);
+  const downloads = downloadsFrom(chart.repository);
+  async function resolveTag(): Promise<string> {
+    return `${chart.version}@${await downloads.resolveDigest(chart, where)}`;
+  }
+  if (parseVersionRange(chart.version) === undefined) return resolveTag();
+  try {
+    return await resolveRange(chart, downloads);
+  } catch (error) {
+    // A name such as `1.2` or `20260101` is a tag if no version is in that range.
+    const mayBeTag =
+      chart.repository.startsWith("oci:") && /^v?\d[\d.]*(?:-|$)/.test(chart.version);
+    if (!(error instanceof RenderError) || !mayBeTag) throw error;
+    return await resolveTag();
+  }
+}
+
+async function resolveRange(chart: PublishedChart, downloads: Downloads): Promise<string> {
+  const where = PUBLISHED_CHART_FOLDER;
+  const version = await downloads.resolveVersion(chart, where);
   if (semver.valid(version) !== null) return version;
   const what = `the newest match of ${chart.name} is ${JSON.stringify(version.slice(0, 100))}`;
   const expected = "a version with three numbers, such as 1.2.0";
@@ -55,20 +77,30 @@ export async function addPublishedChart(
     ...chart
   }: PublishedChart & Pick<NonNullable<SelectedFile["published"]>, "addedTemplate">,
   buildPath: string,
+  { helm, commit = "" }: Pick<RenderContext, "helm" | "commit">,
 ): Promise<() => Promise<Json>> {
-  const version = await resolveVersion(chart, downloadsFrom);
-  const archive = downloadsFrom(chart.repository).chart(
-    { ...chart, version },
-    PUBLISHED_CHART_FOLDER,
-  );
+  const downloads = downloadsFrom(chart.repository);
+  let version = await resolveVersion(chart, downloadsFrom);
+  if (helm.versionSuffix === "digest" && splitDigest(version).digest === undefined) {
+    version += `@${await downloads.resolveDigest({ ...chart, version }, PUBLISHED_CHART_FOLDER)}`;
+  }
+  const archive = downloads.chart({ ...chart, version }, PUBLISHED_CHART_FOLDER);
   inputs.add(buildPath, archive, "unpack");
+  const chartFile = {
+    path: posix.join(PUBLISHED_CHART_FOLDER, "Chart.yaml"),
+    id: archive.id,
+    read: async () =>
+      unpackChart(await archive.read(), archive.path).get("Chart.yaml") ?? Buffer.alloc(0),
+  };
+  if (helm.versionSuffix !== undefined) {
+    const hash = helm.versionSuffix === "digest" ? splitDigest(version).digest : commit;
+    inputs.add(posix.join(buildPath, "Chart.yaml"), withVersionSuffix(chartFile, hash ?? ""));
+  }
   // Helm applies .helmignore to a folder but not to an archive, where it could hide files of dependencies.
   addText(".helmignore", "");
   if (addedTemplate !== undefined) addText(addedTemplate.path, addedTemplate.text);
-  return async () => {
-    const text = String(unpackChart(await archive.read(), archive.path).get("Chart.yaml"));
-    return readMappings(PUBLISHED_CHART_FOLDER, text)[0] ?? null;
-  };
+  return async () =>
+    readMappings(PUBLISHED_CHART_FOLDER, String(await chartFile.read()))[0] ?? null;
 
   function addText(path: string, text: string): void {
     const file = { path: posix.join(PUBLISHED_CHART_FOLDER, path), id: text };

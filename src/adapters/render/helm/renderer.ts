@@ -18,6 +18,7 @@ import { assumeCapabilities, withOverrides } from "./program.ts";
 import { addPublishedChart, type DownloadsFrom, resolveVersion } from "./published.ts";
 import { type ChartBuild, TemplateRun, type TemplateTools } from "./template.ts";
 import { addValues } from "./values.ts";
+import { addVersionSuffix } from "./version-suffix.ts";
 
 interface Tools {
   readonly builder: Builder;
@@ -61,8 +62,14 @@ async function prepare(
   const collector = { ...tools, tree, inputs };
   const chart =
     published && context.helm.chart
-      ? await addPublishedChart(collector, { ...context.helm.chart, ...published }, chartBuildPath)
+      ? await addPublishedChart(
+          collector,
+          { ...context.helm.chart, ...published },
+          chartBuildPath,
+          context,
+        )
       : await addChart(collector, { folder, buildPath: chartBuildPath });
+  if (published === undefined) await addVersionSuffix(collector, chartBuildPath, folder, context);
   const values = await addValues(
     { tree, inputs, folder: published?.valuesFolder ?? folder, buildPath: chartBuildPath },
     context.helm,
@@ -114,7 +121,7 @@ async function prepare(
     // Omit Chart.yaml: two Helm releases may share it through a symlink, and neither is part of the
     // other.
     reads: new Set([...inputs.repositoryPaths()].filter((path) => path !== chartFile)),
-    accessedPaths: tree.accessedPaths,
+    accessedPaths: context.helm.versionSuffix === "commit" ? new Set(["."]) : tree.accessedPaths,
     run: async (release = { revision: 1 }) => render(build, release, context.helm, tools),
   };
 }

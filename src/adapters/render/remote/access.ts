@@ -9,17 +9,49 @@ import type {
   HostCredentials,
   RemoteHost,
   RemoteSettings,
+  SecretRefs,
 } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { hostOf, isPublicAddress } from "../../external/addresses.ts";
 import { TokenFile } from "../../files/secrets.ts";
 import type { PinnedAddress } from "../../http/connections.ts";
+import { type SecretOptions, ServerSecrets } from "../../http/server-secrets.ts";
 import type { Variables } from "../process/program.ts";
 
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "ssh:": 22 };
 const DNS_TIMEOUT_MS = 10_000;
 
 export type HostResolver = (host: string) => Promise<readonly PinnedAddress[]>;
+
+/** The server of a published chart or an artifact, with the settings that apply to it alone. */
+interface Server {
+  readonly host: string;
+  readonly secrets: ServerSecrets;
+  /** A registry's scheme, if the settings decide it. */
+  readonly protocol: "http:" | "https:" | undefined;
+}
+
+export function describeServer(
+  section: string,
+  address: string,
+  settings: SecretRefs & { readonly insecure?: boolean | undefined },
+  options: SecretOptions,
+): Server {
+  const isPlain = settings.insecure === true;
+  const url = new URL(address.replace(/^oci:/, isPlain ? "http:" : "https:"));
+  return {
+    host: withApiHost(url).host,
+    secrets: new ServerSecrets(section, address, settings, options),
+    protocol: isPlain ? "http:" : settings.certSecretRef && "https:",
+  };
+}
+
+/** The address of a registry's API. Docker Hub has it on another host. */
+export function withApiHost(url: URL): URL {
+  const api = new URL(url);
+  if (api.host === "docker.io") api.host = "registry-1.docker.io";
+  return api;
+}
 
 /** Which hosts a stack may download from, and with which credentials. */
 export class RemoteAccess {
@@ -29,13 +61,15 @@ export class RemoteAccess {
   readonly #configFolder: string;
   readonly #variables: Variables;
   readonly #resolveHost: HostResolver;
+  readonly #server: Server | undefined;
 
   constructor(
-    settings: RemoteSettings,
+    settings: RemoteSettings & { readonly server?: Server | undefined },
     configFolder: string,
     variables: Variables,
     resolveHost: HostResolver = resolveWithSystem,
   ) {
+    this.#server = settings.server;
     this.#resolveHost = resolveHost;
     this.#settings = settings;
     this.#configFolder = configFolder;
@@ -90,6 +124,11 @@ export class RemoteAccess {
     throw new RenderError({ where, what: `downloads from ${url.host} are not allowed`, expected });
   }
 
+  /** The Secrets for a URL. Another host or port has none. */
+  secretsFor(url: URL): ServerSecrets | undefined {
+    return this.#server?.host === url.host ? this.#server.secrets : undefined;
+  }
+
   credentialsFor(url: URL): HostCredentials | undefined {
     const entries = this.#settings.credentials.filter(({ host }) => matches(host, url));
     return entries.find(({ host }) => host.port !== undefined) ?? entries[0];
@@ -100,9 +139,14 @@ export class RemoteAccess {
     return caFile === undefined ? undefined : resolve(this.#configFolder, caFile);
   }
 
-  /** Like Docker, uses plain HTTP for a registry on this machine, unless a CA is configured for it. */
+  /**
+   * Uses plain HTTP for an `insecure` registry. Like Docker, it also does for one on this machine,
+   * unless a CA is configured for it.
+   */
   registryUrl(httpsUrl: URL): URL {
-    const isPlain = isLoopback(httpsUrl.hostname) && this.caFileFor(httpsUrl) === undefined;
+    const protocol = this.#server?.host === httpsUrl.host ? this.#server.protocol : undefined;
+    const isLocal = isLoopback(httpsUrl.hostname) && this.caFileFor(httpsUrl) === undefined;
+    const isPlain = protocol === undefined ? isLocal : protocol === "http:";
     return isPlain ? new URL(httpsUrl.href.replace(/^https:/, "http:")) : httpsUrl;
   }
 

@@ -2,7 +2,7 @@ import { mkdir, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { findProgram, type Host, type Program, runProgram } from "../process/program.ts";
 import { withScratchFolder } from "../process/scratch.ts";
-import type { RemoteAccess } from "./access.ts";
+import { type RemoteAccess, withApiHost } from "./access.ts";
 import { PROXIED_HOST, type Relay, withProxy } from "./chart-proxy.ts";
 import {
   bodyOf,
@@ -110,8 +110,7 @@ export class ChartPuller {
 
   /** @param stopAtTag If given, receives the tag that Helm asks for, and the pull fails there. */
   async #pullFromRegistry(chart: RemoteChart, stopAtTag?: (tag: string) => void): Promise<Buffer> {
-    const url = new URL(chart.name, chart.url);
-    if (url.host === "docker.io") url.host = "registry-1.docker.io";
+    const url = withApiHost(new URL(chart.name, chart.url));
     const download = { url, where: chart.where, via: chart.via ?? [] };
     const relay = new RegistryRelay(this.#http, download);
     const args = ["--plain-http", "--", `oci://${PROXIED_HOST}${url.pathname}`];

@@ -4,6 +4,7 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import { errorCode } from "../../files/errors.ts";
 import { HttpClient } from "../../http/client.ts";
 import { CaFileError, type NetworkSettings } from "../../http/connections.ts";
+import { withSecretErrors } from "../build/secret-errors.ts";
 import type { RemoteAccess } from "./access.ts";
 
 const REDIRECTS_MAX = 5;
@@ -20,11 +21,14 @@ export interface Download {
   readonly where: string;
   /** The allowed URLs whose redirects and links led here. */
   readonly via?: readonly URL[];
+  readonly method?: "GET" | "HEAD";
   readonly accept?: string | undefined;
   /** A registry gets credentials only after it has refused a request: some reject them otherwise. */
   readonly isRegistry?: boolean;
   /** A registry's token. It replaces the configured credentials, for one origin only. */
-  readonly token?: { readonly origin: string; readonly authorization: string };
+  readonly token?: { readonly origin: string; readonly authorization: string } | undefined;
+  /** Set for a token service: the registry that named it, whose Secret it gets. */
+  readonly challenger?: URL | undefined;
   readonly signal?: AbortSignal;
 }
 
@@ -34,6 +38,8 @@ export interface DownloadResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: Buffer;
+  /** The configuration key of the server's Secret, if it has one. */
+  readonly loginKey?: string | undefined;
 }
 
 /**
@@ -57,7 +63,8 @@ export class Downloader {
     let { url, via = [] } = download;
     for (let hops = 0; hops <= REDIRECTS_MAX; hops += 1) {
       this.#access.check(url, download.where, via);
-      const response = await this.#sendAuthorized({ ...download, url, via });
+      const challenger = url.origin === download.url.origin ? download.challenger : undefined;
+      const response = await this.#sendAuthorized({ ...download, url, via, challenger });
       const { location } = response.headers;
       if (Math.floor(response.status / 100) !== 3 || typeof location !== "string") return response;
       via = [...via, url];
@@ -69,21 +76,30 @@ export class Downloader {
   async #sendAuthorized(download: Download): Promise<DownloadResponse> {
     const { url, token, isRegistry } = download;
     if (token?.origin === url.origin) return this.#send(download, token.authorization);
-    if (isRegistry !== true) return this.#send(download, await this.#basicAuthorization(download));
+    if (isRegistry !== true) return this.#send(download, await this.#authorization(download));
     const response = await this.#send(download, undefined);
     const isRefused = [401, 403, 404].includes(response.status);
     if (!isRefused || bearerChallengeOf(response) !== undefined) return response;
-    const authorization = await this.#basicAuthorization(download);
+    const authorization = await this.#authorization(download);
     return authorization === undefined ? response : this.#send(download, authorization);
   }
 
-  async #basicAuthorization(download: Download): Promise<string | undefined> {
-    const { url } = download;
-    const token = await this.#access.tokenFor(url);
-    if (token === undefined) return undefined;
-    if (url.protocol !== "https:" && !isLoopback(url.hostname)) {
+  async #authorization(download: Download): Promise<string | undefined> {
+    const { url, where, challenger = url } = download;
+    const secrets = this.#access.secretsFor(challenger);
+    const authorization =
+      secrets?.login === undefined
+        ? await this.#configuredAuthorization(url)
+        : await withSecretErrors(where, secrets.readAuthorization());
+    if (authorization !== undefined && url.protocol !== "https:" && !isLoopback(url.hostname)) {
       throw downloadError(download, "credentials are sent only over HTTPS");
     }
+    return authorization;
+  }
+
+  async #configuredAuthorization(url: URL): Promise<string | undefined> {
+    const token = await this.#access.tokenFor(url);
+    if (token === undefined) return undefined;
     const username = this.#access.credentialsFor(url)?.username ?? "token";
     return `Basic ${Buffer.from(`${username}:${token}`).toString("base64")}`;
   }
@@ -93,11 +109,14 @@ export class Downloader {
    * CA file depends on the host.
    */
   async #send(download: Download, authorization: string | undefined): Promise<DownloadResponse> {
-    const { url, via = [], where, accept } = download;
+    const { url, via = [], where, accept, method = "GET" } = download;
     const caFile = this.#access.caFileFor(url);
+    const secrets = this.#access.secretsFor(download.challenger ?? url);
+    const certificates = await withSecretErrors(where, secrets?.readCertificates(url.origin));
     const client = new HttpClient({
       ...this.#network,
       caFile,
+      certificates,
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
       checkAddresses: async (target, route) => this.#access.checkAddresses(target, route),
     });
@@ -105,30 +124,40 @@ export class Downloader {
     const signal = AbortSignal.any([timeout, download.signal ?? timeout]);
     try {
       const headers = { accept, authorization };
-      const response = await client.send({ url, method: "GET", headers, signal });
+      const response = await client.send({ url, method, headers, signal });
       const body = await response.read(BODY_MIB_MAX * 2 ** 20);
       if (body === undefined) {
         throw downloadError({ url, where }, `larger than ${BODY_MIB_MAX} MiB`);
       }
-      return { url, via, status: response.status, headers: response.headers, body };
+      const { status, headers: received } = response;
+      return { url, via, status, headers: received, body, loginKey: secrets?.login?.key };
     } catch (error) {
-      if (error instanceof RenderError) throw error;
-      if (error instanceof SourceError) {
-        if (error.code === "forbidden") throw downloadError({ url, where }, error.message);
-        throw new SourceError(error.code, `${where}: ${describeFailure(url, error.message)}`);
-      }
-      if (error instanceof CaFileError) {
-        throw downloadError({ url, where }, `cannot read the CA file ${caFile}`);
-      }
-      if (timeout.aborted) {
-        throw new SourceError("timed-out", `${where}: ${describeFailure(url, "timed out")}`);
-      }
-      const code = errorCode(error) ?? "no connection";
-      throw new SourceError("unreachable", `${where}: ${describeFailure(url, code)}`, error);
+      throw translateError(error, { url, where }, caFile, timeout);
     } finally {
       await client.close();
     }
   }
+}
+
+function translateError(
+  error: unknown,
+  { url, where }: Download,
+  caFile: string | undefined,
+  timeout: AbortSignal,
+): Error {
+  if (error instanceof RenderError) return error;
+  if (error instanceof SourceError) {
+    if (error.code === "forbidden") return downloadError({ url, where }, error.message);
+    return new SourceError(error.code, `${where}: ${describeFailure(url, error.message)}`);
+  }
+  if (error instanceof CaFileError) {
+    return downloadError({ url, where }, `cannot read the CA file ${caFile}`);
+  }
+  if (timeout.aborted) {
+    return new SourceError("timed-out", `${where}: ${describeFailure(url, "timed out")}`);
+  }
+  const code = errorCode(error) ?? "no connection";
+  return new SourceError("unreachable", `${where}: ${describeFailure(url, code)}`, error);
 }
 
 /** Resolves a link in a server's response. It may not lead from HTTPS to HTTP. */
@@ -144,6 +173,15 @@ export function bearerChallengeOf({ status, headers }: DownloadResponse): string
   return status === 401 && /^bearer /i.test(challenge) ? challenge : undefined;
 }
 
+export function parseChallenge(challenge: string): Map<string, string> {
+  return new Map(
+    Array.from(
+      challenge.matchAll(/(\w+)=(?:"([^"]*)"|([^\s,]*))/g),
+      ([, key = "", quoted, bare = ""]) => [key.toLowerCase(), quoted ?? bare],
+    ),
+  );
+}
+
 export function bodyOf(response: DownloadResponse, where: string): Buffer {
   const { url, status, body } = response;
   if (status === 200) return body;
@@ -153,9 +191,11 @@ export function bodyOf(response: DownloadResponse, where: string): Buffer {
   throw statusError(response, where);
 }
 
-export function statusError({ url, status }: DownloadResponse, where: string): RenderError {
-  const advice =
-    status === 401 || status === 403 ? `; check source.credentials for ${url.host}` : "";
+export function statusError(
+  { url, status, loginKey = "source.credentials" }: DownloadResponse,
+  where: string,
+): RenderError {
+  const advice = status === 401 || status === 403 ? `; check ${loginKey} for ${url.host}` : "";
   return downloadError({ url, where }, `HTTP ${status}${advice}`);
 }
 

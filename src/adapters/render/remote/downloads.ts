@@ -1,15 +1,19 @@
 import pLimit from "p-limit";
 import semver from "semver";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { splitDigest } from "../../../core/manifests/render/published-chart.ts";
 import type { TreeFile } from "../build/tree.ts";
 import { invalidUrlError, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 import type { ChartPuller, RemoteChart } from "./chart-puller.ts";
-import type { Downloader } from "./downloader.ts";
+import { type Downloader, downloadError } from "./downloader.ts";
+import { Registry } from "./registry.ts";
 
 const CONCURRENT_PULLS_MAX = 4;
 /** A version number or a commit. */
 const PINNED_VERSION = /\d+\.\d+|\b[0-9a-f]{40}\b/;
+/** Helm's media type for a chart, and its earlier one. */
+const CHART_LAYER = /^application\/(?:vnd\.cncf\.helm\.chart\.content\.v1\.)?tar\+gzip$/;
 
 interface ChartReference {
   readonly repository: string;
@@ -34,6 +38,8 @@ export class Downloads {
 
   chart(reference: ChartReference, where: string): TreeFile {
     const { name, version } = reference;
+    const { digest } = splitDigest(version);
+    if (digest !== undefined) return this.#chartAt(this.#locate(reference, where), digest);
     if (semver.valid(version) === null) {
       const what = `chart ${name} is not pinned: its version is ${JSON.stringify(version)}`;
       const expected = "an exact version, or for a dependency an up-to-date Chart.lock";
@@ -54,6 +60,17 @@ export class Downloads {
     return this.#pulls(async () => this.#puller.resolve(chart));
   }
 
+  /** Asks a registry for the digest of a chart's tag. The answer for an exact version is remembered. */
+  async resolveDigest(reference: ChartReference, where: string): Promise<string> {
+    const chart = this.#locate(reference, where);
+    const { url, name, version } = chart;
+    const registry = this.#registryOf(chart);
+    const digest = this.#cached(`digest of ${url.href}${name}:${version}`, async () =>
+      Buffer.from(await this.#pulls(async () => registry.resolve(version))),
+    );
+    return semver.valid(version) === null ? registry.resolve(version) : String(await digest.read());
+  }
+
   file(address: string, where: string): TreeFile {
     const url = this.#allowedUrl(address, where);
     const path = url.origin + url.pathname;
@@ -62,6 +79,23 @@ export class Downloads {
       throw new RenderError({ where, what: `${path} is not pinned`, expected });
     }
     return { ...this.#cached(url.href, async () => this.#http.read({ url, where })), path };
+  }
+
+  #chartAt(chart: RemoteChart, digest: string): TreeFile {
+    const registry = this.#registryOf(chart);
+    async function pull(): Promise<Buffer> {
+      const layers = await registry.readLayers(digest);
+      const layer = layers.find(({ mediaType }) => CHART_LAYER.test(mediaType));
+      if (layer !== undefined) return registry.readBlob(layer);
+      throw downloadError(chart, `${chart.name}@${digest} is not a chart`);
+    }
+    return this.#cached(`${chart.url.href}${chart.name}@${digest}`, async () => this.#pulls(pull));
+  }
+
+  #registryOf({ url, name, where, isRegistry }: RemoteChart): Registry {
+    if (isRegistry === true) return new Registry(this.#http, { url: new URL(name, url), where });
+    const what = `chart ${name} has no digest, because it is not in a registry`;
+    throw new RenderError({ where, what, expected: "an oci:// repository" });
   }
 
   #locate({ repository, name, version }: ChartReference, where: string): RemoteChart {

@@ -8,6 +8,7 @@ import {
   type Downloader,
   type DownloadResponse,
   downloadError,
+  parseChallenge,
   resolveLink,
   statusError,
 } from "./downloader.ts";
@@ -82,13 +83,9 @@ export class RegistryRelay {
 
   #rewriteChallenge(challenge: string, response: DownloadResponse): string {
     this.#challenger = response.url.origin;
-    const fields = new Map(
-      Array.from(challenge.matchAll(/(\w+)=(?:"([^"]*)"|([^\s,]*))/g), ([, key, quoted, bare]) => [
-        key?.toLowerCase(),
-        quoted ?? bare,
-      ]),
-    );
-    fields.set("realm", this.#addLink(fields.get("realm") ?? "", response, { isRegistry: false }));
+    const fields = parseChallenge(challenge);
+    const kind = { isRegistry: false, challenger: response.url };
+    fields.set("realm", this.#addLink(fields.get("realm") ?? "", response, kind));
     const parameters = ["realm", "service", "scope"]
       .filter((key) => fields.has(key))
       .map((key) => `${key}=${JSON.stringify(fields.get(key))}`);
@@ -108,7 +105,11 @@ export class RegistryRelay {
     return { ...headers, link: `<${link}>; rel="next"` };
   }
 
-  #addLink(link: string, from: DownloadResponse, kind: Pick<Download, "isRegistry">): string {
+  #addLink(
+    link: string,
+    from: DownloadResponse,
+    kind: Pick<Download, "isRegistry" | "challenger">,
+  ): string {
     const { where } = this.#registry;
     const path = `/links/${this.#links.size}`;
     const url = resolveLink(link, from.url, where);

@@ -6,9 +6,13 @@ import { LRUCache } from "lru-cache";
 import pLimit from "p-limit";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { DecryptionSettings } from "../../../core/manifests/render/settings.ts";
+import type { SecretOptions } from "../../http/server-secrets.ts";
+import { withSecretErrors } from "../build/secret-errors.ts";
 import { findProgram, type Host, type Program, runProgram } from "../process/program.ts";
 import { withScratchFolder } from "../process/scratch.ts";
+import { readAgeKeys } from "./age-keys.ts";
 import { detectFormat, findSecrets, type SopsFormat } from "./format.ts";
+import { SOPS_PLACEHOLDERS } from "./placeholders.ts";
 
 const SOPS: Program = { names: ["sops"], installUrl: "https://github.com/getsops/sops/releases" };
 const CACHED_BYTES_MAX = 16 * 2 ** 20;
@@ -17,6 +21,13 @@ const CONCURRENT_RUNS_MAX = 4;
 /** The variables through which sops finds keys and reaches key services. */
 const PASSED_VARIABLE =
   /^(?:(?:SOPS|AWS|AZURE|GOOGLE|VAULT|SSL_CERT)_\w+|GNUPGHOME|HOME|XDG_CONFIG_HOME|PATH|(?:HTTPS?|NO)_PROXY)$/i;
+
+/** A proxy that does not exist. With it, a file cannot make sops use the agent's cloud identity. */
+const UNREACHABLE_SERVICES = {
+  HTTP_PROXY: "http://proxy.invalid",
+  HTTPS_PROXY: "http://proxy.invalid",
+  AWS_EC2_METADATA_DISABLED: "true",
+};
 
 interface Decrypted {
   readonly bytes: Buffer;
@@ -27,6 +38,7 @@ interface Decrypted {
 export class Sops {
   readonly #settings: DecryptionSettings | undefined;
   readonly #host: Host;
+  readonly #secrets: SecretOptions;
   readonly #queue = pLimit(CONCURRENT_RUNS_MAX);
   readonly #cache = new LRUCache<string, Decrypted>({
     maxSize: CACHED_BYTES_MAX,
@@ -34,7 +46,8 @@ export class Sops {
   });
 
   /** @param settings Its key file must be an absolute path. */
-  constructor(settings: DecryptionSettings | undefined, host: Host) {
+  constructor(settings: DecryptionSettings | undefined, host: Host, secrets: SecretOptions = {}) {
+    this.#secrets = secrets;
     this.#settings = settings;
     this.#host = host;
   }
@@ -54,18 +67,45 @@ export class Sops {
         expected: "decryption.ageKeyFile in the stack's configuration",
       });
     }
-    const bytes = await this.#queue(async () => this.#run(path, encrypted, format));
+    const bytes = await this.#queue(async () => this.#decrypt(path, encrypted, format));
+    if (bytes === undefined) return SOPS_PLACEHOLDERS.decrypt(path, encrypted);
     const decrypted = { bytes, secrets: [...new Set(findSecrets(format, encrypted, bytes))] };
     this.#cache.set(key, decrypted);
     return decrypted;
   }
 
-  async #run(where: string, encrypted: Buffer, format: SopsFormat): Promise<Buffer> {
+  /** @returns `undefined` if the file needs the Secret, and there is no cluster to read it from. */
+  async #decrypt(
+    where: string,
+    encrypted: Buffer,
+    format: SopsFormat,
+  ): Promise<Buffer | undefined> {
+    const { secretRef, hasOnlySecret } = this.#settings ?? {};
+    if (secretRef === undefined) return this.#run(where, encrypted, format);
+    const keys = withSecretErrors(where, readAgeKeys(secretRef, this.#secrets));
+    const ageKeys = await keys.catch(() => undefined);
+    if (ageKeys !== undefined) return this.#run(where, encrypted, format, ageKeys);
+    if (hasOnlySecret !== true) {
+      const [result] = await Promise.allSettled([this.#run(where, encrypted, format)]);
+      if (result.status === "fulfilled") return result.value;
+    }
+    // The configured keys do not suffice, so the Secret's error is the one to report.
+    await keys;
+    return undefined;
+  }
+
+  async #run(
+    where: string,
+    encrypted: Buffer,
+    format: SopsFormat,
+    ageKeys?: string,
+  ): Promise<Buffer> {
     const { variables, scratchParents, timeoutMs } = this.#host;
     const path = await findProgram(SOPS, variables, where);
     const env = Object.fromEntries(
       Object.entries(variables).filter(([name]) => PASSED_VARIABLE.test(name)),
     );
+    if (ageKeys !== undefined) env["SOPS_AGE_KEY"] = `${env["SOPS_AGE_KEY"] ?? ""}\n${ageKeys}`;
     const keyFile = this.#settings?.ageKeyFile;
     if (keyFile !== undefined) {
       await access(keyFile, constants.R_OK).catch(() => {
@@ -77,7 +117,9 @@ export class Sops {
       await writeFile(join(cwd, "input"), encrypted);
       const types = [`--input-type=${format}`, `--output-type=${format}`];
       const args = [`--config=${devNull}`, "--decrypt", ...types, "input"];
-      return runProgram({ path, args, cwd, env, timeoutMs, where });
+      const isolated = { SOPS_AGE_KEY: ageKeys, HOME: cwd, PATH: cwd, ...UNREACHABLE_SERVICES };
+      const isIsolated = this.#settings?.hasOnlySecret === true;
+      return runProgram({ path, args, cwd, env: isIsolated ? isolated : env, timeoutMs, where });
     });
     if (result.ok) return result.output;
     throw decryptionError(where, explainFailure(result.stderr));
@@ -101,6 +143,6 @@ function explainFailure(stderr: string): string {
 function decryptionError(where: string, reason: string): RenderError {
   const what = `the file is encrypted with SOPS and cannot be decrypted: ${reason}`;
   const expected =
-    "a file that sops decrypts with decryption.ageKeyFile or the agent's KMS credentials";
+    "a file that sops decrypts with decryption.ageKeyFile, decryption.secretRef or the agent's KMS credentials";
   return new RenderError({ where, what, expected }, { isTransient: true });
 }

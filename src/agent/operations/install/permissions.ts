@@ -43,6 +43,7 @@ import { kindKeyOf } from "../../runtime/selections.ts";
 import { type AccessRule, APPLY, type Kind, READ, SECRET, WATCH } from "./access-rule.ts";
 import type { ChartReads } from "./charts.ts";
 import type { StackOrphans } from "./orphans.ts";
+import { agentSecretAccess, tenantSecretAccess } from "./secret-refs.ts";
 import { childAccess, otherAgentAccess, stateAccess } from "./state-access.ts";
 
 /** The inputs from which a stack's permissions are computed. */
@@ -83,6 +84,7 @@ export function permissionsOf(
     ...childAccess(stack, agent.namespace),
     ...otherAgentAccess(stack),
     ...crdAccess(content, resources),
+    ...agentSecretAccess(stack),
   ];
   const objectRules = [
     ...desired.manifests.flatMap((each) => [
@@ -101,6 +103,7 @@ export function permissionsOf(
     ...tenantDependentAccess(content, otherStacks),
     ...policyParameterAccess(content),
     ...chartAccess(content),
+    ...tenantSecretAccess(stack, otherStacks),
   ];
   if (stack.serviceAccount === undefined) {
     return { agent: toPermissions([...own, ...objectRules], resources), tenant: [] };

@@ -41,6 +41,8 @@ export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "child
   readonly path: string;
   readonly reportsPath: string;
   readonly conventions?: Conventions | undefined;
+  /** `source.ignore`. */
+  readonly sourceIgnore?: string | undefined;
   readonly kustomize?: KustomizeSettings | undefined;
   readonly commonMetadata?: CommonMetadata | undefined;
   readonly directory?: DirectorySettings | undefined;

@@ -55,6 +55,7 @@ interface SourceOptions {
   readonly conventions?: Conventions | undefined;
   readonly directory?: DirectorySettings | undefined;
   readonly defaultNamespace: string;
+  readonly sourceIgnore?: string | undefined;
   readonly childPaths?: ReadonlySet<string> | undefined;
   readonly isChartOnly?: boolean | undefined;
 }
@@ -142,7 +143,7 @@ async function listStackEntries(
 async function readFluxRules(
   commit: string,
   stackEntries: readonly TreeEntry[],
-  { source, path: stackPath }: SourceOptions,
+  { source, path: stackPath, sourceIgnore }: SourceOptions,
 ): Promise<ReadonlyMap<string, FluxRule>> {
   const parentIgnoreFiles = await Promise.all(
     ancestorsOf(normalizeFolder(stackPath)).map(async (folder) =>
@@ -160,6 +161,7 @@ async function readFluxRules(
   return findFluxExclusions(
     stackEntries.map(({ path }) => path),
     texts,
+    sourceIgnore,
   );
 }
 

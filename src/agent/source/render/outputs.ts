@@ -53,6 +53,7 @@ async function prepareJobs(
   const failureKeyPrefix = commit + JSON.stringify(helm);
   const context: RenderContext = {
     source,
+    commit,
     helm,
     namespace: options.defaultNamespace,
     entries: once(async () => source.readRepositoryTree(commit)),

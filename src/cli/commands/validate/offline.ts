@@ -18,7 +18,7 @@ export function withoutDownloads(context: CommandContext, refused: Set<string>):
     },
     openSource(config, stack, preview) {
       const { name, parent, source } = stack;
-      const isElsewhere = isRemoteUrl(source.url) || "artifact" in source;
+      const isElsewhere = isRemoteUrl(source.url) || source.artifact !== undefined;
       if (parent?.sharesCommit !== false || !isElsewhere) {
         return context.openSource(config, stack, preview);
       }

@@ -47,7 +47,9 @@ export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildCo
   const namespace = choose("namespace");
   const sharesCommit = followsParent(declarer.source, declared);
   const info = describeChild(declarer, declared, sharesCommit);
-  const source = sharesCommit ? declarer.source : otherSource(parent, own.source);
+  const source = sharesCommit
+    ? declarer.source
+    : withSecrets(otherSource(parent, own.source), own.source);
   return {
     ...parent,
     name: own.name,
@@ -61,9 +63,7 @@ export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildCo
       directory: own.source.directory,
       ignore: own.source.ignore ?? (sharesCommit && !info.tool ? source.ignore : undefined),
     },
-    ...(own.decryption?.secretRef && {
-      decryption: { ...(parent.decryption ?? { hasOnlySecret: true }), ...own.decryption },
-    }),
+    ...mergeDecryption(parent, own),
     namespace,
     createNamespace: choose("createNamespace"),
     namespaceMetadata: own.namespaceMetadata,
@@ -149,14 +149,8 @@ function followsParent(source: SourceConfig, declared: DeclaredStack): boolean {
 /** Another repository or ref. The parent's token goes only to the parent's own server. */
 function otherSource({ source, remotes }: StackConfig, own: SourceConfig): SourceConfig {
   const { url, branch, tag, semver, commit, revision, artifact, path } = own;
-  const { secretRef, certSecretRef } = own;
-  const location = {
-    ...{ url, branch, tag, semver, commit, revision, artifact, path },
-    ...(certSecretRef && { certSecretRef }),
-  };
+  const location = { url, branch, tag, semver, commit, revision, artifact, path };
   const trust = { verify: source.verify };
-  if (secretRef !== undefined || artifact !== undefined)
-    return { ...location, ...trust, secretRef };
   if (url === source.url) return { ...source, ...location };
   if (parseSshAddress(url) !== undefined) {
     const { sshKeyFile, knownHostsFile } = source;
@@ -170,6 +164,23 @@ function otherSource({ source, remotes }: StackConfig, own: SourceConfig): Sourc
   const isParentServer = dequal(server, serverOf(source.url));
   const { username, tokenFile, tokenEnv, caFile } = configured ?? (isParentServer ? source : {});
   return { ...location, ...trust, username, tokenFile, tokenEnv, caFile };
+}
+
+/** A Secret replaces all inherited credentials. */
+function withSecrets(
+  source: SourceConfig,
+  { secretRef, certSecretRef }: SourceConfig,
+): SourceConfig {
+  const trusted = { ...source, ...(certSecretRef && { certSecretRef }) };
+  if (secretRef === undefined) return trusted;
+  const tokens = { tokenFile: undefined, tokenEnv: undefined, githubApp: undefined };
+  return { ...trusted, ...tokens, sshKeyFile: undefined, secretRef };
+}
+
+/** A Secret adds to the inherited keys. It does not give a child the agent's own. */
+function mergeDecryption(parent: StackConfig, own: StackConfig): Pick<StackConfig, "decryption"> {
+  if (own.decryption?.secretRef === undefined) return {};
+  return { decryption: { ...(parent.decryption ?? { hasOnlySecret: true }), ...own.decryption } };
 }
 
 function serverOf(url: string): (RemoteHost & { readonly scheme: string }) | undefined {

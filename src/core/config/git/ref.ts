@@ -1,4 +1,5 @@
 import semver from "semver";
+import { parseVersionRange } from "../../manifests/render/published-chart.ts";
 import type { SecretRefs } from "../../manifests/render/settings.ts";
 
 /** An OCI artifact of manifests. Without `tag`, `semver` or `digest`, the tag is `latest`. */
@@ -53,7 +54,7 @@ function describeArtifact({ url, tag, semver: range, digest, mediaType }: Artifa
  */
 export function highestTag(tags: readonly string[], range: string): string | undefined {
   return tags
-    .filter((tag) => semver.satisfies(tag, range))
+    .filter((tag) => semver.satisfies(tag, parseVersionRange(range) ?? range))
     .toSorted()
     .toSorted((a, b) => semver.compareBuild(a, b))
     .at(-1);

@@ -233,6 +233,11 @@ function findSourceConflicts(stack: Json, index: number): readonly Conflict[] {
     : definedKeys("sshKeyFile", "knownHostsFile").map((key) =>
         conflict(key, "needs an SSH URL", "git@host:path or ssh://host/path in source.url"),
       );
+  if (definedKeys("ignore").length > 0 && textAt(stack, "source", "conventions") === "argocd") {
+    conflicts.push(
+      conflict("ignore", "has no effect with conventions: argocd", "conventions: flux"),
+    );
+  }
   if (definedKeys("secretRef").length > 0) {
     conflicts.push(
       ...definedKeys("tokenFile", "tokenEnv", "githubApp", "sshKeyFile").map((key) =>

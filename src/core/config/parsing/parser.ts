@@ -90,6 +90,7 @@ function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
     ...input,
     source: {
       ...(conventions && { conventions }),
+      ...(source.ignore !== undefined && { conventions: "flux" }),
       ...source,
       githubApp: normaliseGitHubApp(input),
     },

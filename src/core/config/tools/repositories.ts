@@ -4,6 +4,7 @@ import { describeRef, followsBranch } from "../git/ref.ts";
 import { repositoryKey, repositoryOrFolderKey } from "../values/git.ts";
 
 const REF_KEYS = ["branch", "tag", "semver", "commit", "revision"] as const;
+const DEFAULT_BRANCHES: ReadonlySet<string> = new Set(["main", "master"]);
 
 /**
  * Converts the keys of `source` that a tool's object names. The parent's repository and the
@@ -47,9 +48,9 @@ function isSameRef(wanted: JsonObject, source: SourceConfig): boolean {
   const revision = textAt(wanted, "revision");
   // A local checkout stands for whichever branch the cluster follows.
   const isLocal = repositoryKey(source.url) === undefined;
-  if (followsBranch(source) && (revision === "HEAD" || (isLocal && "branch" in wanted))) {
-    return true;
-  }
+  // Another branch may not be the default one, so the server is asked what `HEAD` is.
+  const isHead = revision === "HEAD" && (isLocal || DEFAULT_BRANCHES.has(source.branch));
+  if (followsBranch(source) && (isHead || (isLocal && "branch" in wanted))) return true;
   const prefix = key === "tag" ? "refs/tags/" : "refs/heads/";
   const name = revision ?? textAt(wanted, key);
   return name === ref[key] || name === `${prefix}${textAt(ref, key)}`;

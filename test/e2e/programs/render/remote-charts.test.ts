@@ -1,13 +1,10 @@
-import { spawn } from "node:child_process";
 import { readdir, readFile, truncate } from "node:fs/promises";
 import type { RequestListener } from "node:http";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { stringify } from "yaml";
 import { BASIC_AUTH, serve } from "../../../support/network/chart-servers.ts";
-import { makeCertificate } from "../../../support/network/make-certificate.ts";
-import { freePorts } from "../../../support/real/free-ports.ts";
-import { programPath } from "../../../support/real/programs.ts";
+import { startRegistry } from "../../../support/network/registry.ts";
 import {
   chart,
   type Files,
@@ -57,38 +54,6 @@ async function serveRepository(
     else if (archiveListener === undefined) response.end(archive);
     else archiveListener(request, response);
   });
-}
-
-/** A real registry with TLS and a password, to which Helm has pushed the chart. */
-async function startRegistry(): Promise<{ host: string; caFile: string }> {
-  const folder = await folderWith({
-    ...chart("hash", "hash"),
-    "hash/templates/map.yaml": 'entry: {{ htpasswd "robot" "open-sesame" }}',
-    "db.tgz": await packageChart("db"),
-  });
-  const [htpasswd = ""] = /robot:.*/.exec(await runTool("helm", "template hash", folder)) ?? [];
-  const { caFile, keyFile } = await makeCertificate(folder);
-  const host = `127.0.0.1:${(await freePorts(1))[0]}`;
-  const config = stringify({
-    version: 0.1,
-    storage: { inmemory: {} },
-    auth: { htpasswd: { realm: "test", path: "htpasswd" } },
-    http: { addr: host, tls: { certificate: caFile, key: keyFile } },
-  });
-  const cwd = await folderWith({ config, htpasswd });
-  const registry = spawn(programPath("docker-registry"), ["serve", "config"], { cwd, env: {} });
-  onTestFinished(() => void registry.kill());
-  let log = "";
-  registry.stderr.on("data", (chunk) => {
-    log += String(chunk);
-  });
-  await expect.poll(() => log, { timeout: 30_000 }).toContain("listening on");
-  await runTool(
-    "helm",
-    `push db.tgz oci://${host}/team --ca-file ${caFile} --username robot --password open-sesame`,
-    folder,
-  );
-  return { host, caFile };
 }
 
 test("pulls dependencies, a published chart and helmCharts from an OCI registry with credentials", async () => {

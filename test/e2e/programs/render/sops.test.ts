@@ -2,11 +2,13 @@ import { existsSync } from "node:fs";
 import { copyFile, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
+import { Sops } from "../../../../src/adapters/render/sops/sops.ts";
 import { findUnadoptableReason } from "../../../../src/core/drift/adopt/eligibility.ts";
 import { withRenderingInfo } from "../../../../src/core/manifests/inputs/rendering.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 import { startChartRepository } from "../../../support/network/chart-repository.ts";
-import { programPath } from "../../../support/real/programs.ts";
+import { SECRET_REF, type Secrets, secretReaderOf } from "../../../support/network/secrets.ts";
+import { pathWith, programPath } from "../../../support/real/programs.ts";
 import {
   chart,
   configMap,
@@ -208,4 +210,50 @@ test("decrypts the values of a published chart, and a manifest beside them", asy
   expect(errors).toEqual([]);
   expect(objects).toMatchObject([{ data: { value: PASSWORD } }, { data: { value: "second" } }]);
   expect(files.flatMap(({ secrets }) => secrets)).toContain(PASSWORD);
+});
+
+test("decrypts with the age keys of a Secret, once it has one", async () => {
+  const secrets: Secrets = {};
+  const { render } = await openRenderStack({
+    config: { decryption: { secretRef: SECRET_REF } },
+    network: { readSecret: secretReaderOf(secrets) },
+  });
+  const files = { "app/a.yaml": await encrypt("a.yaml", configMap("a", PASSWORD), "^data$") };
+  expect((await render(files)).errors).toEqual([
+    "app/a.yaml: the Secret store/login (decryption.secretRef) does not exist; will retry",
+  ]);
+  secrets["login"] = { "sops.asc": "a PGP key", "plugin.agekey": "AGE-PLUGIN-X-1ABC" };
+  expect((await render(files)).errors.join()).toContain("has no age key");
+  secrets["login"] = { "a.agekey": await readFile(key.file, "utf8") };
+  expect((await render(files)).objects).toMatchObject([{ data: { value: PASSWORD } }]);
+});
+
+test("without the Secret, uses the configured key, or placeholders if there is no cluster", async () => {
+  const files = { "app/a.yaml": await encrypt("a.yaml", configMap("a", PASSWORD), "^data$") };
+  const withKey = await renderOnce(files, {
+    config: { decryption: { secretRef: SECRET_REF, ageKeyFile: key.file } },
+    network: { readSecret: secretReaderOf({}) },
+  });
+  expect(withKey.objects).toMatchObject([{ data: { value: PASSWORD } }]);
+  const offline = await renderOnce(files, { config: { decryption: { secretRef: SECRET_REF } } });
+  expect(offline).toMatchObject({ errors: [], objects: [{ metadata: { name: "a" } }] });
+  expect(JSON.stringify(offline.objects)).not.toContain(PASSWORD);
+});
+
+test("a child that brings the only key cannot use the agent's own keys", async () => {
+  const readSecret = secretReaderOf({
+    login: { "a.agekey": await readFile((await makeKey()).file, "utf8") },
+  });
+  const host = {
+    variables: { PATH: pathWith("sops"), SOPS_AGE_KEY_FILE: key.file },
+    scratchParents: [await folderWith({})],
+    secretScratchParents: [],
+    timeoutMs: 60_000,
+  };
+  const encrypted = Buffer.from(await encrypt("a.yaml", configMap("a", PASSWORD), "^data$"));
+  const settings = { secretRef: SECRET_REF };
+  const trusted = await new Sops(settings, host, { readSecret }).decrypt("a.yaml", encrypted);
+  expect(trusted?.secrets).toEqual([PASSWORD]);
+  const limited = new Sops({ ...settings, hasOnlySecret: true }, host, { readSecret });
+  await expect(limited.decrypt("a.yaml", encrypted)).rejects.toThrow("none of its keys");
 });

@@ -62,3 +62,9 @@ test.each([
   );
   expect((await syncWith(parse(stdout).stacks[0].source)).names).toEqual(names);
 });
+
+test("applies the rules of source.ignore after those of .sourceignore", async () => {
+  const ignore = "/prod/marked.yaml\n!/prod/examples/\n";
+  const result = await syncWith({ conventions: "flux", ignore });
+  expect(result.names).toEqual(["app", "demo"]);
+});

@@ -1,0 +1,137 @@
+import { X509Certificate } from "node:crypto";
+import { createSecureContext } from "node:tls";
+import { describeUse, type SecretUse, usesOf } from "../../core/config/secret-refs.ts";
+import type { SecretRefs } from "../../core/manifests/render/settings.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { objectAt, parseJson, textAt } from "../../core/model/object/json.ts";
+import type { SecretReader } from "../../ports/secret-reader.ts";
+import type { Certificates } from "./connections.ts";
+
+type SecretData = ReadonlyMap<string, string>;
+
+const DOCKER_HUB = /^(?:index\.|registry-1\.)?docker\.io(?:\/v[12]\/?$)?/;
+const CERTIFICATE_KEYS = ["ca.crt", "caFile", "tls.crt", "certFile"];
+
+export interface SecretOptions {
+  /** Absent without a cluster. Servers are then asked without credentials. */
+  readonly readSecret?: SecretReader | undefined;
+  /** Receives values that no output may show. */
+  readonly maskSecrets?: ((values: readonly string[]) => void) | undefined;
+}
+
+/**
+ * One server's credentials and certificates, from Secrets with the keys that Flux reads. Methods
+ * throw `SourceError`.
+ */
+export class ServerSecrets {
+  /** The Secret with the credentials. If it is set, no others may be sent to the server. */
+  readonly login: SecretUse | undefined;
+  readonly #uses: readonly SecretUse[];
+  readonly #options: SecretOptions;
+
+  /** @param section The configuration key that holds `refs`. */
+  constructor(section: string, url: string, refs: SecretRefs, options: SecretOptions) {
+    this.#uses = usesOf(section, url, refs);
+    this.login = this.#uses.find(({ ref }) => ref === refs.secretRef);
+    this.#options = options;
+  }
+
+  /** The value of the `Authorization` header. */
+  async readAuthorization(): Promise<string | undefined> {
+    const { login } = this;
+    const data = login && (await this.#options.readSecret?.(login));
+    if (login === undefined || data === undefined) return undefined;
+    const token = data.get("bearerToken")?.trim();
+    if (token !== undefined) {
+      if (!/^[!-~]+$/.test(token)) throw invalidError(login, "has an invalid bearerToken");
+      this.#options.maskSecrets?.([token]);
+      return `Bearer ${token}`;
+    }
+    const pair = findUserAndPassword(login, data);
+    if (pair === undefined) return undefined;
+    const encoded = Buffer.from(pair).toString("base64");
+    this.#options.maskSecrets?.([pair.slice(pair.indexOf(":") + 1), encoded]);
+    return `Basic ${encoded}`;
+  }
+
+  /** The texts of the files that ssh reads. */
+  async readSshFiles(): Promise<{ identity: string; known_hosts: string } | undefined> {
+    const { login } = this;
+    const data = login && (await this.#options.readSecret?.(login));
+    if (login === undefined || data === undefined) return undefined;
+    const [identity, knownHosts] = [data.get("identity"), data.get("known_hosts")];
+    if (identity === undefined || knownHosts === undefined) {
+      throw invalidError(login, "needs the keys identity and known_hosts for an SSH URL");
+    }
+    this.#options.maskSecrets?.([identity]);
+    // ssh rejects a key without a final line break.
+    return { identity: `${identity.trim()}\n`, known_hosts: knownHosts };
+  }
+
+  /** Those of `certSecretRef`, or else of `secretRef`. */
+  async readCertificates(origin: string): Promise<Certificates | undefined> {
+    const use = this.#uses.at(-1);
+    const data = use && (await this.#options.readSecret?.(use));
+    if (use === undefined || data === undefined) return undefined;
+    const ca = data.get("ca.crt") ?? data.get("caFile");
+    const cert = data.get("tls.crt") ?? data.get("certFile");
+    const key = data.get("tls.key") ?? data.get("keyFile");
+    if ((ca ?? cert) === undefined) {
+      if (use === this.login) return undefined;
+      throw invalidError(use, "has neither ca.crt nor tls.crt");
+    }
+    this.#options.maskSecrets?.(key === undefined ? [] : [key]);
+    const certificates = { origin, ca, cert, key };
+    if (areValid(certificates)) return certificates;
+    throw invalidError(use, "needs PEM text in ca.crt, or a matching pair in tls.crt and tls.key");
+  }
+}
+
+function findUserAndPassword(use: SecretUse, data: SecretData): string | undefined {
+  const dockerConfig = data.get(".dockerconfigjson");
+  if (dockerConfig !== undefined) return findDockerLogin(use, dockerConfig);
+  const [username, password] = [data.get("username"), data.get("password")];
+  if (username !== undefined && password !== undefined) return `${username}:${password}`;
+  const hasOnlyCertificates =
+    (username ?? password) === undefined && CERTIFICATE_KEYS.some((key) => data.has(key));
+  if (hasOnlyCertificates) return undefined;
+  throw invalidError(use, "needs username and password, bearerToken or .dockerconfigjson");
+}
+
+/** The most specific entry for the registry. The entries of other registries are never used. */
+function findDockerLogin(use: SecretUse, text: string): string | undefined {
+  const auths = objectAt(parseJson(text), "auths");
+  if (auths === undefined) throw invalidError(use, "has no auths in .dockerconfigjson");
+  const [name] = Object.keys(auths)
+    .filter((each) => toPrefix(use.url ?? "").startsWith(toPrefix(each)))
+    .toSorted((a, b) => toPrefix(b).length - toPrefix(a).length);
+  if (name === undefined) return undefined;
+  const [auth, username, password] = ["auth", "username", "password"].map((key) =>
+    textAt(auths, name, key),
+  );
+  if (auth !== undefined && auth !== "") return String(Buffer.from(auth, "base64"));
+  if (username !== undefined && password !== undefined) return `${username}:${password}`;
+  throw invalidError(use, "has no password for this registry in .dockerconfigjson");
+}
+
+function toPrefix(address: string): string {
+  return address
+    .replace(/^\w+:\/\//, "")
+    .replace(DOCKER_HUB, "docker.io")
+    .replace(/^([^/]+)\/v[12]\/$/, "$1")
+    .replace(/\/?$/, "/");
+}
+
+function areValid({ ca, cert, key }: Certificates): boolean {
+  try {
+    if (cert !== undefined) createSecureContext({ cert, key });
+    const hasAuthority = ca === undefined || new X509Certificate(ca).raw.length > 0;
+    return hasAuthority && (cert === undefined) === (key === undefined);
+  } catch {
+    return false;
+  }
+}
+
+function invalidError(use: SecretUse, reason: string): SourceError {
+  return new SourceError("not-found", `${describeUse(use)} ${reason}`);
+}

@@ -1,0 +1,32 @@
+import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { openSource, type SourceOptions } from "../../git/source.ts";
+import type { Repository } from "../../git/source-pool.ts";
+import type { Variables } from "../process/program.ts";
+import { describeServer, RemoteAccess } from "../remote/access.ts";
+import { Downloader } from "../remote/downloader.ts";
+import { Registry } from "../remote/registry.ts";
+import { ArtifactSource } from "./source.ts";
+
+const WHERE = "source.artifact";
+const TIMEOUT_MS = 60_000;
+
+/** Opens a stack's OCI artifact, or else its Git repository. Sends no request. */
+export function openArtifactOrRepository(
+  config: SourceConfig,
+  options: SourceOptions,
+  variables: Variables,
+): Repository {
+  const { artifact, path } = config;
+  if (artifact === undefined) return openSource(config, options);
+  const { workDir, configFolder, httpsProxy, noProxy } = options;
+  const { remotes = { allowHosts: [], credentials: [] } } = options;
+  const server = describeServer(WHERE, artifact.url, artifact, options);
+  const access = new RemoteAccess({ ...remotes, server }, configFolder, variables);
+  const http = new Downloader(access, { httpsProxy, noProxy, timeoutMs: TIMEOUT_MS });
+  const url = access.registryUrl(new URL(artifact.url.replace(/^oci:/, "https:")));
+  function openRegistry(): Registry {
+    access.check(url, WHERE);
+    return new Registry(http, { url, where: WHERE });
+  }
+  return new ArtifactSource({ artifact, path, workDir, openRegistry });
+}

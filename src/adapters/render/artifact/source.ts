@@ -1,0 +1,154 @@
+import { join } from "node:path";
+import { LRUCache } from "lru-cache";
+import { type Artifact, highestTag } from "../../../core/config/git/ref.ts";
+import {
+  isWithin,
+  normalizeFolder,
+  type TreeEntry,
+} from "../../../core/manifests/files/source-tree.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import { DIGEST } from "../../../core/manifests/render/published-chart.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import { describeValidationError } from "../../../core/report/messages/errors.ts";
+import type { CommitRelation, SourcePort } from "../../../ports/source-port.ts";
+import { sha256Hex } from "../../digest/digests.ts";
+import { decodeEditableText } from "../../files/folder-source.ts";
+import { unpackArtifact } from "../build/archive.ts";
+import { DownloadCache } from "../remote/cache.ts";
+import type { Registry } from "../remote/registry.ts";
+
+/** The active revision, and the one that replaces it. Others are unpacked again from the disk. */
+const UNPACKED_REVISIONS_MAX = 2;
+const KNOWN_BLOBS_MAX = 200_000;
+
+interface Revision {
+  readonly entries: readonly TreeEntry[];
+  readonly blobs: ReadonlyMap<string, Buffer>;
+}
+
+interface Options {
+  readonly artifact: Artifact;
+  readonly path: string;
+  readonly workDir: string;
+  /** @throws {RenderError} if the registry's host is not allowed. */
+  readonly openRegistry: () => Registry;
+}
+
+/**
+ * An OCI artifact as a repository without history. A commit's id is the hexadecimal part of the
+ * manifest's digest, so the revision that the cluster records can be downloaded again.
+ */
+export class ArtifactSource implements SourcePort {
+  readonly #options: Options;
+  readonly #cache: DownloadCache;
+  readonly #revisions = new LRUCache<string, Revision>({
+    max: UNPACKED_REVISIONS_MAX,
+    ignoreFetchAbort: true,
+    fetchMethod: async (commit) => withSourceErrors(async () => this.#unpack(commit)),
+  });
+  /** A commit that has the blob. */
+  readonly #commitsByBlob = new LRUCache<string, string>({ max: KNOWN_BLOBS_MAX });
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.#cache = new DownloadCache(join(options.workDir, "artifacts"));
+  }
+
+  async findTip(): Promise<string> {
+    const digest = await withSourceErrors(async () => this.#resolve());
+    const commit = digest.slice(digest.indexOf(":") + 1);
+    await this.#load(commit);
+    return commit;
+  }
+
+  async readTree(commit: string, path = this.#options.path): Promise<readonly TreeEntry[]> {
+    const folder = normalizeFolder(path);
+    const all = await this.readRepositoryTree(commit);
+    const entries = all.filter((entry) => isWithin(entry.path, folder));
+    if (entries.length > 0) return entries;
+    const message = `${this.#options.artifact.url} has no folder or file ${path}: check source.path of the stack`;
+    throw new SourceError("not-found", message);
+  }
+
+  async readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
+    return (await this.#load(commit)).entries;
+  }
+
+  async findFile(commit: string, path: string): Promise<TreeEntry | undefined> {
+    return (await this.readRepositoryTree(commit)).find((entry) => entry.path === path);
+  }
+
+  async readBytes(blob: string): Promise<Uint8Array> {
+    const { blobs } = await this.#load(this.#commitsByBlob.get(blob) ?? "");
+    const bytes = blobs.get(blob);
+    if (bytes === undefined) throw new SourceError("not-found", `the artifact has no blob ${blob}`);
+    return bytes;
+  }
+
+  async readText(blob: string): Promise<string> {
+    return decodeEditableText(await this.readBytes(blob));
+  }
+
+  async readCommit(): Promise<{ readonly message: string; readonly author: string }> {
+    return Promise.resolve({ message: "", author: "" });
+  }
+
+  async relate(commit: string, other: string): Promise<CommitRelation> {
+    return Promise.resolve(commit === other ? "same" : "unknown");
+  }
+
+  watch(): () => void {
+    return () => undefined;
+  }
+
+  async close(): Promise<void> {
+    this.#revisions.clear();
+    return Promise.resolve();
+  }
+
+  async #resolve(): Promise<string> {
+    const { url, digest, semver, tag = "latest" } = this.#options.artifact;
+    const registry = this.#options.openRegistry();
+    if (digest !== undefined) return digest;
+    if (semver === undefined) return registry.resolve(tag);
+    const highest = highestTag(await registry.listTags(), semver);
+    if (highest !== undefined) return registry.resolve(highest);
+    throw new SourceError("not-found", `${url}: no tag matches ${semver}`);
+  }
+
+  async #load(commit: string): Promise<Revision> {
+    if (DIGEST.test(`sha256:${commit}`)) return this.#revisions.forceFetch(commit);
+    throw new SourceError("lost-commit", `${this.#options.artifact.url} has no revision ${commit}`);
+  }
+
+  async #unpack(commit: string): Promise<Revision> {
+    const { url, mediaType, secretRef, certSecretRef } = this.#options.artifact;
+    const registry = this.#options.openRegistry();
+    const key = JSON.stringify([url, commit, mediaType, secretRef, certSecretRef]);
+    const archive = await this.#cache.get(key, async () => {
+      const layers = await registry.readLayers(`sha256:${commit}`);
+      const layer = layers.find((each) => each.mediaType === (mediaType ?? each.mediaType));
+      if (layer !== undefined) return registry.readBlob(layer);
+      const type = mediaType === undefined ? "" : ` of the type ${mediaType}`;
+      throw new SourceError("not-found", `${url}: the artifact has no layer${type}`);
+    });
+    const files = Array.from(unpackArtifact(archive, url), ([path, bytes]) => ({
+      entry: { path, kind: "file", oid: sha256Hex(bytes) } as const,
+      bytes,
+    }));
+    for (const { entry } of files) this.#commitsByBlob.set(entry.oid, commit);
+    return {
+      entries: files.map(({ entry }) => entry).toSorted((a, b) => (a.path < b.path ? -1 : 1)),
+      blobs: new Map(files.map(({ entry, bytes }) => [entry.oid, bytes])),
+    };
+  }
+}
+
+async function withSourceErrors<Result>(work: () => Promise<Result>): Promise<Result> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof RenderError)) throw error;
+    throw new SourceError("not-found", describeValidationError(error.problem));
+  }
+}

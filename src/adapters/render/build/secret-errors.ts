@@ -1,0 +1,16 @@
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+
+/** Reports a missing, unreadable or invalid Secret as a failed render that is retried. */
+export async function withSecretErrors<Result>(
+  where: string,
+  read: Promise<Result> | undefined,
+): Promise<Result | undefined> {
+  try {
+    return await read;
+  } catch (error) {
+    if (!(error instanceof SourceError) || error.retry === "after-wait") throw error;
+    const expected = "a valid Secret that the declaring stack may read";
+    throw new RenderError({ where, what: error.message, expected }, { isTransient: true });
+  }
+}

@@ -1,0 +1,47 @@
+import { posix } from "node:path";
+import { isScalar, parseDocument } from "yaml";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import type { RenderContext } from "../../../ports/renderer.ts";
+import type { BuildInputs } from "../build/inputs.ts";
+import type { Tree, TreeFile } from "../build/tree.ts";
+
+const SUFFIX_LENGTH = 12;
+const VERSION = /^v?(\d+)(?:\.(\d+))?(?:\.(\d+))?(-[^+]+)?(?:\+.+)?$/;
+
+/** Applies `helm.versionSuffix` to a chart in the stack's source, whose only hash is the commit. */
+export async function addVersionSuffix(
+  { tree, inputs }: { readonly tree: Tree; readonly inputs: BuildInputs },
+  buildPath: string,
+  folder: string,
+  { helm, commit = "" }: Pick<RenderContext, "helm" | "commit">,
+): Promise<void> {
+  if (helm.versionSuffix === undefined) return;
+  const file = await tree.getFile(folder, "Chart.yaml", "helm.versionSuffix");
+  inputs.add(posix.join(buildPath, "Chart.yaml"), withVersionSuffix(file, commit));
+}
+
+/**
+ * A Chart.yaml whose version has the start of a hash as its build metadata. Flux renders charts this
+ * way, and many put their version into pod labels. Like Flux, it drops a leading `v`.
+ *
+ * Source: `mutateChartWithSourceRevision` in helm-controller, and `builder_local.go` in source-controller.
+ */
+export function withVersionSuffix(file: TreeFile, hash: string): TreeFile {
+  const suffix = hash.replace(/^sha256:/, "").slice(0, SUFFIX_LENGTH);
+  async function read(): Promise<Buffer> {
+    const document = parseDocument(String(await file.read()), {
+      schema: "failsafe",
+      uniqueKeys: false,
+    });
+    const node = document.errors.length === 0 ? document.get("version", true) : undefined;
+    const [, major, minor = 0, patch = 0, prerelease = ""] =
+      (isScalar(node) ? VERSION.exec(String(node.value)) : undefined) ?? [];
+    if (major === undefined) {
+      const what = "helm.versionSuffix cannot be added to the chart's version";
+      throw new RenderError({ where: file.path, what, expected: "a version such as 1.2.3" });
+    }
+    document.set("version", `${major}.${minor}.${patch}${prerelease}+${suffix}`);
+    return Buffer.from(String(document));
+  }
+  return { path: file.path, id: `${file.id}+${suffix}`, read };
+}

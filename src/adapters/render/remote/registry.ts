@@ -1,0 +1,116 @@
+import { z } from "zod";
+import { DIGEST } from "../../../core/manifests/render/published-chart.ts";
+import { listAt, parseJson, textAt } from "../../../core/model/object/json.ts";
+import { sha256Hex } from "../../digest/digests.ts";
+import { withApiHost } from "./access.ts";
+import {
+  bearerChallengeOf,
+  bodyOf,
+  type Download,
+  type Downloader,
+  type DownloadResponse,
+  downloadError,
+  parseChallenge,
+  resolveLink,
+} from "./downloader.ts";
+
+const MANIFEST_TYPES =
+  "application/vnd.oci.image.manifest.v1+json, application/vnd.docker.distribution.manifest.v2+json";
+const TAG_PAGES_MAX = 200;
+
+const manifestSchema = z.object({
+  layers: z.array(z.object({ mediaType: z.string(), digest: z.string().regex(DIGEST) })),
+});
+
+export type Layer = z.output<typeof manifestSchema>["layers"][number];
+
+/**
+ * Reads one repository of an OCI registry by digest, which `helm pull` cannot do for other content
+ * than charts, or for tags that are not versions. Content is checked against its digest.
+ *
+ * @see https://github.com/opencontainers/distribution-spec/blob/main/spec.md
+ */
+export class Registry {
+  readonly #http: Downloader;
+  readonly #repository: Download;
+  #token: Download["token"];
+
+  /** @param repository Its URL is the registry's origin and the repository's name. */
+  constructor(http: Downloader, { url, where }: Download) {
+    this.#http = http;
+    this.#repository = { url: withApiHost(url), where };
+  }
+
+  async listTags(): Promise<readonly string[]> {
+    const { where } = this.#repository;
+    const pages: string[][] = [];
+    let url = this.#urlOf("tags/list");
+    while (pages.length < TAG_PAGES_MAX) {
+      const response = await this.#get({ url });
+      const tags = listAt(parseJson(String(bodyOf(response, where))), "tags");
+      pages.push(tags.filter((tag) => typeof tag === "string"));
+      const [, nextPage] = /^<([^>]*)>/.exec(String(response.headers["link"])) ?? [];
+      if (nextPage === undefined) return pages.flat();
+      url = resolveLink(nextPage, response.url, where);
+    }
+    throw downloadError(this.#repository, `more than ${TAG_PAGES_MAX} pages of tags`);
+  }
+
+  /** The digest that a tag points to. It asks with HEAD first, because registries ration GET. */
+  async resolve(tag: string): Promise<string> {
+    // A tag cannot contain "+", so Helm stores it as "_".
+    const url = this.#urlOf(`manifests/${tag.replaceAll("+", "_")}`);
+    const request = { url, accept: MANIFEST_TYPES };
+    const { status, headers } = await this.#get({ ...request, method: "HEAD" });
+    const digest = String(headers["docker-content-digest"]);
+    if (status === 200 && DIGEST.test(digest)) return digest;
+    return `sha256:${sha256Hex(bodyOf(await this.#get(request), this.#repository.where))}`;
+  }
+
+  async readLayers(digest: string): Promise<readonly Layer[]> {
+    const body = await this.#readChecked("manifests", digest, MANIFEST_TYPES);
+    const manifest = manifestSchema.safeParse(parseJson(String(body)));
+    if (manifest.success) return manifest.data.layers;
+    throw downloadError(this.#repository, `${digest} is not a manifest with layers`);
+  }
+
+  async readBlob({ digest }: Layer): Promise<Buffer> {
+    return this.#readChecked("blobs", digest, undefined);
+  }
+
+  async #readChecked(folder: string, digest: string, accept: string | undefined): Promise<Buffer> {
+    const { where } = this.#repository;
+    const url = this.#urlOf(`${folder}/${digest}`);
+    const body = bodyOf(await this.#get({ url, accept }), where);
+    if (`sha256:${sha256Hex(body)}` === digest) return body;
+    throw downloadError({ url, where }, "the content does not match its digest");
+  }
+
+  #urlOf(path: string): URL {
+    const { url } = this.#repository;
+    return new URL(`/v2${url.pathname}/${path}`, url);
+  }
+
+  async #get(request: Pick<Download, "url" | "accept" | "method">): Promise<DownloadResponse> {
+    const download = { ...this.#repository, ...request, isRegistry: true };
+    const response = await this.#http.get({ ...download, token: this.#token });
+    const challenge = bearerChallengeOf(response);
+    if (challenge === undefined) return response;
+    this.#token = await this.#requestToken(challenge, response);
+    return this.#http.get({ ...download, token: this.#token });
+  }
+
+  async #requestToken(challenge: string, from: DownloadResponse): Promise<Download["token"]> {
+    const { url: repository, where } = this.#repository;
+    const fields = parseChallenge(challenge);
+    const url = resolveLink(fields.get("realm") ?? "", from.url, where);
+    const service = fields.get("service");
+    if (service !== undefined) url.searchParams.set("service", service);
+    url.searchParams.set("scope", `repository:${repository.pathname.slice(1)}:pull`);
+    const download = { url, where, via: [...from.via, from.url], challenger: from.url };
+    const json = parseJson(String(await this.#http.read(download)));
+    const token = textAt(json, "token") ?? textAt(json, "access_token") ?? "";
+    if (!/^[!-~]+$/.test(token)) throw downloadError(download, "the response has no token");
+    return { origin: from.url.origin, authorization: `Bearer ${token}` };
+  }
+}

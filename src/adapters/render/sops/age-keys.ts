@@ -1,0 +1,30 @@
+import { describeUse } from "../../../core/config/secret-refs.ts";
+import type { SecretRef } from "../../../core/manifests/render/settings.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { SecretOptions } from "../../http/server-secrets.ts";
+
+/** Only plain identities: for a plugin's, sops would run a program. */
+const IDENTITY = /^AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]+$/;
+
+/**
+ * The age identities in a Secret's `*.agekey` entries, one on each line. `undefined` without a cluster.
+ *
+ * @throws {SourceError}
+ */
+export async function readAgeKeys(
+  ref: SecretRef,
+  { readSecret, maskSecrets }: SecretOptions,
+): Promise<string | undefined> {
+  const use = { key: "decryption.secretRef", ref };
+  const data = await readSecret?.(use);
+  if (data === undefined) return undefined;
+  const identities = [...data]
+    .filter(([name]) => name.endsWith(".agekey"))
+    .flatMap(([, text]) => text.split(/\s+/).filter((each) => IDENTITY.test(each)));
+  maskSecrets?.(identities);
+  if (identities.length > 0) return identities.join("\n");
+  throw new SourceError(
+    "not-found",
+    `${describeUse(use)} has no age key in an entry named *.agekey; PGP keys and credentials for Vault or a KMS are not read from a Secret`,
+  );
+}

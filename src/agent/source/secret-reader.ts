@@ -1,0 +1,54 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { describeUse, listSecretUses, type SecretUse } from "../../core/config/secret-refs.ts";
+import type { SecretRef } from "../../core/manifests/render/settings.ts";
+import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import { objectAt, textAt } from "../../core/model/object/json.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
+import type { SecretReader } from "../../ports/secret-reader.ts";
+
+/** Reads a Secret at each use, so that a rotated one takes effect at once. */
+export function openSecretReader(
+  clusterAs: (account: SecretRef["account"]) => Promise<Pick<ClusterPort, "read">>,
+): SecretReader {
+  return async (use) => {
+    const { name, namespace, account } = use.ref;
+    const id = { group: "", kind: "Secret", namespace, name };
+    const cluster = await clusterAs(account);
+    const observation = await cluster.read({ id, apiVersion: "v1" }).catch((error: unknown) => {
+      if (!(error instanceof ClusterError)) throw error;
+      const message = `${describeUse(use)} cannot be read: ${error.message}`;
+      throw new SourceError("unreachable", message, error);
+    });
+    if (observation.kind === "unreadable") {
+      const message = `${describeUse(use)} cannot be read: ${observation.reason}`;
+      throw new SourceError("forbidden", message);
+    }
+    if (observation.kind !== "present") {
+      throw new SourceError("not-found", `${describeUse(use)} does not exist; will retry`);
+    }
+    const data = objectAt(observation.object, "data") ?? {};
+    return new Map(
+      Object.keys(data).map((key) => [key, String(Buffer.from(textAt(data, key) ?? "", "base64"))]),
+    );
+  };
+}
+
+/**
+ * The reader for pull requests. It reads a Secret only for a URL that a running stack sends it to,
+ * because nobody has reviewed the pull request's settings.
+ */
+export function limitToMergedUses(
+  read: SecretReader,
+  runningStacks: () => readonly StackConfig[],
+): SecretReader {
+  return async (use) => {
+    const uses = runningStacks().flatMap(listSecretUses);
+    if (uses.some((each) => keyOf(each) === keyOf(use))) return read(use);
+    const message = `${describeUse(use)} is not sent to ${use.url} until the change is merged`;
+    throw new SourceError("not-found", message);
+  };
+}
+
+function keyOf({ ref: { name, namespace, account }, url }: SecretUse): string {
+  return JSON.stringify([name, namespace, account?.namespace, account?.name, url]);
+}

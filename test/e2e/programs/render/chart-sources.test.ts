@@ -1,0 +1,163 @@
+import { readFile } from "node:fs/promises";
+import type { RequestListener } from "node:http";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { sha256Hex } from "../../../../src/adapters/digest/digests.ts";
+import {
+  BASIC_AUTH,
+  redirectTo,
+  registryOf,
+  repositoryOf,
+  serve,
+  withTokens,
+} from "../../../support/network/chart-servers.ts";
+import {
+  LOGIN,
+  SECRET_REF,
+  type Secrets,
+  secretReaderOf,
+} from "../../../support/network/secrets.ts";
+import {
+  chart,
+  configMap,
+  type Files,
+  folderWith,
+  openRenderStack,
+  renderOnce,
+  runTool,
+} from "../../../support/stack/render-stack.ts";
+
+const NO_FILES = { "app/README.md": "" };
+
+/** A chart that prints its version. */
+function chartAt(folder: string, version: string): Files {
+  return {
+    ...chart(folder, "db", { version }),
+    [`${folder}/templates/map.yaml`]: configMap("db", "{{ .Chart.Version | quote }}"),
+  };
+}
+
+async function archiveAt(version = "1.0.0"): Promise<Buffer> {
+  const folder = await folderWith(chartAt("db", version));
+  await runTool("helm", "package db", folder);
+  return readFile(join(folder, `db-${version}.tgz`));
+}
+
+function printing(version: string): object {
+  return { errors: [], objects: [{ data: { value: version } }] };
+}
+
+async function digestAt(host: string): Promise<string> {
+  const response = await fetch(`http://${host}/v2/db/manifests/any`);
+  return sha256Hex(await response.text());
+}
+
+function helmOf(host: string, fields: object, settings: object = {}): { helm: object } {
+  return { helm: { chart: { repository: `oci://${host}`, name: "db", ...fields }, ...settings } };
+}
+
+function withPassword(listener: RequestListener): RequestListener {
+  return (request, response) => {
+    if (request.headers.authorization === BASIC_AUTH) listener(request, response);
+    else response.writeHead(401, { "www-authenticate": "Basic" }).end();
+  };
+}
+
+test("replaces the version's build metadata with the digest, as Flux does", async () => {
+  const { host } = await serve(registryOf(await archiveAt("v1.0.0-rc.1+build")));
+  const config = helmOf(host, { version: "v1.0.0-rc.1+build" }, { versionSuffix: "digest" });
+  const suffix = (await digestAt(host)).slice(0, 12);
+  expect(await renderOnce(NO_FILES, { config })).toMatchObject(printing(`1.0.0-rc.1+${suffix}`));
+});
+
+test("adds the commit to the version of a chart in Git, which then depends on every file", async () => {
+  const config = { helm: { versionSuffix: "commit" } };
+  expect(await renderOnce(chartAt("app", "1.2.3"), { config })).toMatchObject({
+    objects: [{ data: { value: expect.stringMatching(/^1\.2\.3\+[0-9a-f]{12}$/) } }],
+    accessedPaths: ["."],
+  });
+});
+
+test.each(["latest", "1.2"])("resolves the tag %s to its current digest", async (version) => {
+  let registry = registryOf(await archiveAt("1.0.0"));
+  const { host } = await serve((request, response) => {
+    if (request.url?.includes("/tags/list") === true) response.end(`{"tags":["${version}"]}`);
+    else registry(request, response);
+  });
+  const { renderers, render } = await openRenderStack({ config: helmOf(host, { version }) });
+  registry = registryOf(await archiveAt("2.0.0"));
+  const resolve = renderers.find((each) => each.resolveVersion)?.resolveVersion;
+  expect(await resolve?.({ repository: `oci://${host}`, name: "db", version })).toBe(
+    `${version}@sha256:${await digestAt(host)}`,
+  );
+  expect(await render(NO_FILES)).toMatchObject(printing("2.0.0"));
+});
+
+test("pulls by digest, and rejects other content", async () => {
+  const { host } = await serve(registryOf(await archiveAt()));
+  const config = helmOf(host, { digest: `sha256:${await digestAt(host)}` });
+  expect(await renderOnce(NO_FILES, { config })).toMatchObject(printing("1.0.0"));
+  const other = helmOf(host, { digest: `sha256:${"0".repeat(64)}` });
+  expect((await renderOnce(NO_FILES, { config: other })).errors.join()).toContain(
+    "the content does not match its digest",
+  );
+});
+
+test("speaks plain HTTP to an insecure registry, although it has a CA", async () => {
+  const { host } = await serve(registryOf(await archiveAt()));
+  const source = { credentials: [{ host, caFile: join(await folderWith({ ca: "" }), "ca") }] };
+  const config = helmOf(host, { version: "1.0.0", insecure: true });
+  expect(await renderOnce(NO_FILES, { config, source })).toMatchObject(printing("1.0.0"));
+});
+
+test.each(["1.0.0", "latest"])("logs in with a Secret once it is right (%s)", async (version) => {
+  const { host } = await serve(withTokens(registryOf(await archiveAt())));
+  const secrets: Secrets = {};
+  const { render } = await openRenderStack({
+    config: helmOf(host, { version, secretRef: SECRET_REF }),
+    // They would work, but the chart names other credentials.
+    source: { credentials: [{ host, username: "robot", tokenEnv: "TOKEN" }] },
+    variables: { TOKEN: LOGIN.password },
+    network: { readSecret: secretReaderOf(secrets) },
+  });
+  expect((await render(NO_FILES)).errors).toEqual([
+    "helm.chart: the Secret store/login (helm.chart.secretRef) does not exist; will retry",
+  ]);
+  secrets["login"] = { ".dockerconfigjson": JSON.stringify({ auths: { "other.example": LOGIN } }) };
+  expect((await render(NO_FILES)).errors.join()).toContain("HTTP 401; check helm.chart.secretRef");
+  secrets["login"] = { ".dockerconfigjson": JSON.stringify({ auths: { [host]: LOGIN } }) };
+  expect(await render(NO_FILES)).toMatchObject(printing("1.0.0"));
+});
+
+test("sends a Secret neither across a redirect nor to a host that the index links to", async () => {
+  const archive = await archiveAt();
+  const storage = await serve((_, response) => response.end(archive));
+  const mirror = await serve(
+    repositoryOf([{ name: "db", version: "1.0.0", urls: [`http://${storage.host}/db.tgz`] }]),
+  );
+  const { host } = await serve(withPassword(redirectTo(mirror.host)));
+  const fields = { repository: `http://${host}`, version: "1.0.0", secretRef: SECRET_REF };
+  const rendered = await renderOnce(NO_FILES, {
+    config: helmOf(host, fields),
+    source: { allowHosts: [mirror.host, storage.host] },
+    network: { readSecret: secretReaderOf({ login: LOGIN }) },
+  });
+  expect(rendered).toMatchObject(printing("1.0.0"));
+  expect([...mirror.authorizations, ...storage.authorizations]).toEqual([undefined, undefined]);
+});
+
+test("a child sends its Secret only to an allowed host, and shares no download with a child that has none", async () => {
+  const { host, authorizations } = await serve(withPassword(registryOf(await archiveAt())));
+  const child = {
+    isChild: true,
+    workDir: join(await folderWith({}), "shop"),
+    config: helmOf(host, { version: "1.0.0", secretRef: SECRET_REF }),
+    network: { readSecret: secretReaderOf({ login: LOGIN }) },
+  };
+  expect((await renderOnce(NO_FILES, child)).errors.join()).toContain("are not allowed");
+  expect(authorizations).toEqual([]);
+  const allowed = { ...child, source: { allowHosts: [host] } };
+  expect(await renderOnce(NO_FILES, allowed)).toMatchObject(printing("1.0.0"));
+  const config = helmOf(host, { version: "1.0.0" });
+  expect((await renderOnce(NO_FILES, { ...allowed, config })).errors.join()).toContain("HTTP 401");
+});

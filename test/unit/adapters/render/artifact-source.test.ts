@@ -1,0 +1,105 @@
+import type { RequestListener } from "node:http";
+import { gzipSync } from "node:zlib";
+import { Header } from "tar";
+import { expect, test } from "vitest";
+import { openArtifactOrRepository } from "../../../../src/adapters/render/artifact/opener.ts";
+import type { SourcePort } from "../../../../src/ports/source-port.ts";
+import { errorOf, readFileAt, summarizeTree } from "../../../support/git/source-helpers.ts";
+import { registryOf, serve } from "../../../support/network/chart-servers.ts";
+import { archiveOf } from "../../../support/network/registry.ts";
+import { folderWith } from "../../../support/stack/render-stack.ts";
+import { SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
+
+const ALLOWED = [{ host: "127.0.0.1", port: undefined }];
+
+async function open(
+  host: string,
+  fields: object = {},
+  overrides: object = {},
+): Promise<SourcePort> {
+  const workDir = await folderWith({});
+  const artifact = { url: `oci://${host}/team/config`, ...fields };
+  const options = {
+    workDir,
+    configFolder: workDir,
+    searchPath: "",
+    clock: SYSTEM_CLOCK,
+    token: undefined,
+    httpsProxy: undefined,
+    noProxy: undefined,
+    remotes: { allowHosts: ALLOWED, credentials: [] },
+    ...overrides,
+  };
+  return openArtifactOrRepository({ url: ".", branch: "main", path: "app", artifact }, options, {});
+}
+
+test("lists the regular files under the stack's path", async () => {
+  const files = { "app/a.yaml": "a", "app/link": { symlink: "a.yaml" }, "other/b.yaml": "b" };
+  const source = await open((await serve(registryOf(await archiveOf(files)))).host);
+  const tip = await source.findTip();
+  expect(summarizeTree(await source.readTree(tip))).toEqual(["file app/a.yaml"]);
+  expect(await source.findFile(tip, "other/b.yaml")).toMatchObject({ kind: "file" });
+});
+
+test("follows a moving tag, and reads earlier revisions after a restart during an outage", async () => {
+  let registry: RequestListener;
+  const { host } = await serve((request, response) => registry(request, response));
+  const options = { workDir: await folderWith({}) };
+  const source = await open(host, {}, options);
+  const tips: string[] = [];
+  for (const text of ["0", "1", "2"]) {
+    registry = registryOf(await archiveOf({ "app/a": text }));
+    tips.push(await source.findTip());
+  }
+  registry = (_, response) => response.writeHead(503).end();
+  const restarted = await open(host, {}, options);
+  expect(await errorOf(restarted.findTip())).toMatch(/^unreachable: /);
+  for (const [index, tip] of tips.entries()) {
+    expect(await readFileAt(source, tip, "app/a")).toBe(String(index));
+    expect(await readFileAt(restarted, tip, "app/a")).toBe(String(index));
+  }
+  const secretRef = { name: "other", namespace: "store" };
+  const other = await open(host, { secretRef }, options);
+  expect(await errorOf(other.readTree(tips[0] ?? ""))).toMatch(/^unreachable: /);
+});
+
+test("chooses the highest tag of a range from all pages", async () => {
+  const registry = registryOf(await archiveOf({ "app/a": "a" }));
+  const paths: string[] = [];
+  const { host } = await serve((request, response) => {
+    const { url = "" } = request;
+    paths.push(url);
+    if (url.endsWith("/tags/list")) {
+      response.writeHead(200, { link: `<${url}?last=x>; rel="next"` });
+      response.end('{"tags":["1.2.0","latest"]}');
+    } else if (url.endsWith("?last=x")) response.end('{"tags":["1.10.0","2.0.0"]}');
+    else registry(request, response);
+  });
+  await (await open(host, { semver: ">=1.0.0, <2" })).findTip();
+  expect(paths).toContain("/v2/team/config/manifests/1.10.0");
+  expect(await errorOf((await open(host, { semver: "3.x" })).findTip())).toContain(
+    "no tag matches",
+  );
+});
+
+test("sends nothing to a host that is not allowed", async () => {
+  const { host, authorizations } = await serve(registryOf(await archiveOf({ "app/a": "a" })));
+  const source = await open(host, {}, { remotes: { allowHosts: [], credentials: [] } });
+  expect(await errorOf(source.findTip())).toContain("in the stack's source.allowHosts");
+  expect(authorizations).toEqual([]);
+});
+
+function archiveWithPath(path: string): Buffer {
+  const blocks = Buffer.alloc(1536);
+  new Header({ path, type: "File", size: 0 }).encode(blocks, 0);
+  return gzipSync(blocks);
+}
+
+test.each([
+  ["a path leaves the artifact", archiveWithPath("app/../../a"), {}],
+  ["invalid artifact archive", Buffer.from("plain text"), {}],
+  ["has no layer of the type text/plain", archiveWithPath("app/a"), { mediaType: "text/plain" }],
+])("reports that %s", async (message, archive, fields) => {
+  const source = await open((await serve(registryOf(archive))).host, fields);
+  expect(await errorOf(source.findTip())).toContain(message);
+});
