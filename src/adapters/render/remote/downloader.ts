@@ -1,10 +1,10 @@
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { withSecretErrors } from "../../../core/manifests/render/secret-errors.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { errorCode } from "../../files/errors.ts";
 import { HttpClient } from "../../http/client.ts";
 import { CaFileError, type NetworkSettings } from "../../http/connections.ts";
-import { withSecretErrors } from "../build/secret-errors.ts";
 import type { RemoteAccess } from "./access.ts";
 
 const REDIRECTS_MAX = 5;

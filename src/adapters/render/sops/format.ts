@@ -10,6 +10,11 @@ import {
 
 export type SopsFormat = "yaml" | "json" | "dotenv" | "ini" | "binary";
 
+export interface Decrypted {
+  readonly bytes: Buffer;
+  readonly secrets: readonly string[];
+}
+
 /**
  * Detects the format of a SOPS file, or returns `undefined` if the file should not be decrypted. It
  * uses the content, because names such as `x.env.enc` are common.

@@ -1,8 +1,7 @@
 import { parseAllDocuments, visit } from "yaml";
 import { placeholderOf } from "../../../core/manifests/inputs/placeholders.ts";
 import { sha256Hex } from "../../digest/digests.ts";
-import { detectFormat } from "./format.ts";
-import type { Sops } from "./sops.ts";
+import { type Decrypted, detectFormat } from "./format.ts";
 
 const ENCRYPTED = /ENC\[AES256_GCM,[^[\]\s]*\]/g;
 
@@ -10,7 +9,9 @@ const ENCRYPTED = /ENC\[AES256_GCM,[^[\]\s]*\]/g;
  * Stands in for SOPS where decryption is not allowed, as in pull request previews. Each value
  * becomes a placeholder that changes with its ciphertext, so two commits can still be compared.
  */
-export const SOPS_PLACEHOLDERS: Pick<Sops, "decrypt"> = {
+export const SOPS_PLACEHOLDERS: {
+  decrypt(path: string, encrypted: Buffer): Promise<Decrypted | undefined>;
+} = {
   async decrypt(path, encrypted) {
     const format = detectFormat(path, encrypted);
     if (format === undefined) return undefined;

@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { LRUCache } from "lru-cache";
 import pLimit from "p-limit";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { withSecretErrors } from "../../../core/manifests/render/secret-errors.ts";
 import type { DecryptionSettings } from "../../../core/manifests/render/settings.ts";
 import type { SecretOptions } from "../../http/server-secrets.ts";
-import { withSecretErrors } from "../build/secret-errors.ts";
 import { findProgram, type Host, type Program, runProgram } from "../process/program.ts";
 import { withScratchFolder } from "../process/scratch.ts";
 import { readAgeKeys } from "./age-keys.ts";
-import { detectFormat, findSecrets, type SopsFormat } from "./format.ts";
+import { type Decrypted, detectFormat, findSecrets, type SopsFormat } from "./format.ts";
 import { SOPS_PLACEHOLDERS } from "./placeholders.ts";
 
 const SOPS: Program = { names: ["sops"], installUrl: "https://github.com/getsops/sops/releases" };
@@ -28,11 +28,6 @@ const UNREACHABLE_SERVICES = {
   HTTPS_PROXY: "http://proxy.invalid",
   AWS_EC2_METADATA_DISABLED: "true",
 };
-
-interface Decrypted {
-  readonly bytes: Buffer;
-  readonly secrets: readonly string[];
-}
 
 /** Decrypts the files of one stack. Plaintext arrives through a pipe and is cached in memory only. */
 export class Sops {

@@ -1,5 +1,5 @@
-import { RenderError } from "../../../core/manifests/render/error.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
+import { SourceError } from "../../model/base/errors.ts";
+import { RenderError } from "./error.ts";
 
 /** Reports a missing, unreadable or invalid Secret as a failed render that is retried. */
 export async function withSecretErrors<Result>(
