@@ -10,6 +10,7 @@ import {
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { Slots } from "../../core/model/base/slots.ts";
+import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { ChildrenStatus } from "../../core/report/documents/children-status.ts";
 import {
   type ChildState,
@@ -117,6 +118,28 @@ export class ChildStacks {
       const child = stack.parent?.lineage[0] === root ? this.#running(stack.name) : undefined;
       if (child?.ownStatus.inSync === false) child.queue.requestPass();
     }
+  }
+
+  /** Requeues the stacks below this one that still report that they wait for its manual sync. */
+  requeueManual(ancestor: string): void {
+    for (const stack of this.#tree.stacks) {
+      const child = descendsFrom(stack, ancestor) ? this.#running(stack.name) : undefined;
+      if (child !== undefined && hasMissedSync(child)) child.queue.requestPass();
+    }
+  }
+
+  /** Whether a stack has rendered its content of this commit. A child stays at the last commit that touched it. */
+  isAt({ name, parent }: StackConfig, commit: string): boolean {
+    const source = this.#running(name)?.source;
+    if (source === undefined || source.active?.desired.revision !== source.tip) return false;
+    if (source.tip === commit) return true;
+    if (parent?.sharesCommit !== true) return false;
+    const [relay, parentConfig] = [
+      this.#relays.get(parent.name),
+      this.#tree.byName.get(parent.name),
+    ];
+    const isFollowing = relay?.isAtTip === true && relay.tipOf(name) === source.tip;
+    return isFollowing && parentConfig !== undefined && this.isAt(parentConfig, commit);
   }
 
   /** Stops watching the states of children. */
@@ -262,9 +285,15 @@ export class ChildStacks {
   #stateOf({ name }: StackConfig): ChildState {
     const child = this.#running(name);
     // A pass that began before the child got its commit has not assessed it.
-    const isCurrent = child !== undefined && child.status.tip === child.source.tip;
+    const isCurrent =
+      child !== undefined && child.status.tip === child.source.tip && !hasMissedSync(child);
     const state = childStateOf(name, isCurrent ? child.status : undefined);
     const hasFailedToStart = child === undefined && !this.#lookup.isInTransition(name);
     return hasFailedToStart ? { ...state, isProgressing: false } : state;
   }
+}
+
+/** Whether a manual stack's status is from before the sync that is now running. */
+function hasMissedSync({ state, status }: RunningStack): boolean {
+  return status.suspended?.manual === true && !state.awaitsSync;
 }

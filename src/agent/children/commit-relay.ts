@@ -189,6 +189,7 @@ export class CommitRelay {
       return true;
     }
     if (step.hasTrailer && !inSync) return true;
+    if (child.state.current?.content.requestedSync === step.commit) return true;
     if ((children?.folders.length ?? 0) > 0) return true;
     const relay = this.#parts.relayOf(name);
     if (relay === undefined) return false;

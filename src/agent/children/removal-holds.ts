@@ -130,7 +130,8 @@ function explainReadOnly(
   const { name, mode, parent } = ancestor;
   const state = lookup.running(name)?.state;
   if (state?.current === undefined) return `waits for stack ${name} to start`;
-  if (!state.allowsWrites) return `stack ${name} is suspended`;
+  if (!state.allowsWrites && !state.awaitsSync) return `stack ${name} is suspended`;
+  if (lookup.running(child.name)?.state.awaitsSync === true) return "waits for a manual sync";
   // A child that only ever ran in observe mode owns no objects, so its state may be deleted.
   const hasMembers = (lookup.running(child.name)?.cache.orphans.size ?? 1) > 0;
   const isObserving = parent?.isRemoved !== true && (mode === "observe" || mode === "off");

@@ -4,7 +4,7 @@ import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
-import type { StateStore } from "../state/store.ts";
+import type { InheritingStateStore } from "../state/inheriting-store.ts";
 
 /** What a running parent and its running children see of each other. */
 export interface RunningStack {
@@ -21,7 +21,10 @@ export interface RunningStack {
   >;
   readonly errors: Pick<StackErrors, "has" | "get">;
   readonly queue: Pick<WorkQueue, "requestPass">;
-  readonly state: Pick<StateStore, "allowsWrites" | "current" | "read" | "write">;
+  readonly state: Pick<
+    InheritingStateStore,
+    "allowsWrites" | "awaitsSync" | "current" | "read" | "write"
+  >;
   readonly cache: Pick<ClusterCache, "orphans">;
   readonly reports: { remove(): boolean };
   readonly status: StackStatus;

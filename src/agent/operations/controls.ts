@@ -33,6 +33,19 @@ export async function confirmPrune(stack: Reconciler, revision: string): Promise
 }
 
 /**
+ * Records that a stack with `apply.manual` may apply its tip once. A suspended stack gets no request,
+ * which would otherwise take effect when it is resumed.
+ * @throws {ClusterError}
+ */
+export async function requestSync({ setup, source, state }: Reconciler): Promise<void> {
+  if (setup.config.apply.manual !== true) return;
+  await source.fetch();
+  await state.read();
+  if (source.tip === "" || state.suspension !== undefined) return;
+  await state.write(() => ({ requestedSync: source.tip }));
+}
+
+/**
  * Records the tip as the stack's revision, so that the leader applies it even if it is older than
  * the previous one.
  *

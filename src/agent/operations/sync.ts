@@ -1,6 +1,6 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+import { isTipRejected, withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
 import { isAtRest } from "../../core/report/status/at-rest.ts";
@@ -206,8 +206,11 @@ async function readHolderStatus(
   const isOutdated =
     stack.state.current?.content.revision === stack.source.tip &&
     status.refusals.some(({ code }) => code === "behind-cluster");
+  const isRequestOpen =
+    stack.state.current?.content.requestedSync === stack.source.tip && !isTipRejected(status);
   const isDone =
     isAlive &&
+    !isRequestOpen &&
     !isOutdated &&
     isAtRest(status) &&
     !isConfirmationPending(stack, status, options) &&

@@ -30,6 +30,8 @@ import { OtherStacks } from "../stacks/other-stacks.ts";
 import { StackRegistry, type StackWaits } from "../stacks/registry.ts";
 import { InheritingStateStore } from "../state/inheriting-store.ts";
 import { LeaderElector } from "../state/leader-elector.ts";
+import { HealthChecks } from "./health-checks.ts";
+import { ManualSync } from "./manual-sync.ts";
 import { type PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import { Recorder } from "./recorder.ts";
 import { StatusTracker } from "./status-tracker.ts";
@@ -102,6 +104,8 @@ export class Reconciler {
   readonly #status: StatusTracker;
   readonly #registry: StackRegistry;
   readonly #dependencies: StackDependencies;
+  readonly #healthChecks: HealthChecks;
+  readonly #manualSync: ManualSync;
   readonly #unwatchedSecrets: UnwatchedSecrets;
   /** The leadership term for which the stored state has been restored. */
   #restoredTerm: number | undefined;
@@ -181,8 +185,16 @@ export class Reconciler {
       requests,
       state,
     });
+    const healthChecks = new HealthChecks({
+      setup,
+      cache,
+      dependencies: this.#dependencies,
+      requests,
+    });
+    this.#healthChecks = healthChecks;
+    this.#manualSync = new ManualSync({ setup, recorder: this.recorder, registry, state });
     this.#status = new StatusTracker(
-      { setup, cache, errors, planning, promoter, pullRequests, source, state },
+      { setup, cache, errors, healthChecks, planning, promoter, pullRequests, source, state },
       registry.children,
       overrides.summarizer,
     );
@@ -207,6 +219,11 @@ export class Reconciler {
    * Whether the stack has settled at the tip, or is stopped by something that waiting does not fix.
    */
   get hasFinished(): boolean {
+    const hasErrors = this.errors.has("cluster") || this.errors.has("source");
+    return this.#hasStopped && (hasErrors || !this.#manualSync.isRunning);
+  }
+
+  get #hasStopped(): boolean {
     const { errors, source } = this;
     if (this.planning.hasSlowObjects || this.executor.slowKeys.length > 0) return false;
     if (source.isRendering) return false;
@@ -237,7 +254,7 @@ export class Reconciler {
     return {
       name: this.setup.config.name,
       isInSync: this.status.inSync,
-      isSuspended: this.status.suspended !== undefined,
+      isSuspended: this.status.suspended !== undefined && this.status.suspended.manual !== true,
       isLeader: this.elector.isLeader,
       isCommitRejected: this.source.problems.length > 0,
       isFetchFailing: this.errors.has("source"),
@@ -390,6 +407,7 @@ export class Reconciler {
       return !isPreview && elector.isLeader && elector.term === term;
     }
     this.requests.throwInternalError();
+    await this.setup.rules.health.load();
     await this.restore();
     planning.history.mergeFights((await state.read()).content);
     const planned = await this.#plan(isLeader, isSinglePass || isPreview);
@@ -420,18 +438,25 @@ export class Reconciler {
     errors.clear("cluster");
     planning.updateHistory({ ...planned, plan }, execution.results);
     await this.#readSecrets(execution, planned);
+    await this.#healthChecks.update(planned, isSinglePass || isPreview);
     const previous = this.status;
     const summary = this.#status.summarize(planned.snapshot, execution, isPreview);
     if (mayWrite) {
       await this.recorder.record({ ...summary, plan, index: planned.index, previous }, isLeader);
       await planning.family.onRecorded(planned, stacks, isLeader);
     }
+    const needsRequeue =
+      execution.needsRequeue || plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
+    const hasEnded = await this.#manualSync.onPassEnded({
+      status: this.status,
+      isSettled: () => !needsRequeue && this.#hasStopped && !this.isWaitingForOtherStack,
+      isLeader,
+    });
     return {
       steps: execution.steps,
       planned: isPreview ? planned : undefined,
       drifts: plan.active.flatMap(({ drifts }) => drifts),
-      needsRequeue:
-        execution.needsRequeue || plan.active.some(({ isDriftUnknown }) => isDriftUnknown),
+      needsRequeue: needsRequeue || hasEnded,
       requeueAtMs: this.#nextRequeueAtMs(plan.requeueAtMs, planned.snapshot.nowMs),
       waits: findWaits(plan, planned.snapshot, this.#dependencies.awaitedStacks),
     };
@@ -517,6 +542,8 @@ export class Reconciler {
       plannedMs,
       retryAtMs,
       this.#dependencies.retryAtMs,
+      this.#healthChecks.retryAtMs,
+      this.#manualSync.retryAtMs,
       ...futureTimesMs,
     ].reduce<number>((earliest, atMs) => Math.min(earliest, atMs ?? Infinity), Infinity);
     return earliestMs === Infinity ? undefined : earliestMs;

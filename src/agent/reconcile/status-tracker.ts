@@ -10,7 +10,7 @@ import { markTenant } from "../../core/report/messages/permissions.ts";
 import { withChildren, withRemoval } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { type PassSummary, StatusSummarizer } from "../../core/report/status/summary.ts";
-import { withSuspension } from "../../core/report/status/suspension.ts";
+import { manualSuspension, withSuspension } from "../../core/report/status/suspension.ts";
 import { findUnenforcedFights } from "../../core/report/status/waits.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
@@ -21,13 +21,15 @@ import type { StackErrors } from "../runtime/errors.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceTracker } from "../source/tracker.ts";
-import type { StateStore } from "../state/store.ts";
+import type { InheritingStateStore } from "../state/inheriting-store.ts";
+import type { HealthChecks } from "./health-checks.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
 
 interface Parts {
   readonly setup: StackSetup;
   readonly source: SourceTracker;
-  readonly state: Pick<StateStore, "current" | "suspension">;
+  readonly state: Pick<InheritingStateStore, "current" | "suspension" | "awaitsSync">;
+  readonly healthChecks: Pick<HealthChecks, "unmet">;
   readonly errors: Pick<StackErrors, "list">;
   readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findWarnings">;
   readonly planning: Pick<PlannerState, "history" | "hasSlowObjects" | "otherAgent">;
@@ -104,9 +106,10 @@ export class StatusTracker {
 
   /** Records a pass without a complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
-    const { rollout: _, reconciling: __, ...lastKnown } = this.#current;
+    const { rollout: _, reconciling: __, suspended, ...lastKnown } = this.#current;
     const { state } = this.#parts;
-    const next = { ...lastKnown, ...details, inSync: false };
+    const isKept = suspended !== undefined && (suspended.manual !== true || state.awaitsSync);
+    const next = { ...lastKnown, ...(isKept && { suspended }), ...details, inSync: false };
     this.#current = reuseIfEqual(
       this.#current,
       state.current === undefined ? next : withSuspension(next, state.suspension),
@@ -141,7 +144,9 @@ export class StatusTracker {
     this.#lastSeenAt = timeText(nowMs);
     const cacheErrors = cache.findErrors();
     const staleWarnings = cache.kinds.findStaleWatchWarnings();
-    const { status, ...summary } = this.#summarizer.summarize({
+    // A preview shows what a manual sync would do.
+    const manual = state.awaitsSync && !isPreview ? manualSuspension(setup.config) : undefined;
+    const { status: summarized, ...summary } = this.#summarizer.summarize({
       ...execution,
       isPreview,
       // A preview shows what would be done, not what was reverted earlier.
@@ -156,7 +161,7 @@ export class StatusTracker {
         ...cache.findWarnings(),
       ],
       leftOut: source.active?.skippedInputs ?? [],
-      suspension: state.suspension,
+      suspension: state.suspension ?? manual,
       refusals: [...errors.list(), ...cacheErrors],
       pullRequest: pullRequestState.pullRequest,
       declined: describeDeclined(pullRequestState.proposals, {
@@ -173,6 +178,8 @@ export class StatusTracker {
       writes: this.#current.writes + execution.writes,
       now: this.#lastSeenAt,
     });
+    const healthChecks = source.inputs.secrets.maskMessages(this.#parts.healthChecks.unmet);
+    const status = withHealthChecks(withoutIdleManual(summarized), healthChecks);
     const { objects, lints } = status;
     const refusals = status.refusals.map((each) => markTenant(each, setup.config.serviceAccount));
     const promotion = isPreview ? undefined : this.#parts.promoter.status;
@@ -219,6 +226,16 @@ export class StatusTracker {
     }
     return isFullyObserved || rollout === "incomplete" ? { ...fields, rollout } : fields;
   }
+}
+
+/** A manual stack that is in sync has nothing to ask for. */
+function withoutIdleManual(status: StackStatus): StackStatus {
+  const { suspended, ...otherFields } = status;
+  return suspended?.manual === true && status.inSync ? otherFields : status;
+}
+
+function withHealthChecks(status: StackStatus, healthChecks: HealthChecks["unmet"]): StackStatus {
+  return healthChecks.length === 0 ? status : { ...status, healthChecks, inSync: false };
 }
 
 function timeText(epochMs: number): string {

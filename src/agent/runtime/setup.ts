@@ -34,6 +34,7 @@ import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { ScopedCluster } from "./access/scoped-cluster.ts";
 import { ConfiguredStacks } from "./configured-stacks.ts";
+import { LazyHealthRules } from "./health-rules.ts";
 import { compileToolRules } from "./tool-rules.ts";
 
 export interface StackPorts {
@@ -71,7 +72,7 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   /** The cluster with the identity and limits of any stack. */
   readonly clusterFor: (stack: StackConfig) => ScopedCluster;
   readonly config: StackConfig;
-  readonly rules: StackRules;
+  readonly rules: StackRules & { readonly health: LazyHealthRules };
   readonly clusterName: string;
   readonly agentNamespace: string;
   readonly concurrency: number;
@@ -220,7 +221,7 @@ function compileRules(
   stack: StackConfig,
   agent: AgentConfig["agent"],
   ids: Pick<StackIds, "applySetId" | "earlierApplySetIds">,
-): StackRules {
+): StackSetup["rules"] {
   return {
     name: stack.name,
     ...ids,
@@ -242,6 +243,7 @@ function compileRules(
     ignore: stack.ignore.map(compileIgnoreRule),
     associations: stack.associations,
     ...compileHealth(stack.health),
+    health: new LazyHealthRules(stack.health),
     autoscalers: stack.ownership.autoscalers,
     isForced: stack.apply.force,
     selfHeals: stack.apply.selfHeal,

@@ -21,6 +21,7 @@ import type { Graph } from "../../core/rollout/graph/model/edge.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { compileTemplates } from "../../core/rollout/restart/rules.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
+import { findCelProblems } from "../runtime/health-rules.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { type Content, type ContentOptions, NO_CONTENT, readContent } from "./render/content.ts";
 import { checkDeclarations, findUnreadable } from "./render/declarations.ts";
@@ -45,6 +46,8 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
   readonly onSecrets?: (secrets: readonly string[]) => void;
   /** The errors in a child stack's declaration, which make every commit invalid. */
   readonly declarationProblems?: readonly Problem[] | undefined;
+  /** The health rules, whose CEL expressions are validated here. */
+  readonly health?: StackConfig["health"];
   /** Set for a removed child, whose checkout is empty. Its earlier manifests are read as usual. */
   readonly isRemoved?: boolean | undefined;
 }
@@ -85,6 +88,8 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   if (options.declarationProblems !== undefined) {
     return { ok: false, problems: options.declarationProblems, skippedInputs: [] };
   }
+  const celProblems = await findCelProblems(options.health ?? []);
+  if (celProblems.length > 0) return { ok: false, problems: celProblems, skippedInputs: [] };
   if (options.variables?.ok === false) return { ...options.variables, skippedInputs: [] };
   const variables = options.variables?.value;
   const { builder } = options.cache;
@@ -240,6 +245,7 @@ export function buildCheckOutOptions(
     reportsPath: config.reports.path,
     defaultNamespace: config.namespace,
     associations: config.associations,
+    health: config.health,
     versionPaths: compileHealth(config.health).versionPaths,
     templates: compileTemplates(config.secrets),
     policy,

@@ -121,7 +121,7 @@ export class StackDependencies {
     const progressKey = this.#parts.otherStacks.progressKey(stacks);
     this.#isReading = true;
     const results = await Promise.all(
-      stacks.map(async (each) => this.#check(each, desired, isSinglePass)),
+      stacks.map(async (each) => this.check(each, desired, isSinglePass)),
     ).finally(() => {
       this.#isReading = false;
     });
@@ -133,7 +133,8 @@ export class StackDependencies {
     return waits;
   }
 
-  async #check(
+  /** Why a stack does not count as rolled out; `undefined` if it does. */
+  async check(
     stack: StackConfig,
     desired: DesiredState,
     isSinglePass: boolean,

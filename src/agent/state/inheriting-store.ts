@@ -18,6 +18,7 @@ import { readStateObject, StateStore } from "./store.ts";
 const REUSE_MS = 2_000;
 
 interface RunningStacks {
+  readonly children: { isAt(stack: StackConfig, commit: string): boolean };
   get(
     name: string,
   ): { readonly state: object; readonly queue: Pick<WorkQueue, "requestPass"> } | undefined;
@@ -56,9 +57,38 @@ export class InheritingStateStore extends StateStore {
     return undefined;
   }
 
+  /** Whether `apply.manual` stops all writes, because no sync of the stack or an ancestor is running. */
+  get awaitsSync(): boolean {
+    const { config, stacks } = this.#setup;
+    if (config.apply.manual !== true) return false;
+    // A request names a commit of its own stack, which this one is at unless another ref lies between.
+    let subject: StackConfig = config;
+    let sharesCommit = true;
+    let stack: StackConfig | undefined = config;
+    while (stack?.apply.manual === true) {
+      if (!sharesCommit) subject = stack;
+      const content = stack === config ? this.#lastSeen : this.#contentOf(stack.name);
+      const commit = content?.requestedSync;
+      if (commit !== undefined && this.#running.children.isAt(subject, commit)) return false;
+      sharesCommit = stack.parent?.sharesCommit === true;
+      stack = stack.parent && stacks.current.get(stack.parent.name);
+    }
+    return true;
+  }
+
+  override async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
+    const isWritten = await super.write(change);
+    if (this.current !== undefined) this.#onStateSeen(this.current.content);
+    return isWritten;
+  }
+
   override get allowsWrites(): boolean {
     const names = suspensionSourcesOf(this.#setup.config);
-    return super.allowsWrites && names.every((name) => this.#contentOf(name) !== undefined);
+    return (
+      super.allowsWrites &&
+      !this.awaitsSync &&
+      names.every((name) => this.#contentOf(name) !== undefined)
+    );
   }
 
   override async read(): Promise<StateConfigMap> {
@@ -73,14 +103,16 @@ export class InheritingStateStore extends StateStore {
     if (this.current !== undefined) this.#onStateSeen(this.current.content);
   }
 
-  /** Remembers the state. If its suspension has changed, requeues the stacks that inherit it. */
+  /** Remembers the state. If its suspension or sync request has changed, requeues the stacks that inherit it. */
   #onStateSeen(content: StoredState): void {
     const { config, stacks } = this.#setup;
     const previous = this.#lastSeen;
     this.#lastSeen = content;
     if (previous === content) return;
     if (!declaresChildren(config) && config.parent?.isRemoved !== true) return;
-    const [before, now] = [previous, content].map((each) => JSON.stringify(each?.suspension));
+    const [before, now] = [previous, content].map((each) =>
+      JSON.stringify([each?.suspension, each?.requestedSync]),
+    );
     if (previous !== undefined && before === now) return;
     for (const each of stacks.current.all) {
       if (!suspensionSourcesOf(each).includes(config.name)) continue;

@@ -132,6 +132,7 @@ function describeFailure(status: StackStatus, hasCommit: boolean | undefined): s
   }
   if (isStackOff(status)) return "is not rolled out: the stack's mode is off";
   if (hasCommit === undefined) return `${unknownPrefix}: the repository did not respond`;
+  if (status.suspended?.manual === true) return `is not rolled out: ${status.suspended.reason}`;
   if (status.suspended !== undefined) return "is not rolled out: the stack is suspended";
   if (hasCommit) return "did not finish rolling out in time";
   return status.revision === ""

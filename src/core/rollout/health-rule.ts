@@ -7,6 +7,14 @@ import type { JsonObject } from "../model/object/json.ts";
 import { isBuiltInKind } from "../model/object/kind-family.ts";
 import { idOf } from "../model/object/live-object.ts";
 import { kindKey } from "../model/object/object-id.ts";
+import type { Verdict } from "./verdict.ts";
+
+/** Flux's health check expressions. */
+export interface CelRule {
+  readonly current: string;
+  readonly inProgress?: string | undefined;
+  readonly failed?: string | undefined;
+}
 
 /** The health rule of one kind, from the configuration or the catalogue. */
 export interface HealthRule {
@@ -19,6 +27,10 @@ export interface HealthRule {
   readonly progressing?: Expression | undefined;
   /** If true, the object counts as stalled immediately. */
   readonly failed?: Expression | undefined;
+  /** Like `ready`, it replaces the catalogue's rule and the status conventions. */
+  readonly cel?: CelRule | undefined;
+  /** The compiled `cel`. It is absent until the CEL library is loaded. */
+  readonly assessCel?: ((object: JsonObject) => Verdict) | undefined;
   /**
    * Whether `status.observedGeneration` is required. By default it is if the CRD declares the
    * field.
@@ -40,6 +52,7 @@ export function indexByKind<Entry extends HealthEntry | (HealthRule & { readonly
       .filter(
         (each) =>
           "workloads" in each ||
+          "cel" in each ||
           (each.ready ?? each.progressing ?? each.failed ?? each.observedGeneration) !== undefined,
       )
       .map((each) => [each.kind, each]),

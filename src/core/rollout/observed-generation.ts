@@ -21,7 +21,11 @@ export function isObserved(rollout: RolloutStatus): boolean {
   const { object, facts } = rollout;
   const generation = generationOf(object);
   if (!facts.hasStatusSubresource || generation === undefined) return true;
-  const setting = rollout.rule?.observedGeneration ?? findCatalogueRule(object)?.observedGeneration;
+  const setting =
+    rollout.rule?.observedGeneration ??
+    findCatalogueRule(object)?.observedGeneration ??
+    // As in Flux.
+    (rollout.rule?.cel && "optional");
   if (setting === "ignored") return true;
   const isRequired =
     setting === undefined ? requiresObservedGeneration(rollout) : setting === "required";

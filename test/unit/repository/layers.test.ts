@@ -35,7 +35,16 @@ const SIMULATOR_PARTS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The npm packages that core may import. None does I/O. */
-const CORE_LIBRARIES = ["yaml", "semver", "dequal", "zod", "ignore", "fast-json-patch", "diff"];
+const CORE_LIBRARIES = [
+  "yaml",
+  "semver",
+  "dequal",
+  "zod",
+  "ignore",
+  "fast-json-patch",
+  "diff",
+  "@marcbachmann/cel-js",
+];
 
 /** The remaining module-level memos. Put a new memo in the object that uses it instead. */
 const MODULE_MEMOS = [

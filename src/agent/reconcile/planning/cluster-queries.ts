@@ -135,7 +135,8 @@ function asUnreadable(error: unknown): Observation {
   };
 }
 
-async function readRollout(
+/** Reads an object with everything that its health depends on. */
+export async function readRollout(
   ref: ObjectRef,
   { cluster, clock }: Ports,
   { paths, cache, lists }: RolloutScope,

@@ -4,6 +4,7 @@ import { liveOrThrow } from "../../../agent/runtime/errors.ts";
 import { findNameConflict } from "../../../agent/state/child-name.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
+import { listCheckedObjects } from "../../../core/config/health-checks.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
@@ -192,9 +193,10 @@ export async function findResources(
     ...(await inspector.listResources()),
   ];
   const resources = new Map(knownResources.map((each) => [kindKey(each), each]));
-  const targets = contents.flatMap(({ desired }) =>
-    desired.graph.edges.map(({ target }) => target),
-  );
+  const targets = contents.flatMap(({ desired, stack }) => [
+    ...desired.graph.edges.map(({ target }) => target),
+    ...listCheckedObjects(stack).map(({ id }) => id),
+  ]);
   const orphans = contents.flatMap((each) => each.orphans);
   for (const id of [...manifests.map((each) => each.id), ...targets, ...orphans]) {
     if (resources.has(kindKey(id))) continue;

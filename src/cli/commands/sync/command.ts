@@ -1,4 +1,4 @@
-import { confirmPrune, confirmReset } from "../../../agent/operations/controls.ts";
+import { confirmPrune, confirmReset, requestSync } from "../../../agent/operations/controls.ts";
 import {
   identityOfStack,
   requireStackInCluster,
@@ -108,10 +108,10 @@ async function syncWithChildren(
   }
 }
 
-/** Records the user's confirmations. @returns a status if the stack must not be synced. */
+/** Records the user's confirmations and requests. @returns a status if the stack must not be synced. */
 async function prepare(
   stack: Reconciler,
-  { confirmedPrune, confirmedReset, timeoutMs }: CommandOf<"sync">,
+  { confirmedPrune, confirmedReset, timeoutMs, stack: selected }: CommandOf<"sync">,
 ): Promise<StackStatus | undefined> {
   if (confirmedPrune !== undefined && !(await confirmPrune(stack, confirmedPrune))) {
     return withWrongCommit(stack, confirmedPrune, "--confirm-prune");
@@ -123,6 +123,7 @@ async function prepare(
     // `refusals` is the status field for API and Git errors.
     return { ...stack.status, inSync: false, refusals: stack.errors.list() };
   }
+  if (selected === stack.setup.config.name) await requestSync(stack);
   return undefined;
 }
 

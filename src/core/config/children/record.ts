@@ -49,10 +49,16 @@ export function recordOf(child: ChildConfig, declared: JsonObject | undefined): 
       dependsOn: spec["dependsOn"],
       associations: spec["associations"],
     },
-    ...(declared && withoutInputs(declared)),
+    ...(declared && withoutInputs(withInheritedManual(declared, child))),
   };
   const [root = parent.name] = parent.lineage;
   return { parent: parent.name, root, settings: JSON.stringify(settings) };
+}
+
+/** A child that is restored from its record stays manual, even if its parent's settings are lost. */
+function withInheritedManual(spec: JsonObject, { apply }: ChildConfig): JsonObject {
+  if (apply.manual !== true) return spec;
+  return { ...spec, apply: { ...objectAt(spec, "apply"), manual: true } };
 }
 
 /**

@@ -72,6 +72,7 @@ export function findHealthConflicts(stack: Json, index: number): readonly Confli
 function findEntryConflicts(entry: Json, kind: string, path: readonly Step[]): readonly Conflict[] {
   const hasCheck = [
     "ready",
+    "cel",
     "progressing",
     "failed",
     "observedGeneration",

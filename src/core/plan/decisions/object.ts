@@ -12,7 +12,13 @@ import { isDesiredApplied } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { type DriftDecision, decideDrift, NO_DRIFT } from "../drift/detection.ts";
 import { decideFights } from "../drift/fights.ts";
-import { findReverted, isRevertRequested, planRevert, revertScopeOf } from "../drift/revert.ts";
+import {
+  findReverted,
+  isRevertRequested,
+  leavesDrift,
+  planRevert,
+  revertScopeOf,
+} from "../drift/revert.ts";
 import { findOverrides } from "../gates/edges.ts";
 import { requestExternals } from "../gates/external.ts";
 import { earliest, keepsDesiredState, type ObjectPlan, type Query } from "../model/plan.ts";
@@ -140,7 +146,7 @@ function listReverts(
   const target =
     scope === "all" && lastAppliedWithMarks !== undefined ? lastAppliedWithMarks : desired;
   const isDrifted = item.live === undefined || findReverted(drift, scope).length > 0;
-  if (isDrifted) return [planRevert(target, drift, scope)];
+  if (isDrifted) return leavesDrift(item) ? [] : [planRevert(target, drift, scope)];
   if (lastAppliedWithMarks === undefined || isRevertRequested(item)) return [];
   return [{ write: { kind: "revert", desired: lastAppliedWithMarks, why: "record" }, drift }];
 }

@@ -23,7 +23,7 @@ import {
 import type { Observation } from "../../model/object/observation.ts";
 import { findSharedCrd, type SharedCrd } from "../crds/sharing.ts";
 import { findOwners, isMember, metadataPath } from "../inventory/membership.ts";
-import { type ChosenMode, modeOf } from "../model/mode.ts";
+import { type ChosenMode, modeOf, modeWhileDeleted } from "../model/mode.ts";
 import type { Query } from "../model/plan.ts";
 import { findSkip, type SkipFinding } from "../model/skip.ts";
 import {
@@ -71,6 +71,8 @@ export interface ObjectState {
   readonly tier: number;
   readonly hook?: HookProgress;
   readonly mode: ChosenMode;
+  /** Set for `apply.selfHeal: false`. See `leavesDrift`. */
+  readonly selfHeals?: false;
   readonly skipStatus: SkipFinding;
   /** A one-off revert, requested by an annotation on the live object. */
   readonly revertRequest: RevertRequest | undefined;
@@ -167,7 +169,7 @@ export function buildObjectState(
   const observation = snapshot.observations.get(key);
   const live = observation?.kind === "present" ? observation.object : undefined;
   const owner = ownerOf(key, { live, history: stored }, snapshot);
-  const mode = modeOf(manifest, snapshot.rules);
+  const chosenMode = modeOf(manifest, snapshot.rules);
   const takeOver = findTakeOver(manifest, { live, owner, history: stored }, snapshot);
   const sharedCrd = findSharedCrd(manifest, { live, owner, history: stored, takeOver }, snapshot);
   const revision = findAppliedRevision({ live, owner, history: stored }, snapshot);
@@ -186,6 +188,10 @@ export function buildObjectState(
   };
   const history = recordDeletedJob(stored, deletedJob, wanted.createdHash);
   const jobOutcome = findDeletedJobOutcome(wanted.createdHash, { isGone, history });
+  const selfHeals = snapshot.rules.selfHeals !== false;
+  const staysDeleted =
+    !selfHeals && isGone && deletedJob.isManifestUnchanged && jobOutcome === undefined;
+  const mode = staysDeleted ? modeWhileDeleted(manifest, chosenMode) : chosenMode;
   const commits = takeOver.kind === "needs-queries" ? takeOver.commits : [];
   return {
     key,
@@ -193,6 +199,7 @@ export function buildObjectState(
     manifest,
     tier: snapshot.desired.graph.tiers.get(key) ?? 0,
     mode,
+    ...(!selfHeals && { selfHeals }),
     skipStatus: findSkip(live, snapshot.rules, snapshot.nowMs, manifest.body),
     revertRequest: findRevertRequest(live, { mode, history, rules: snapshot.rules }),
     observation,

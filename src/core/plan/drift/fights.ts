@@ -17,7 +17,7 @@ import type { ObjectState } from "../desired/object-state.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { isInScope } from "../policy/revert-request.ts";
 import { type DriftDecision, needsRevert } from "./detection.ts";
-import { isWritable, revertScopeOf } from "./revert.ts";
+import { isWritable, leavesDrift, revertScopeOf } from "./revert.ts";
 
 /** The state of the fights over one object. */
 export interface FightDecision {
@@ -37,7 +37,8 @@ export function decideFights(
 ): FightDecision | undefined {
   if (drift.hasQueries || drift.isDriftUnknown) return undefined;
   const fightContext = { rules: rules.fights, nowMs };
-  const foreignChanges = isWritable(item) ? findForeignChanges(item, drift) : [];
+  const foreignChanges =
+    isWritable(item) && !leavesDrift(item) ? findForeignChanges(item, drift) : [];
   const fights = recordForeignChanges(item.history.fights, foreignChanges, fightContext);
   const time = chooseRevertTime(fights, foreignChanges, fightContext);
   const isDue = time.atMs !== undefined && time.atMs <= nowMs;

@@ -15,6 +15,7 @@ import { explainSkip } from "../../report/messages/outcomes.ts";
 import type { CandidateWrite, DesiredObject } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { withoutPaths } from "../desired/request-body.ts";
+import { NO_SELF_HEAL } from "../model/mode.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { isInScope, type RevertScope } from "../policy/revert-request.ts";
 import { type DriftDecision, needsRevert } from "./detection.ts";
@@ -36,6 +37,14 @@ export function isRevertRequested({
   revertRequest,
 }: Pick<ObjectState, "mode" | "revertRequest">): boolean {
   return mode.mode !== "enforce" && revertRequest?.scope !== undefined;
+}
+
+/**
+ * Whether `apply.selfHeal: false` leaves the object's drift in place. A pending change or a revert
+ * request overwrites it.
+ */
+export function leavesDrift({ selfHeals, isPending, revertRequest }: ObjectState): boolean {
+  return selfHeals === false && !isPending && revertRequest?.scope === undefined;
 }
 
 /** The differences that the revert undoes. */
@@ -120,6 +129,7 @@ function explainUnenforced(item: ObjectState): string | undefined {
   if (mode.mode === "off") return "mode off";
   if (isOwnedByOther && owner.kind === "other") return `${owner.name} owns it`;
   if (skipStatus.skip !== undefined) return explainSkip(skipStatus.skip);
+  if (leavesDrift(item)) return NO_SELF_HEAL;
   const isUnenforced =
     mode.mode === "observe" || (mode.mode === "create-only" && live !== undefined);
   return isUnenforced && !isRevertRequested(item) ? `mode ${mode.mode}` : undefined;

@@ -26,6 +26,8 @@ export interface StoredState {
    * The revision for which a user confirmed a prune above the limit. It is empty if there is none.
    */
   readonly confirmedPrune: string;
+  /** The commit that `lockstep sync` asked a manual stack to apply, until that sync ends. */
+  readonly requestedSync?: string | undefined;
   /** Set while the stack is suspended. */
   readonly suspension: Suspension | undefined;
   /** The outcomes of finished Jobs, by object key. */
@@ -123,6 +125,7 @@ export function renderStateConfigMap(
       revision: state.revision,
       "status.json": state.status,
       ...(state.confirmedPrune === "" ? {} : { confirmedPrune: state.confirmedPrune }),
+      ...(state.requestedSync !== undefined && { requestedSync: state.requestedSync }),
       ...renderSuspension(state.suspension),
       ...(state.endedJobs.size === 0 ? {} : { endedJobs: renderJobEnds(state.endedJobs) }),
       ...(state.fights === "" ? {} : { fights: state.fights }),
@@ -159,6 +162,7 @@ export function readStoredState(live: JsonObject): StoredState {
   const child = readRecordedChild(live);
   return {
     ...(child && { child: { parent: child.parent, root: child.root, settings: child.settings } }),
+    ...(text("requestedSync") !== "" && { requestedSync: text("requestedSync") }),
     ...(text("target") !== "" && { target: text("target") }),
     ...(text("keptSecrets") !== "" && { keptSecrets: splitList(text("keptSecrets")) }),
     scope: {
@@ -333,6 +337,7 @@ export function isSameStoredState(a: StoredState, b: StoredState): boolean {
     a.revision === b.revision &&
     a.confirmedPrune === b.confirmedPrune &&
     isSameSuspension(a.suspension, b.suspension) &&
+    a.requestedSync === b.requestedSync &&
     a.target === b.target &&
     dequal(a.keptSecrets, b.keptSecrets) &&
     dequal(a.child, b.child) &&

@@ -14,7 +14,7 @@ import { isObservedOrSkipped } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { needsRevert } from "../drift/detection.ts";
 import { attributeDrift, missingDrift } from "../drift/fights.ts";
-import { findUnenforcedPaths } from "../drift/revert.ts";
+import { findUnenforcedPaths, leavesDrift } from "../drift/revert.ts";
 import {
   type Condition,
   earliest,
@@ -22,6 +22,7 @@ import {
   type PlannedDrift,
   type WriteStep,
 } from "../model/plan.ts";
+import { NO_SELF_HEAL } from "../model/mode.ts";
 import { CONFLICTS_MAX, type ObjectHistory, type Snapshot } from "../model/snapshot.ts";
 import { isInScope } from "../policy/revert-request.ts";
 import type { Decision } from "./decision.ts";
@@ -142,10 +143,12 @@ function markPodRollouts(
 }
 
 /**
- * Pairs a drift with its action. An observed drift also names the mode that leaves it unreverted.
+ * Pairs a drift with its action. An observed drift also names the setting that leaves it unreverted.
  */
 function plannedDrift(drift: Drift, action: DriftAction, item: ObjectState): PlannedDrift {
   const { mode } = item.mode;
+  const isLeft = drift.class === "missing" ? item.mode.mark === NO_SELF_HEAL : mode === "enforce" && leavesDrift(item);
+  if (action === "observed" && isLeft) return { drift: { ...drift, rule: NO_SELF_HEAL }, action };
   const isUnenforced = action === "observed" && (mode === "observe" || mode === "create-only");
   return isUnenforced ? { drift, action, mode } : { drift, action };
 }
@@ -165,7 +168,7 @@ function actionOf(found: FoundDrift, decision: Decision, item: ObjectState): Dri
   if (decision.isSkipped) return "skipped";
   if (needsRevert(found) && isContested(decision, found.drift.path)) return "contested";
   if (isReverted(found, decision)) return "reverted";
-  if (item.mode.mode !== "enforce") return "observed";
+  if (item.mode.mode !== "enforce" || leavesDrift(item)) return "observed";
   return needsRevert(found) ? "open" : "observed";
 }
 

@@ -20,7 +20,12 @@ export function assessRollout(status: StackStatus): NonNullable<StackStatus["rol
   const hasErrors =
     status.refusals.some(({ id }) => id !== "") ||
     (status.problems.length > 0 && status.tip === status.revision);
-  if (hasErrors || !withoutReady(status.objects).every(isSettled)) return "incomplete";
+  if (
+    hasErrors ||
+    status.healthChecks !== undefined ||
+    !withoutReady(status.objects).every(isSettled)
+  )
+    return "incomplete";
   return status.orphans.every(({ action }) => action === "keep") ? "complete" : "pruning";
 }
 
@@ -99,13 +104,14 @@ function explainNotStarted({ status, tip, hasAgent }: Dependency): Explanation {
 function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Explanation {
   const commit = shortCommit(tip);
   if (status.suspended !== undefined) {
-    return ["Stalled", `it is suspended, and has not rolled out ${commit}`];
+    const state = status.suspended.manual === true ? "waits for a manual sync" : "is suspended";
+    return ["Stalled", `it ${state}, and has not rolled out ${commit}`];
   }
   const unsettledObjects = status.objects.filter((each) => !isSettled(each));
   const first = unsettledObjects.find(({ phase }) => phase === "Stalled") ?? unsettledObjects[0];
   const detail = first === undefined || !isVisible ? "" : `; see ${nameObjects(status)(first.id)}`;
   // A stored status that is too large lists no objects.
-  if (status.objects.length > 0 && isAtRest(status)) {
+  if ((status.objects.length > 0 || status.healthChecks !== undefined) && isAtRest(status)) {
     return ["Stalled", `its rollout of ${commit} is making no progress${detail}`];
   }
   if (!hasAgent) {

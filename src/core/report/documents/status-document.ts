@@ -2,6 +2,7 @@ import { z } from "zod";
 import { MODES } from "../../model/base/mode.ts";
 import type { Json } from "../../model/object/json.ts";
 import { childrenSchema } from "./children-status.ts";
+import { healthCheckSchema } from "./health-check-status.ts";
 import { type Published, redactedValueSchema, unadoptedReason } from "./published-schemas.ts";
 
 /** How many reverted drifts `StackStatus.drift` keeps. */
@@ -200,7 +201,7 @@ export const driftSchema = z.object({
   sharedWith: z.array(z.string()).exactOptional(),
   /** What was done about it; see `DriftAction`. */
   action: z.string(),
-  /** With `ignored`: the configuration rule, such as `ignore /spec/replicas`. */
+  /** With `ignored` or `observed`: the configuration rule, such as `ignore /spec/replicas`. */
   rule: z.string().exactOptional(),
   /** With `observed`: the mode that prevented a revert. */
   mode: z.string().exactOptional(),
@@ -386,6 +387,8 @@ const suspension = z.object({
   /** RFC 3339; empty for a suspension that lasts until `lockstep resume`. */
   until: z.string(),
   since: z.string(),
+  /** Set if the stack only waits for `lockstep sync`, because of `apply.manual`. */
+  manual: z.literal(true).exactOptional(),
 });
 export type SuspensionStatus = Published<typeof suspension>;
 
@@ -470,7 +473,9 @@ export const stackSchema = z.object({
    * none.
    */
   declined: z.array(declined).exactOptional(),
-  /** Set while `lockstep suspend` stops all writes to the stack. */
+  /** The entries of `gates.healthChecks` that keep it from counting as rolled out. */
+  healthChecks: z.array(healthCheckSchema).exactOptional(),
+  /** Set while `lockstep suspend` stops all writes, or a manual stack has changes to apply. */
   suspended: suspension.exactOptional(),
   /** Set while Flux or Argo CD may still reconcile the stack. It is then only observed. */
   otherAgent: otherAgent.exactOptional(),

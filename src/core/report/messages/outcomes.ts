@@ -18,7 +18,7 @@ export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
   const object = stack.objects.find(({ id }) => id === drift.id);
   switch (drift.action) {
     case "reverted":
-      return stack.suspended === undefined
+      return stack.suspended === undefined || stack.suspended.manual === true
         ? "the next sync reverts it"
         : "it is reverted when the stack is resumed";
     case "contested":
@@ -30,7 +30,7 @@ export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
         ? "not reverted: a rule allows this field manager"
         : `not reverted: ignored by a rule (${drift.rule})`;
     case "observed":
-      return `not reverted: ${explainObserved(drift)}`;
+      return `not reverted: ${drift.rule ?? explainObserved(drift)}`;
     default:
       return `not reverted yet: ${explainPendingRevert(drift, { stack, object })}`;
   }

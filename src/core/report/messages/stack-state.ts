@@ -17,14 +17,27 @@ export interface StateSummary {
 
 /** Summarizes a stack in one sentence, without its name. The most severe state wins. */
 export function describeState(stack: StackStatus): StateSummary {
-  return (
+  const state =
     findOutage(stack) ??
     findSuspension(stack) ??
     findRejectedTip(stack) ??
     findStall(stack) ??
     findErrors(stack) ??
-    withMode(summarizeProgress(stack), stack)
-  );
+    findUnmetCheck(stack) ??
+    withMode(summarizeProgress(stack), stack);
+  const { suspended } = stack;
+  return suspended?.manual === true
+    ? { ...state, text: `${state.text}; ${suspended.reason}` }
+    : state;
+}
+
+function findUnmetCheck({ healthChecks = [], revision }: StackStatus): StateSummary | undefined {
+  const first = healthChecks.find(({ isProgressing }) => !isProgressing) ?? healthChecks[0];
+  if (first === undefined) return undefined;
+  return {
+    text: `${shortCommit(revision)} waits for the health check of ${first.target}: ${first.message}`,
+    tone: first.isProgressing ? "wait" : "bad",
+  };
 }
 
 /**
@@ -52,7 +65,7 @@ export function explainNotEnforcing({
 }
 
 function findSuspension({ suspended, revision }: StackStatus): StateSummary | undefined {
-  if (suspended === undefined) return undefined;
+  if (suspended === undefined || suspended.manual === true) return undefined;
   const { reason, until } = suspended;
   const why = reason === "" ? "" : `: ${reason}`;
   const end = until === "" ? "until resumed" : `until ${until}`;
@@ -144,7 +157,8 @@ function summarizeProgress(stack: StackStatus): StateSummary {
     const heldText = heldCount === 0 ? "" : `, ${heldCount} held`;
     const readyCount = objects.filter((each) => isSettled(each) && each.phase !== "Skipped").length;
     const counts = `${readyCount} of ${countText(objects.length, "object")} ready${heldText}${skippedNote}`;
-    return { text: `${commit} is rolling out, ${counts}`, tone: "wait" };
+    const verb = stack.suspended?.manual === true ? "is not rolled out" : "is rolling out";
+    return { text: `${commit} ${verb}, ${counts}`, tone: "wait" };
   }
   if (stack.children !== undefined && waitsOnlyForChildren(stack)) {
     const { inSync: inSyncCount, progressing, total } = stack.children;

@@ -13,6 +13,7 @@ import { indexStatuses } from "./object-statuses.ts";
 export function isAtRest(status: StackStatus): boolean {
   if (status.suspended !== undefined) return true;
   if (status.reconciling === true || (status.children?.progressing ?? 0) > 0) return false;
+  if (status.healthChecks?.some((each) => each.isProgressing) === true) return false;
   if (status.orphans.some((each) => each.action === "prune" || each.endsByItself)) return false;
   // An object's API error (in `refusals`) is not final if the server only throttled the write.
   if (status.refusals.some(({ id, code }) => id !== "" && code === "throttled")) return false;

@@ -1,3 +1,4 @@
+import type { StackConfig } from "../../config/agent-config.ts";
 import type { StackStatus, SuspensionStatus } from "../documents/status-document.ts";
 
 /** A status with the suspension that the state ConfigMap has now, which may have changed since the last complete pass. */
@@ -5,8 +6,17 @@ export function withSuspension(
   status: StackStatus,
   suspended: SuspensionStatus | undefined,
 ): StackStatus {
+  if (suspended === undefined && status.suspended?.manual === true) return status;
   const { suspended: _, ...otherFields } = status;
   return suspended === undefined ? otherFields : { ...otherFields, suspended };
+}
+
+/** How a stack with `apply.manual` reports that it has changes to apply. */
+export function manualSuspension({ name, parent }: StackConfig): SuspensionStatus {
+  // A removed child cannot be selected.
+  const stack = parent?.isRemoved === true ? parent.name : name;
+  const reason = `it is synced manually; run: lockstep sync --stack ${stack}`;
+  return { reason, until: "", since: "", manual: true };
 }
 
 /** The suspension of an ancestor, or of a renamed child's former name, as the child reports it. */

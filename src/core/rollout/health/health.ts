@@ -125,7 +125,7 @@ function assessKind(rollout: RolloutStatus): Verdict {
   const userVerdict = rule === undefined ? OK : assessByUserRule(object, rule);
   if (userVerdict.kind !== "ok") return userVerdict;
   if (isBuiltInKind(object)) return chooseKindRule(object)(rollout);
-  return rule?.ready === undefined ? assessCustomKind(rollout) : OK;
+  return (rule?.ready ?? rule?.cel) === undefined ? assessCustomKind(rollout) : OK;
 }
 
 function assessCustomKind(rollout: RolloutStatus): Verdict {
@@ -158,7 +158,7 @@ function withCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
  */
 export function isHealthUnknown(rollout: RolloutStatus): boolean {
   const { object, rule } = rollout;
-  if (rule?.ready !== undefined || isBuiltInKind(object)) return false;
+  if ((rule?.ready ?? rule?.cel) !== undefined || isBuiltInKind(object)) return false;
   if (findMalformedField(object) !== undefined) return false;
   const verdict = assessHealth(rollout);
   if (verdict.kind !== "waiting" || verdict.reason === "RollingOut") return false;
@@ -176,6 +176,9 @@ const MESSAGE_PREFIXES: Readonly<Record<Clause, string>> = {
 };
 
 function assessByUserRule(object: JsonObject, rule: HealthRule): Verdict {
+  const celVerdict =
+    rule.cel && (rule.assessCel?.(object) ?? waiting("NotReady", "the health rule is not loaded"));
+  if (celVerdict !== undefined && celVerdict.kind !== "ok") return celVerdict;
   return evaluateRule(object, rule, (expression, clause) => {
     const fields = describeFields(expression, object);
     return `${MESSAGE_PREFIXES[clause]}: ${fields === "" ? "the rule reads no fields" : fields}`;

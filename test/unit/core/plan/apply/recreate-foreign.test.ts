@@ -141,3 +141,22 @@ describe("an object that Lockstep deleted to recreate it", () => {
     expect(drift.map(({ action }) => action)).toEqual(["reverted"]);
   });
 });
+
+test.each([
+  { id: ID, isForced: true, step: "recreate" },
+  { id: ID, isForced: false, step: undefined },
+  { id: "PersistentVolumeClaim/shop/data", isForced: true, step: undefined },
+])(
+  "with apply.force: $isForced, an immutable change of $id plans $step",
+  ({ id, isForced, step }) => {
+    const applied = manifest(id, { spec: "{tag: '1'}" });
+    const snapshot = snapshotOf({
+      git: [manifest(id, { spec: "{tag: '2'}" })],
+      before: [applied],
+      live: [appliedAt(applied, OLD)],
+      rules: { isPreflighted: true, isForced },
+    });
+    const { plan } = decide(snapshot, { rejections: { [`ask preflight ${id}`]: "immutable" } });
+    expect(plan.objects[0]?.step?.why).toBe(step);
+  },
+);

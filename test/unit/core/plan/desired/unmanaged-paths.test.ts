@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { compilePattern } from "../../../../../src/core/drift/ownership/rules/field-managers.ts";
 import type { IgnoreRule } from "../../../../../src/core/drift/unmanaged/unmanaged-path.ts";
 import { valueAt } from "../../../../../src/core/model/object/json.ts";
 import { kindKey } from "../../../../../src/core/model/object/object-id.ts";
@@ -129,5 +130,25 @@ describe("unmanaged paths", () => {
     const history = historyAfterPass(first.plan, new Map(), first.snapshot);
     const afterDeletion = snapshotOf({ git: [job], absent: [id], rules: ignoreToolRules, history });
     expect(decide(afterDeletion).lines).toEqual([`keep ${id} [Done]`]);
+  });
+});
+
+describe("a rule with a JSON pointer", () => {
+  test.each([
+    { path: "/data/x", manager: undefined, git: a, step: undefined },
+    { path: "/data/y", manager: undefined, git: a, step: "revert" },
+    { path: "", manager: undefined, git: a, step: undefined },
+    { path: "", manager: undefined, git: withNewX, step: "change" },
+    { path: "", manager: compilePattern("tool"), git: a, step: undefined },
+    { path: "", manager: compilePattern("other"), git: a, step: "revert" },
+  ])("row %#: '$path' leads to the step $step after an edit", ({ git, step, ...rule }) => {
+    const ignore = [{ ...IGNORE, ...rule, isPointer: true as const }];
+    const snapshot = snapshotOf({
+      git: [git],
+      before: [a],
+      live: [editedByTool],
+      rules: { ignore },
+    });
+    expect(decide(snapshot).plan.objects[0]?.step?.why).toBe(step);
   });
 });

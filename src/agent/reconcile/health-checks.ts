@@ -1,0 +1,143 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { listCheckedObjects } from "../../core/config/health-checks.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import {
+  apiVersionOf,
+  kindKey,
+  type ObjectRef,
+  objectKey,
+} from "../../core/model/object/object-id.ts";
+import type { DesiredState } from "../../core/plan/model/snapshot.ts";
+import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
+import type { HealthCheckStatus } from "../../core/report/documents/health-check-status.ts";
+import { assessHealth } from "../../core/rollout/health/health.ts";
+import { reasonInfo } from "../../core/rollout/reasons.ts";
+import type { ClusterCache } from "../cache/cluster-cache.ts";
+import { OwnedLists } from "../cache/owned-lists.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { SlowRequests } from "../runtime/slow-requests.ts";
+import type { StackDependencies } from "../stacks/dependencies.ts";
+import { readRollout } from "./planning/cluster-queries.ts";
+import type { PlannedPass } from "./planning/planner-state.ts";
+
+/** How often unmet checks are repeated, before and after the progress deadline. */
+const POLL_MS = 2_000;
+const STALLED_POLL_MS = 30_000;
+
+const FINAL_PHASES: ReadonlySet<string> = new Set(["Ready", "Done", "Skipped"]);
+
+interface Parts {
+  readonly setup: StackSetup;
+  readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
+  readonly dependencies: Pick<StackDependencies, "check">;
+  readonly requests: SlowRequests;
+}
+
+/**
+ * Runs `gates.healthChecks` once the stack's own objects have rolled out. They hold no write. After
+ * they have passed they are not repeated for that revision, so an idle stack sends no requests.
+ */
+export class HealthChecks {
+  readonly #parts: Parts;
+  #passed: DesiredState | undefined;
+  #started: { readonly desired: DesiredState; readonly atMs: number } | undefined;
+  #unmet: readonly HealthCheckStatus[] = [];
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  get unmet(): readonly HealthCheckStatus[] {
+    return this.#unmet;
+  }
+
+  get retryAtMs(): number | undefined {
+    if (this.#unmet.length === 0) return undefined;
+    const isProgressing = this.#unmet.some((each) => each.isProgressing);
+    return this.#parts.setup.ports.clock.now() + (isProgressing ? POLL_MS : STALLED_POLL_MS);
+  }
+
+  async update({ plan, snapshot: { desired } }: PlannedPass, isSinglePass: boolean): Promise<void> {
+    const { config, ports, rules } = this.#parts.setup;
+    if (config.gates.healthChecks === undefined || this.#passed === desired) return;
+    if (!plan.objects.every(({ phase }) => FINAL_PHASES.has(phase))) {
+      this.#unmet = [];
+      return;
+    }
+    const nowMs = ports.clock.now();
+    if (this.#started?.desired !== desired) this.#started = { desired, atMs: nowMs };
+    const isLate = nowMs >= this.#started.atMs + rules.progressDeadlineMs;
+    const unmet = (await this.#parts.requests.run({
+      keys: [],
+      send: async () => this.#read(desired, isSinglePass),
+    })) ?? [{ target: "gates.healthChecks", message: "they are being read", isProgressing: true }];
+    this.#unmet = unmet.map((each) => ({ ...each, isProgressing: each.isProgressing && !isLate }));
+    if (unmet.length === 0) this.#passed = desired;
+  }
+
+  async #read(desired: DesiredState, isSinglePass: boolean): Promise<readonly HealthCheckStatus[]> {
+    const { config, ports } = this.#parts.setup;
+    const lists = new OwnedLists(ports.cluster);
+    const results = await Promise.all([
+      ...listCheckedObjects(config).map(async (ref) => this.#checkObject(ref, desired, lists)),
+      ...(config.gates.healthChecks ?? []).flatMap(({ stack }) =>
+        stack === undefined ? [] : [this.#checkStack(stack, desired, isSinglePass)],
+      ),
+    ]);
+    return results.filter((each) => each !== undefined);
+  }
+
+  async #checkObject(
+    named: ObjectRef,
+    desired: DesiredState,
+    lists: OwnedLists,
+  ): Promise<HealthCheckStatus | undefined> {
+    const { cache, setup } = this.#parts;
+    const { ports, rules } = setup;
+    const served = await ports.cluster.findKind(named.id).catch((error: unknown) => {
+      if (!(error instanceof ClusterError)) throw error;
+    });
+    const id = served?.isNamespaced === false ? { ...named.id, namespace: "" } : named.id;
+    const target = objectKey(id);
+    // The plan has already assessed the stack's own objects.
+    if (desired.graph.tiers.has(target)) return undefined;
+    // Like Flux, read the preferred version, because the named one may no longer be served.
+    const apiVersion = served ? apiVersionOf(served) : named.apiVersion;
+    const scope = { paths: rules.versionPaths, cache, lists, managers: [] };
+    const { value, rollout } = await readRollout({ id, apiVersion }, ports, scope);
+    if (value.kind === "unreadable") {
+      const message = `it cannot be read: ${value.reason}`;
+      return { target, message, isProgressing: value.isPolicyDenial !== true };
+    }
+    if (rollout === undefined) return { target, message: "it does not exist", isProgressing: true };
+    const verdict = assessHealth({ ...rollout, rule: rules.health.get(kindKey(id)) });
+    if (verdict.kind === "ok") return undefined;
+    return { target, message: verdict.message, isProgressing: verdict.kind === "waiting" };
+  }
+
+  async #checkStack(
+    name: string,
+    desired: DesiredState,
+    isSinglePass: boolean,
+  ): Promise<HealthCheckStatus | undefined> {
+    const { config, stacks } = this.#parts.setup;
+    const target = `stack ${name}`;
+    const other = stacks.current.get(name);
+    if (other === undefined) {
+      return { target, message: "no stack has this name", isProgressing: true };
+    }
+    // A parent's rollout already includes that of its children, so either would wait for itself.
+    if (isPartOf(other, config.name) || isPartOf(config, name)) return undefined;
+    if (stacks.current.withDependencies([other]).some((each) => each.name === config.name)) {
+      const message = "it depends on this stack; remove the check or its dependsOn";
+      return { target, message, isProgressing: false };
+    }
+    const { blocker } = (await this.#parts.dependencies.check(other, desired, isSinglePass)) ?? {};
+    const isProgressing = blocker !== undefined && reasonInfo(blocker.reason).endsBy === "progress";
+    return blocker && { target, message: blocker.have, isProgressing };
+  }
+}
+
+function isPartOf(stack: StackConfig, name: string): boolean {
+  return stack.name === name || descendsFrom(stack, name);
+}

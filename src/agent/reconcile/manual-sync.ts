@@ -1,0 +1,71 @@
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { StackRegistry } from "../stacks/registry.ts";
+import type { InheritingStateStore } from "../state/inheriting-store.ts";
+import type { Recorder } from "./recorder.ts";
+
+/**
+ * How long a stack that is not in sync must be at rest before its sync ends. A child that waited for
+ * another one needs a moment to notice that it may continue.
+ */
+const REST_MS = 5_000;
+
+interface Parts {
+  readonly setup: StackSetup;
+  readonly registry: Pick<StackRegistry, "children">;
+  readonly state: Pick<InheritingStateStore, "current" | "write">;
+  readonly recorder: Pick<Recorder, "flush">;
+}
+
+interface Progress {
+  readonly status: StackStatus;
+  /** Whether the stack and its children will make no more progress by themselves. */
+  readonly isSettled: () => boolean;
+  readonly isLeader: () => boolean;
+}
+
+/** Carries out the request that `lockstep sync` stores for a stack with `apply.manual`, and ends it. */
+export class ManualSync {
+  readonly #parts: Parts;
+  #restEndsAtMs: number | undefined;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Whether a sync of this stack was requested for the commit that it is at. */
+  get isRunning(): boolean {
+    const { registry, setup, state } = this.#parts;
+    const commit = state.current?.content.requestedSync;
+    return commit !== undefined && registry.children.isAt(setup.config, commit);
+  }
+
+  get retryAtMs(): number | undefined {
+    const nowMs = this.#parts.setup.ports.clock.now();
+    return (this.#restEndsAtMs ?? 0) > nowMs ? this.#restEndsAtMs : undefined;
+  }
+
+  /**
+   * Call it after each complete pass.
+   * @returns whether the sync has ended, so that the status is outdated.
+   * @throws {ClusterError}
+   */
+  async onPassEnded({ status, isSettled, isLeader }: Progress): Promise<boolean> {
+    const { recorder, registry, setup, state } = this.#parts;
+    if (this.isRunning) registry.children.requeueManual(setup.config.name);
+    if (!this.isRunning || !isSettled() || !isLeader()) {
+      this.#restEndsAtMs = undefined;
+      return false;
+    }
+    const nowMs = setup.ports.clock.now();
+    this.#restEndsAtMs ??= nowMs + REST_MS;
+    if (!status.inSync && nowMs < this.#restEndsAtMs) return false;
+    this.#restEndsAtMs = undefined;
+    const commit = state.current?.content.requestedSync;
+    // `lockstep sync` prints the stored status as soon as the request is gone.
+    await recorder.flush();
+    return state.write(({ requestedSync }) =>
+      isLeader() && requestedSync === commit ? { requestedSync: undefined } : {},
+    );
+  }
+}

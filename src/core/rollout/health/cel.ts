@@ -1,0 +1,145 @@
+// Import this module only dynamically, so that a configuration without CEL does not load the library.
+
+import { Environment, type ParseResult } from "@marcbachmann/cel-js";
+import { checkRegex } from "../../config/values/rules.ts";
+import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../model/object/json.ts";
+import type { CelRule } from "../health-rule.ts";
+import { failed, OK, type Verdict, waiting } from "../verdict.ts";
+
+/** The library does not count the cost of an evaluation, so these limits bound it beforehand. */
+const LIMITS = { nodes: 250, depth: 40, loopDepth: 2, maps: 2, steps: 250_000 };
+
+const LOOPS: ReadonlySet<unknown> = new Set(["all", "exists", "exists_one", "filter", "map"]);
+
+const environment = new Environment({
+  unlistedVariablesAreDyn: true,
+  enableOptionalTypes: true,
+  limits: { maxAstNodes: LIMITS.nodes, maxDepth: LIMITS.depth },
+});
+
+/** A call such as `list.all(item, condition)`. */
+interface MethodCall {
+  readonly name: unknown;
+  readonly args: unknown;
+  /** How many loops it is inside of, counting itself. */
+  readonly depth: number;
+}
+
+interface Program {
+  readonly run: ParseResult;
+  readonly calls: readonly MethodCall[];
+}
+
+/** Why an expression cannot be used; `undefined` if it can. */
+export function findCelError(expression: string): string | undefined {
+  const program = compile(expression);
+  return typeof program === "string" ? program : undefined;
+}
+
+/**
+ * Compiles a rule. As in Flux, the first true expression decides, and an error such as a missing
+ * field means that the object is not ready. Messages quote no values, which may be secret.
+ *
+ * @see https://github.com/fluxcd/pkg/blob/main/runtime/cel/status_evaluator.go
+ */
+export function compileCelRule(rule: CelRule): (object: JsonObject) => Verdict {
+  const clauses = (
+    [
+      ["inProgress", waiting("RollingOut", "the health rule's cel.inProgress is true")],
+      ["failed", failed("the health rule's cel.failed is true")],
+      ["current", OK],
+    ] as const
+  ).flatMap(([key, verdict]) => {
+    const expression = rule[key];
+    return expression === undefined ? [] : [{ key, verdict, program: compile(expression) }];
+  });
+  return (object) => {
+    for (const { key, verdict, program } of clauses) {
+      const result = typeof program === "string" ? program : evaluate(program, object);
+      if (result === true) return verdict;
+      if (result !== false) return waiting("NotReady", `the health rule's cel.${key} ${result}`);
+    }
+    return waiting("NotReady", "the health rule's cel.current is false");
+  };
+}
+
+function compile(expression: string): Program | string {
+  const { error } = environment.check(expression);
+  if (error !== undefined) return `is not valid CEL (${error.message.split("\n")[0]})`;
+  const run = environment.parse(expression);
+  const calls = findMethodCalls(run.ast, 0);
+  return findCostError(calls) ?? { run, calls };
+}
+
+/** `map`, `bind` and `join` can multiply the size of a value, and a regular expression can backtrack. */
+function findCostError(calls: readonly MethodCall[]): string | undefined {
+  if (calls.some(({ depth }) => depth > LIMITS.loopDepth)) {
+    return `nests more than ${LIMITS.loopDepth} loops`;
+  }
+  const growing = calls.filter(({ name }) => name === "map" || name === "bind" || name === "join");
+  if (growing.length > LIMITS.maps)
+    return `has more than ${LIMITS.maps} calls of map, join or bind`;
+  const hasUnsafePattern = calls.some(({ name, args }) => {
+    if (name !== "matches") return false;
+    const [first]: readonly unknown[] = Array.isArray(args) ? args : [];
+    const isLiteral = isNode(first) && first.op === "value";
+    return !isLiteral || typeof first.args !== "string" || !checkRegex(first.args).ok;
+  });
+  return hasUnsafePattern
+    ? "calls matches with something other than a literal pattern without nested quantifiers"
+    : undefined;
+}
+
+function isNode(value: unknown): value is { readonly op: unknown; readonly args: unknown } {
+  return typeof value === "object" && value !== null && "op" in value && "args" in value;
+}
+
+function findMethodCalls(node: unknown, outerDepth: number): readonly MethodCall[] {
+  if (Array.isArray(node)) return node.flatMap((each) => findMethodCalls(each, outerDepth));
+  if (!isNode(node)) return [];
+  if (node.op !== "rcall" || !Array.isArray(node.args)) {
+    return findMethodCalls(node.args, outerDepth);
+  }
+  const [name, receiver, args]: readonly unknown[] = node.args;
+  const depth = outerDepth + Number(LOOPS.has(name));
+  return [
+    { name, args, depth },
+    ...findMethodCalls(receiver, outerDepth),
+    ...findMethodCalls(args, depth),
+  ];
+}
+
+/** @returns the result, or why there is none. */
+function evaluate({ run, calls }: Program, object: JsonObject): boolean | string {
+  const splitsText = calls.some(({ name }) => name === "split");
+  const depth = Math.max(0, ...calls.map((each) => each.depth));
+  if (findLongest(object, splitsText) ** depth > LIMITS.steps)
+    return "would take too long for this object";
+  try {
+    const result: unknown = run(toCelMap(object));
+    return typeof result === "boolean" ? result : "is neither true nor false";
+  } catch {
+    return "cannot be evaluated: a field is missing or has another type";
+  }
+}
+
+function findLongest(value: Json, countsText: boolean): number {
+  if (typeof value === "string") return countsText ? value.length : 0;
+  if (typeof value !== "object" || value === null) return 0;
+  const items = isJsonList(value) ? value : Object.values(value);
+  return items.reduce<number>(
+    (longest, each) => Math.max(longest, findLongest(each, countsText)),
+    items.length,
+  );
+}
+
+function toCelMap(object: JsonObject): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(object).map(([key, each]) => [key, toCel(each)]));
+}
+
+/** Kubernetes reads a whole number as an `int`, which the library represents as a `bigint`. */
+function toCel(value: Json): unknown {
+  if (typeof value === "number") return Number.isInteger(value) ? BigInt(value) : value;
+  if (isJsonList(value)) return value.map(toCel);
+  return isJsonObject(value) ? toCelMap(value) : value;
+}

@@ -1,0 +1,231 @@
+import { describe, expect, test } from "vitest";
+import { requestSync } from "../../../../src/agent/operations/controls.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+type Agent = Awaited<ReturnType<typeof runParent>>;
+
+function configMap(name: string, value: string): JsonObject {
+  const metadata = { name, namespace: "shop" };
+  return { apiVersion: "v1", kind: "ConfigMap", metadata, data: { value } };
+}
+
+/** The file of a child's only object. */
+function content(name: string, value: string): Record<string, string> {
+  return { [`stacks/${name}/map.yaml`]: JSON.stringify(configMap(name, value)) };
+}
+
+function child(name: string, spec: JsonObject, folder = "clusters/prod"): Record<string, string> {
+  const document = stackDocument(name, { source: { path: `stacks/${name}` }, ...spec });
+  return { [`${folder}/${name}.yaml`]: document, ...content(name, "1") };
+}
+
+function liveValue({ cluster }: Agent, name: string): string | undefined {
+  return textAt(cluster.objects.get(keyFrom(`ConfigMap/shop/${name}`)), "data", "value");
+}
+
+function stateOf(agent: Agent, name: string): string {
+  const status = agent.statusOf(name);
+  return status === undefined ? "" : describeState(status).text;
+}
+
+async function edit({ cluster, clock }: Agent, name: string): Promise<void> {
+  const live = cluster.objects.get(keyFrom(`ConfigMap/shop/${name}`)) ?? {};
+  cluster.put(editObject(live, "kubectl-edit", { data: { value: "edited" } }));
+  await clock.advance(10_000);
+}
+
+async function sync(agent: Agent, name: string): Promise<void> {
+  const stack = agent.stackOf(name);
+  if (stack === undefined) throw new Error(`stack ${name} is not running`);
+  const request = requestSync(stack);
+  await agent.clock.advance(20_000);
+  await request;
+}
+
+describe("apply.selfHeal: false", () => {
+  const files = child("web", { apply: { selfHeal: false } });
+
+  test("drift is reported and stays, also after a restart, until a commit changes the object", async () => {
+    const agent = await runParent(files);
+    await edit(agent, "web");
+    await agent.restart();
+    expect(liveValue(agent, "web")).toBe("edited");
+    expect(agent.statusOf("web")).toMatchObject({
+      inSync: false,
+      rollout: "complete",
+      drift: [{ path: "/data/value", action: "observed", rule: "apply.selfHeal: false" }],
+      fights: [],
+    });
+    expect(agent.stackOf("web")?.hasFinished).toBe(true);
+    await agent.push(content("web", "2"));
+    expect([liveValue(agent, "web"), agent.statusOf("prod")?.inSync]).toEqual(["2", true]);
+  });
+
+  test("a deleted object stays deleted, also after a restart, until a commit changes it", async () => {
+    const agent = await runParent(files);
+    agent.cluster.remove("ConfigMap/shop/web");
+    await agent.clock.advance(10_000);
+    await agent.restart();
+    expect(liveValue(agent, "web")).toBeUndefined();
+    expect(agent.statusOf("web")).toMatchObject({
+      inSync: false,
+      drift: [{ class: "missing", action: "observed" }],
+    });
+    await agent.push(content("web", "2"));
+    expect(liveValue(agent, "web")).toBe("2");
+  });
+
+  test("a declaration may not set it under allowSkip: false", async () => {
+    const agent = await runParent(files, { allowSkip: false });
+    expect(agent.statusOf("web")?.problems[0]?.what).toContain("spec.apply.selfHeal may not");
+    expect(liveValue(agent, "web")).toBeUndefined();
+  });
+});
+
+describe("apply.manual", () => {
+  const manual = { apply: { manual: true } };
+  const family = {
+    ...child("team", { ...manual, children: { from: ["lockstep"] } }),
+    ...child("db", { apply: { manual: false } }, "stacks/team"),
+    ...child("web", { dependsOn: ["db"] }, "stacks/team"),
+  };
+
+  test("nothing is written before a sync, which applies one commit once", async () => {
+    const agent = await runParent(child("web", manual));
+    expect(liveValue(agent, "web")).toBeUndefined();
+    expect(stateOf(agent, "web")).toContain("run: lockstep sync --stack web");
+    await sync(agent, "web");
+    expect(liveValue(agent, "web")).toBe("1");
+    expect(stateOf(agent, "web")).toMatch(/^in sync at \w+ \(1 object\)$/);
+    await edit(agent, "web");
+    await agent.restart(content("web", "2"));
+    expect([liveValue(agent, "web"), agent.statusOf("prod")?.inSync]).toEqual(["edited", false]);
+    await sync(agent, "web");
+    expect(liveValue(agent, "web")).toBe("2");
+  });
+
+  test("a request names a commit, which need not have touched the child", async () => {
+    const agent = await runParent(child("web", manual));
+    const unrelated = await agent.push({ "README.md": "new" });
+    await agent.editState("web", { requestedSync: unrelated });
+    expect(liveValue(agent, "web")).toBe("1");
+  });
+
+  test("a request survives a restart, but applies no newer commit", async () => {
+    const agent = await runParent({ ...child("web", manual), ...child("db", manual) });
+    await agent.uninstall();
+    await agent.editState("web", { requestedSync: agent.firstCommit });
+    await agent.install({ prod: agent.prod });
+    expect(liveValue(agent, "web")).toBe("1");
+    await agent.uninstall();
+    await agent.editState("db", { requestedSync: agent.firstCommit });
+    await agent.restart(content("db", "2"));
+    expect(liveValue(agent, "db")).toBeUndefined();
+  });
+
+  test("children are manual too, and a sync of their parent applies and removes them", async () => {
+    const agent = await runParent(family);
+    const values = () => ["team", "db", "web"].map((name) => liveValue(agent, name));
+    expect(values()).toEqual([undefined, undefined, undefined]);
+    await sync(agent, "team");
+    expect([values(), agent.statusOf("prod")?.inSync]).toEqual([["1", "1", "1"], true]);
+    await agent.push({ ...content("db", "2"), "stacks/team/web.yaml": null });
+    expect(values()).toEqual(["1", "1", "1"]);
+    expect(stateOf(agent, "web")).toContain("lockstep sync --stack team");
+    await sync(agent, "team");
+    expect(values()).toEqual(["1", "2", undefined]);
+    expect(agent.has("ConfigMap/agents/lockstep-web")).toBe(false);
+  });
+
+  test("children stay manual after a restart at which their parent's declaration is invalid", async () => {
+    const spec = { ...manual, children: { from: ["lockstep"] }, substitute: { vars: { a: "1" } } };
+    const agent = await runParent({ ...family, ...child("team", spec) });
+    await agent.restart(child("team", { ...spec, unknown: true }));
+    expect(["team", "db"].map((name) => liveValue(agent, name))).toEqual([undefined, undefined]);
+  });
+
+  test("a sync of a child applies neither its parent nor its siblings", async () => {
+    const agent = await runParent(family);
+    await sync(agent, "db");
+    expect(["team", "db", "web"].map((name) => liveValue(agent, name))).toEqual([
+      undefined,
+      "1",
+      undefined,
+    ]);
+  });
+
+  test("a sync ends without a write if an ancestor only observes", async () => {
+    const agent = await runParent(child("web", manual), { mode: "observe" });
+    await sync(agent, "web");
+    expect(liveValue(agent, "web")).toBeUndefined();
+    expect(agent.stackOf("web")?.state.current?.content.requestedSync).toBeUndefined();
+  });
+});
+
+describe("gates.healthChecks", () => {
+  function checking(...healthChecks: readonly JsonObject[]): JsonObject {
+    return { gates: { healthChecks } };
+  }
+  const outside = { apiVersion: "v1", kind: "ConfigMap", name: "outside" };
+
+  test("an object delays the dependents until its health rule passes, and no write of the stack", async () => {
+    const health = [{ kind: "ConfigMap", cel: { current: "data.value != 'starting'" } }];
+    const agent = await runParent({
+      ...child("db", { ...checking(outside), health }),
+      ...child("web", { dependsOn: ["db"] }),
+    });
+    expect([liveValue(agent, "db"), liveValue(agent, "web")]).toEqual(["1", undefined]);
+    expect(stateOf(agent, "db")).toContain("ConfigMap/shop/outside: it does not exist");
+    agent.cluster.put(configMap("outside", "starting"));
+    await agent.clock.advance(10_000);
+    expect(stateOf(agent, "db")).toContain("cel.current is false");
+    expect(liveValue(agent, "web")).toBeUndefined();
+    agent.cluster.put(configMap("outside", "ready"));
+    await agent.clock.advance(10_000);
+    expect([liveValue(agent, "web"), agent.statusOf("prod")?.inSync]).toEqual(["1", true]);
+  });
+
+  test("a stack has not rolled out until the stack that it checks has", async () => {
+    const agent = await runParent({
+      ...child("db", { apply: { manual: true } }),
+      ...child("web", checking({ stack: "db" })),
+    });
+    expect([liveValue(agent, "web"), agent.statusOf("web")?.rollout]).toEqual(["1", "incomplete"]);
+    await sync(agent, "db");
+    await agent.clock.advance(30_000);
+    expect(agent.statusOf("web")?.inSync).toBe(true);
+  });
+
+  test("checks of the stack itself, its objects, children and parent do not deadlock", async () => {
+    const own = [
+      { stack: "team" },
+      { stack: "db" },
+      { ...outside, name: "team" },
+      { ...outside, name: "db" },
+    ];
+    const agent = await runParent({
+      ...child("team", { ...checking(...own), children: { from: ["lockstep"] } }),
+      ...child("db", checking({ stack: "team" }), "stacks/team"),
+    });
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  });
+
+  test("a check that is not met within the progress deadline ends the wait of a sync", async () => {
+    const gates = { healthChecks: [outside], progressDeadline: "30s" };
+    const agent = await runParent(child("db", { gates }));
+    expect(agent.stackOf("db")?.hasFinished).toBe(false);
+    await agent.clock.advance(30_000);
+    expect([agent.stackOf("db")?.hasFinished, agent.statusOf("db")?.inSync]).toEqual([true, false]);
+  });
+
+  test("an invalid CEL expression holds its stack with a validation error", async () => {
+    const health = [{ kind: "ConfigMap", cel: { current: "data.value ==" } }];
+    const agent = await runParent(child("db", { health }));
+    expect(agent.statusOf("db")?.problems[0]?.what).toContain("cel.current is not valid CEL");
+    expect(liveValue(agent, "db")).toBeUndefined();
+  });
+});
