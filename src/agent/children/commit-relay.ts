@@ -182,14 +182,7 @@ export class CommitRelay {
     if (child === undefined || active === undefined) return true;
     if (active.desired.revision !== this.#tips.get(name)) return true;
     if (step.changes?.touches(active.footprint ?? ["."]) !== false) return true;
-    // A child with pending prunes needs every commit, because a prune confirmation names the
-    // parent's tip.
-    const { orphans, inSync } = child.status;
-    if (orphans.some((each) => each.action !== "keep" || receiverOf(each) !== undefined)) {
-      return true;
-    }
-    if (step.hasTrailer && !inSync) return true;
-    if (child.state.current?.content.requestedSync === step.commit) return true;
+    if (needsCommit(child, step)) return true;
     if ((children?.folders.length ?? 0) > 0) return true;
     const relay = this.#parts.relayOf(name);
     if (relay === undefined) return false;
@@ -209,6 +202,18 @@ export class CommitRelay {
     else if (tip !== "" && parent?.source.isTipRejected === true) cause = `rejects commit ${tip}`;
     return new SourceError("held-by-parent", `its parent, stack ${this.#name}, ${cause}`);
   }
+}
+
+/**
+ * Whether a child needs a commit that changes none of its files. With pending prunes it needs every
+ * commit, because a prune confirmation names the parent's tip, as the request for a manual sync does.
+ */
+function needsCommit({ state, status }: RunningStack, step: CommitChanges): boolean {
+  return (
+    status.orphans.some((each) => each.action !== "keep" || receiverOf(each) !== undefined) ||
+    (step.hasTrailer && !status.inSync) ||
+    state.current?.content.requestedSync === step.commit
+  );
 }
 
 function areSame(a: Declarations | undefined, b: Declarations | undefined): boolean {

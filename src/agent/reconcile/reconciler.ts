@@ -151,13 +151,15 @@ export class Reconciler {
     });
     const { elector, errors } = this;
     const currentStatus = (): StackStatus => this.#status.current;
-    this.#dependencies = new StackDependencies({ setup, currentStatus, otherStacks, requests });
+    const dependencies = new StackDependencies({ setup, currentStatus, otherStacks, requests });
+    const healthChecks = new HealthChecks({ setup, cache, dependencies, requests });
+    [this.#dependencies, this.#healthChecks] = [dependencies, healthChecks];
     const sharedParts = { cache, otherStacks, queue, requests, source, state };
     this.planning = new PlannerState(setup, {
       ...sharedParts,
       family: registry.children.memberOf(setup, this),
       otherAgent: new OtherAgent(setup, queue, registry.agentActivities),
-      dependencies: this.#dependencies,
+      dependencies,
       planner: overrides.planner ?? new Planner(),
     });
     this.#unwatchedSecrets = new UnwatchedSecrets(setup.ports);
@@ -172,26 +174,16 @@ export class Reconciler {
     this.commitStatuses = new CommitStatusPublisher({ setup, currentStatus, elector, errors });
     const { commitStatuses, executor, planning, promoter, pullRequests, reports } = this;
     this.recorder = new Recorder({
+      ...sharedParts,
       setup,
-      cache,
       commitStatuses,
       currentStatus,
       elector,
       executor,
       planning,
       pullRequests,
-      queue,
       reports,
-      requests,
-      state,
     });
-    const healthChecks = new HealthChecks({
-      setup,
-      cache,
-      dependencies: this.#dependencies,
-      requests,
-    });
-    this.#healthChecks = healthChecks;
     this.#manualSync = new ManualSync({ setup, recorder: this.recorder, registry, state });
     this.#status = new StatusTracker(
       { setup, cache, errors, healthChecks, planning, promoter, pullRequests, source, state },

@@ -137,15 +137,12 @@ export class StatusTracker {
       pullRequests: { pullRequestState },
       setup,
       source,
-      state,
     } = this.#parts;
     const { plan } = execution;
     const nowMs = setup.ports.clock.now();
     this.#lastSeenAt = timeText(nowMs);
     const cacheErrors = cache.findErrors();
     const staleWarnings = cache.kinds.findStaleWatchWarnings();
-    // A preview shows what a manual sync would do.
-    const manual = state.awaitsSync && !isPreview ? manualSuspension(setup.config) : undefined;
     const { status: summarized, ...summary } = this.#summarizer.summarize({
       ...execution,
       isPreview,
@@ -161,7 +158,7 @@ export class StatusTracker {
         ...cache.findWarnings(),
       ],
       leftOut: source.active?.skippedInputs ?? [],
-      suspension: state.suspension ?? manual,
+      suspension: this.#suspension(isPreview),
       refusals: [...errors.list(), ...cacheErrors],
       pullRequest: pullRequestState.pullRequest,
       declined: describeDeclined(pullRequestState.proposals, {
@@ -209,6 +206,13 @@ export class StatusTracker {
   get #otherAgent(): Pick<StackStatus, "otherAgent"> {
     const { status } = this.#parts.planning.otherAgent;
     return status === undefined ? {} : { otherAgent: status };
+  }
+
+  /** A preview of a manual stack shows what its sync would do. */
+  #suspension(isPreview: boolean): StackStatus["suspended"] {
+    const { setup, state } = this.#parts;
+    const isManual = state.awaitsSync && !isPreview;
+    return state.suspension ?? (isManual ? manualSuspension(setup.config) : undefined);
   }
 
   #progress(

@@ -1,4 +1,5 @@
 import type { AccessPolicy } from "../../core/config/access/policy.ts";
+import type { HealthConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
 import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
@@ -47,7 +48,7 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
   /** The errors in a child stack's declaration, which make every commit invalid. */
   readonly declarationProblems?: readonly Problem[] | undefined;
   /** The health rules, whose CEL expressions are validated here. */
-  readonly health?: StackConfig["health"];
+  readonly health?: readonly HealthConfig[];
   /** Set for a removed child, whose checkout is empty. Its earlier manifests are read as usual. */
   readonly isRemoved?: boolean | undefined;
 }
@@ -85,11 +86,10 @@ type GroupKind = Pick<ObjectId, "group" | "kind">;
  * @throws {SourceError} if the commit cannot be read.
  */
 export async function checkOut(commit: string, options: CheckOutOptions): Promise<CheckOutResult> {
-  if (options.declarationProblems !== undefined) {
-    return { ok: false, problems: options.declarationProblems, skippedInputs: [] };
+  const settingProblems = await findSettingProblems(options);
+  if (settingProblems !== undefined) {
+    return { ok: false, problems: settingProblems, skippedInputs: [] };
   }
-  const celProblems = await findCelProblems(options.health ?? []);
-  if (celProblems.length > 0) return { ok: false, problems: celProblems, skippedInputs: [] };
   if (options.variables?.ok === false) return { ...options.variables, skippedInputs: [] };
   const variables = options.variables?.value;
   const { builder } = options.cache;
@@ -253,6 +253,13 @@ export function buildCheckOutOptions(
     findScopes: async (parsedManifests, targetKinds) =>
       findScopes(cluster, [...kindsOf(parsedManifests), ...targetKinds.map(parseKind)]),
   };
+}
+
+/** The errors that make every commit invalid. */
+async function findSettingProblems({ declarationProblems, health = [] }: CheckOutOptions): Promise<readonly Problem[] | undefined> {
+  if (declarationProblems !== undefined) return declarationProblems;
+  const problems = await findCelProblems(health);
+  return problems.length > 0 ? problems : undefined;
 }
 
 async function findScopes(cluster: ClusterPort, kinds: readonly GroupKind[]): Promise<ScopeOf> {

@@ -23,7 +23,7 @@ import {
 import type { Observation } from "../../model/object/observation.ts";
 import { findSharedCrd, type SharedCrd } from "../crds/sharing.ts";
 import { findOwners, isMember, metadataPath } from "../inventory/membership.ts";
-import { type ChosenMode, modeOf, modeWhileDeleted } from "../model/mode.ts";
+import { type ChosenMode, modeOf, NO_SELF_HEAL } from "../model/mode.ts";
 import type { Query } from "../model/plan.ts";
 import { findSkip, type SkipFinding } from "../model/skip.ts";
 import {
@@ -71,8 +71,8 @@ export interface ObjectState {
   readonly tier: number;
   readonly hook?: HookProgress;
   readonly mode: ChosenMode;
-  /** Set for `apply.selfHeal: false`. See `leavesDrift`. */
-  readonly selfHeals?: false;
+  /** `apply.selfHeal`. See `leavesDrift`. */
+  readonly selfHeals?: boolean | undefined;
   readonly skipStatus: SkipFinding;
   /** A one-off revert, requested by an annotation on the live object. */
   readonly revertRequest: RevertRequest | undefined;
@@ -188,10 +188,7 @@ export function buildObjectState(
   };
   const history = recordDeletedJob(stored, deletedJob, wanted.createdHash);
   const jobOutcome = findDeletedJobOutcome(wanted.createdHash, { isGone, history });
-  const selfHeals = snapshot.rules.selfHeals !== false;
-  const staysDeleted =
-    !selfHeals && isGone && deletedJob.isManifestUnchanged && jobOutcome === undefined;
-  const mode = staysDeleted ? modeWhileDeleted(manifest, chosenMode) : chosenMode;
+  const mode = applySelfHeal(chosenMode, { ...deletedJob, manifest, jobOutcome }, snapshot.rules);
   const commits = takeOver.kind === "needs-queries" ? takeOver.commits : [];
   return {
     key,
@@ -199,7 +196,7 @@ export function buildObjectState(
     manifest,
     tier: snapshot.desired.graph.tiers.get(key) ?? 0,
     mode,
-    ...(!selfHeals && { selfHeals }),
+    selfHeals: snapshot.rules.selfHeals,
     skipStatus: findSkip(live, snapshot.rules, snapshot.nowMs, manifest.body),
     revertRequest: findRevertRequest(live, { mode, history, rules: snapshot.rules }),
     observation,
@@ -230,6 +227,25 @@ export function buildObjectState(
       ...queryIf(takeOver.kind === "needs-stack-check", { type: "other-stacks", ref }),
     ],
   };
+}
+
+/**
+ * Under `apply.selfHeal: false`, a deleted object is only observed until Git changes it. Hooks and
+ * finished Jobs have their own rules for running again.
+ */
+function applySelfHeal(
+  chosen: ChosenMode,
+  object: Pick<ObjectState, "manifest" | "jobOutcome"> & {
+    readonly isGone: boolean;
+    readonly isManifestUnchanged: boolean;
+  },
+  { selfHeals }: StackRules,
+): ChosenMode {
+  if (selfHeals !== false || !object.isGone || !object.isManifestUnchanged) return chosen;
+  if (chosen.mode === "off" || (object.manifest.hook ?? object.jobOutcome) !== undefined) {
+    return chosen;
+  }
+  return { mode: "observe", origin: "object", mark: NO_SELF_HEAL };
 }
 
 type AppliedManifest =

@@ -4,7 +4,6 @@ import {
   type ProtectionMark,
 } from "../../catalogue/protections/matching.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
-import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { isMode, type Mode, weakerOf } from "../../model/base/mode.ts";
 import type { JsonObject } from "../../model/object/json.ts";
@@ -56,15 +55,6 @@ export function modeOf(
 
 /** How messages name the setting. */
 export const NO_SELF_HEAL = "apply.selfHeal: false";
-
-/**
- * The mode of a deleted object that Git has not changed, under `apply.selfHeal: false`. Hooks are
- * deleted and created again as part of a change.
- */
-export function modeWhileDeleted(manifest: Pick<Manifest, "hook">, chosen: ChosenMode): ChosenMode {
-  if (manifest.hook !== undefined || chosen.mode === "off") return chosen;
-  return { mode: "observe", origin: "object", mark: NO_SELF_HEAL };
-}
 
 /** Like `modeOf`, for when only the object's annotation is known. */
 export function chooseMode(

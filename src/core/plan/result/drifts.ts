@@ -15,6 +15,7 @@ import type { ObjectState } from "../desired/object-state.ts";
 import { needsRevert } from "../drift/detection.ts";
 import { attributeDrift, missingDrift } from "../drift/fights.ts";
 import { findUnenforcedPaths, leavesDrift } from "../drift/revert.ts";
+import { NO_SELF_HEAL } from "../model/mode.ts";
 import {
   type Condition,
   earliest,
@@ -22,7 +23,6 @@ import {
   type PlannedDrift,
   type WriteStep,
 } from "../model/plan.ts";
-import { NO_SELF_HEAL } from "../model/mode.ts";
 import { CONFLICTS_MAX, type ObjectHistory, type Snapshot } from "../model/snapshot.ts";
 import { isInScope } from "../policy/revert-request.ts";
 import type { Decision } from "./decision.ts";
@@ -147,7 +147,10 @@ function markPodRollouts(
  */
 function plannedDrift(drift: Drift, action: DriftAction, item: ObjectState): PlannedDrift {
   const { mode } = item.mode;
-  const isLeft = drift.class === "missing" ? item.mode.mark === NO_SELF_HEAL : mode === "enforce" && leavesDrift(item);
+  const isLeft =
+    drift.class === "missing"
+      ? item.mode.mark === NO_SELF_HEAL
+      : mode === "enforce" && leavesDrift(item);
   if (action === "observed" && isLeft) return { drift: { ...drift, rule: NO_SELF_HEAL }, action };
   const isUnenforced = action === "observed" && (mode === "observe" || mode === "create-only");
   return isUnenforced ? { drift, action, mode } : { drift, action };

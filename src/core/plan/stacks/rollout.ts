@@ -20,12 +20,8 @@ export function assessRollout(status: StackStatus): NonNullable<StackStatus["rol
   const hasErrors =
     status.refusals.some(({ id }) => id !== "") ||
     (status.problems.length > 0 && status.tip === status.revision);
-  if (
-    hasErrors ||
-    status.healthChecks !== undefined ||
-    !withoutReady(status.objects).every(isSettled)
-  )
-    return "incomplete";
+  if (hasErrors || status.healthChecks !== undefined) return "incomplete";
+  if (!withoutReady(status.objects).every(isSettled)) return "incomplete";
   return status.orphans.every(({ action }) => action === "keep") ? "complete" : "pruning";
 }
 

@@ -77,11 +77,12 @@ function findCostError(calls: readonly MethodCall[]): string | undefined {
     return `nests more than ${LIMITS.loopDepth} loops`;
   }
   const growing = calls.filter(({ name }) => name === "map" || name === "bind" || name === "join");
-  if (growing.length > LIMITS.maps)
+  if (growing.length > LIMITS.maps) {
     return `has more than ${LIMITS.maps} calls of map, join or bind`;
+  }
   const hasUnsafePattern = calls.some(({ name, args }) => {
     if (name !== "matches") return false;
-    const [first]: readonly unknown[] = Array.isArray(args) ? args : [];
+    const [first] = isList(args) ? args : [];
     const isLiteral = isNode(first) && first.op === "value";
     return !isLiteral || typeof first.args !== "string" || !checkRegex(first.args).ok;
   });
@@ -90,17 +91,21 @@ function findCostError(calls: readonly MethodCall[]): string | undefined {
     : undefined;
 }
 
+function isList(value: unknown): value is readonly unknown[] {
+  return Array.isArray(value);
+}
+
 function isNode(value: unknown): value is { readonly op: unknown; readonly args: unknown } {
   return typeof value === "object" && value !== null && "op" in value && "args" in value;
 }
 
 function findMethodCalls(node: unknown, outerDepth: number): readonly MethodCall[] {
-  if (Array.isArray(node)) return node.flatMap((each) => findMethodCalls(each, outerDepth));
+  if (isList(node)) return node.flatMap((each) => findMethodCalls(each, outerDepth));
   if (!isNode(node)) return [];
-  if (node.op !== "rcall" || !Array.isArray(node.args)) {
+  if (node.op !== "rcall" || !isList(node.args)) {
     return findMethodCalls(node.args, outerDepth);
   }
-  const [name, receiver, args]: readonly unknown[] = node.args;
+  const [name, receiver, args] = node.args;
   const depth = outerDepth + Number(LOOPS.has(name));
   return [
     { name, args, depth },
@@ -113,8 +118,9 @@ function findMethodCalls(node: unknown, outerDepth: number): readonly MethodCall
 function evaluate({ run, calls }: Program, object: JsonObject): boolean | string {
   const splitsText = calls.some(({ name }) => name === "split");
   const depth = Math.max(0, ...calls.map((each) => each.depth));
-  if (findLongest(object, splitsText) ** depth > LIMITS.steps)
+  if (findLongest(object, splitsText) ** depth > LIMITS.steps) {
     return "would take too long for this object";
+  }
   try {
     const result: unknown = run(toCelMap(object));
     return typeof result === "boolean" ? result : "is neither true nor false";

@@ -23,6 +23,10 @@ function child(name: string, spec: JsonObject, folder = "clusters/prod"): Record
   return { [`${folder}/${name}.yaml`]: document, ...content(name, "1") };
 }
 
+  function checking(...healthChecks: readonly JsonObject[]): JsonObject {
+    return { gates: { healthChecks } };
+  }
+
 function liveValue({ cluster }: Agent, name: string): string | undefined {
   return textAt(cluster.objects.get(keyFrom(`ConfigMap/shop/${name}`)), "data", "value");
 }
@@ -129,7 +133,9 @@ describe("apply.manual", () => {
 
   test("children are manual too, and a sync of their parent applies and removes them", async () => {
     const agent = await runParent(family);
-    const values = () => ["team", "db", "web"].map((name) => liveValue(agent, name));
+    function values(): readonly unknown[] {
+return ["team", "db", "web"].map((name) => liveValue(agent, name));
+}
     expect(values()).toEqual([undefined, undefined, undefined]);
     await sync(agent, "team");
     expect([values(), agent.statusOf("prod")?.inSync]).toEqual([["1", "1", "1"], true]);
@@ -167,9 +173,6 @@ describe("apply.manual", () => {
 });
 
 describe("gates.healthChecks", () => {
-  function checking(...healthChecks: readonly JsonObject[]): JsonObject {
-    return { gates: { healthChecks } };
-  }
   const outside = { apiVersion: "v1", kind: "ConfigMap", name: "outside" };
 
   test("an object delays the dependents until its health rule passes, and no write of the stack", async () => {
