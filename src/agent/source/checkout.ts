@@ -256,7 +256,10 @@ export function buildCheckOutOptions(
 }
 
 /** The errors that make every commit invalid. */
-async function findSettingProblems({ declarationProblems, health = [] }: CheckOutOptions): Promise<readonly Problem[] | undefined> {
+async function findSettingProblems({
+  declarationProblems,
+  health = [],
+}: CheckOutOptions): Promise<readonly Problem[] | undefined> {
   if (declarationProblems !== undefined) return declarationProblems;
   const problems = await findCelProblems(health);
   return problems.length > 0 ? problems : undefined;

@@ -63,7 +63,7 @@ export function progressLines(
     ...orphanLines(transition),
   ]
     .map((text) => paintLine([`${next.name}: ${text}`], PLAIN))
-    .concat(inSyncLines(transition));
+    .concat(inSyncLines(transition), waitLines(transition));
 }
 
 /** The times that progress is relative to, in epoch milliseconds. */
@@ -321,6 +321,14 @@ function orphanLines({ previous, next, name }: StatusTransition): readonly strin
  */
 function orphanKey({ id, action }: OrphanStatus): string {
   return JSON.stringify([id, action]);
+}
+
+/** The summary, when the stack begins to wait for a manual sync or for another health check. */
+function waitLines({ previous, next }: StatusTransition): readonly string[] {
+  const [before, now] = [previous, next].map((each) =>
+    each?.suspended?.manual === true ? `sync ${each.revision}` : each?.healthChecks?.[0]?.target,
+  );
+  return now === undefined || now === before ? [] : [paintLine(summarizeStack(next), PLAIN)];
 }
 
 function inSyncLines({ previous, next }: StatusTransition): readonly string[] {

@@ -12,8 +12,17 @@ const TOKEN = "git-t0ken-of-the-test";
 function files(value: string): Record<string, string> {
   const ports = [{ name: "http", port: 80, targetPort: 8080 }];
   const service = { apiVersion: "v1", kind: "Service", metadata: { name: "web" }, spec: { ports } };
-  const frozen = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "frozen" }, immutable: true, data: { value } };
-  return { "prod/service.json": JSON.stringify(service), "prod/frozen.json": JSON.stringify(frozen) };
+  const frozen = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name: "frozen" },
+    immutable: true,
+    data: { value },
+  };
+  return {
+    "prod/service.json": JSON.stringify(service),
+    "prod/frozen.json": JSON.stringify(frozen),
+  };
 }
 
 describeReal("the settings of Flux and Argo CD", () => {
@@ -36,7 +45,10 @@ describeReal("the settings of Flux and Argo CD", () => {
     });
     const env = { GIT_TOKEN: TOKEN, NODE_EXTRA_CA_CERTS: server.caFile };
     await workspace.commit(files("1"));
-    const install = await lockstep(["install", "--image", "registry.example/lockstep:1"], { folder, env });
+    const install = await lockstep(["install", "--image", "registry.example/lockstep:1"], {
+      folder,
+      env,
+    });
     await kubectl(["apply", "-f", "-"], { input: install.stdout });
     const token = await kubectl(["-n", agentNamespace, "create", "token", "lockstep"]);
     const kubeconfig = join(folder, "agent.kubeconfig");
@@ -49,7 +61,15 @@ describeReal("the settings of Flux and Argo CD", () => {
     await workspace.commit(files("2"));
     expect(await lockstep(sync, { folder, env })).toMatchObject({ code: 0 });
     const fields = "jsonpath={.items[0].spec.ports[0].targetPort} {.items[1].data.value}";
-    const live = await kubectl(["-n", namespace, "get", "service/web", "configmap/frozen", "-o", fields]);
+    const live = await kubectl([
+      "-n",
+      namespace,
+      "get",
+      "service/web",
+      "configmap/frozen",
+      "-o",
+      fields,
+    ]);
     expect(live.stdout).toBe("9090 2");
   }, 90_000);
 });

@@ -33,12 +33,17 @@ export const ignoreConfig = section({
   }).optional(),
   path: text(checkPath).optional(),
   pointer: text(checkPointer).optional(),
+  driftOnly: z.boolean().optional(),
   manager: text(checkManagerPattern).optional(),
   until: text(checkTime).optional(),
 })
   .refine(({ path, pointer }) => (path === undefined) !== (pointer === undefined), {
     message: "has both path and pointer, or neither",
     params: { expected: "one of them, such as path: /spec/replicas" },
+  })
+  .refine(({ driftOnly, pointer }) => driftOnly !== true || pointer !== undefined, {
+    message: "has driftOnly without pointer",
+    params: { expected: "a pointer instead of the path" },
   })
   .refine(({ path, manager }) => path !== ANY_FIELD || manager !== undefined, {
     path: ["path"],

@@ -19,7 +19,7 @@ import { isOfMainResource, type OwnershipRules } from "../ownership/rules/allow-
 import { matchesManager } from "../ownership/rules/field-managers.ts";
 import { findAutoscaledPaths, type Scaler } from "./autoscalers.ts";
 import { findReplacedPorts } from "./flagger-ports.ts";
-import { resolvePointer, selectsObject } from "./ignore-scope.ts";
+import { resolvePointer, selectsObject, yieldsToChange } from "./ignore-scope.ts";
 import { findProtectedPaths } from "./live-protections.ts";
 import {
   findFilledPlaceholders,
@@ -74,6 +74,8 @@ const HPA_MANAGER = "kube-controller-manager";
 
 interface UnmanagedSubject extends PlaceholderSubject {
   readonly id: ObjectId;
+  /** The manifest that was last applied, if it is known. */
+  readonly appliedBody?: JsonObject | undefined;
 }
 
 /** The inputs that apply to one object. */
@@ -94,7 +96,10 @@ export function findUnmanagedPaths(
   inputs: UnmanagedPathInputs,
 ): UnmanagedPaths {
   const rules = inputs.ignore.filter(
-    (rule) => inputs.nowMs < (rule.untilMs ?? Infinity) && selectsObject(rule, object),
+    (rule) =>
+      inputs.nowMs < (rule.untilMs ?? Infinity) &&
+      selectsObject(rule, object) &&
+      !yieldsToChange(rule, object),
   );
   const scalers = inputs.autoscalers.get(objectKey(object.id)) ?? [];
   const autoscalerListFailed = inputs.autoscalerListErrors.has(object.id.namespace);
@@ -204,7 +209,7 @@ function pathsIgnoredBy(
   entries: readonly ManagerEntry[],
 ): readonly UnmanagedPath[] {
   const { manager } = rule;
-  const ignoreCause = { by: "ignore", controllerOrRule: describeIgnoreRule(rule) } as const;
+  const ignoreCause = { by: "ignore", controllerOrRule: describeIgnoreRule(rule), ...(rule.driftOnly === true && { isDriftOnly: true as const }) } as const;
   if (manager === undefined) {
     const hasLiteralStar = rule.isPointer === true && path.includes("*");
     return [{ kind: hasLiteralStar ? "path" : "pattern", path, ...ignoreCause }];

@@ -1,4 +1,5 @@
 import {
+  isJsonEqual,
   isJsonList,
   type Json,
   type JsonObject,
@@ -31,6 +32,24 @@ export function selectsObject(
     matchesAny(namespaces, id.namespace) &&
     (target === undefined || matchesTarget(target, id, body))
   );
+}
+
+/** Whether a `driftOnly` rule is lifted, because Git's change of its value is still to be applied. */
+export function yieldsToChange(
+  { driftOnly, path }: IgnoreRule,
+  {
+    body,
+    appliedBody,
+  }: { readonly body: JsonObject; readonly appliedBody?: JsonObject | undefined },
+): boolean {
+  if (driftOnly !== true || appliedBody === undefined) return false;
+  const [before = null, after = null] = [appliedBody, body].map((object) =>
+    pointerSegments(path).reduce<Json | undefined>(
+      (value, segment) => (isJsonList(value) ? value[Number(segment)] : valueAt(value, segment)),
+      object,
+    ),
+  );
+  return !isJsonEqual(before, after);
 }
 
 function matchesAny(patterns: readonly string[], value: string): boolean {

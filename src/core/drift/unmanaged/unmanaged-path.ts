@@ -29,6 +29,8 @@ export interface UnmanagedPath {
   readonly controllerOrRule: string;
   /** Git sets only an empty value, which the API server may require, so no warning is shown. */
   readonly isPlaceholder?: true;
+  /** Its rule lets changes in Git through, so no warning is shown. */
+  readonly isDriftOnly?: true;
   /** The advice to show if Git sets the path. The default is to remove it from the manifest. */
   readonly advice?: string;
 }
@@ -117,6 +119,8 @@ export interface IgnoreRule {
   /** A pattern for `matchesPattern`, or a JSON pointer if `isPointer` is set. */
   readonly path: string;
   readonly isPointer?: true;
+  /** A change in Git of the value at the pointer is applied, as in the upgrade of a HelmRelease. */
+  readonly driftOnly?: boolean | undefined;
   /**
    * Limits the rule to the paths that this manager currently owns. `undefined` means any manager.
    */

@@ -271,7 +271,7 @@ function buildDesiredObjects(
     { live, manifestBody: manifest.body, applied: appliedBody },
     rules,
   );
-  const subject = { id: manifest.id, body: manifest.body, live, dataWriters };
+  const subject = { id: manifest.id, body: manifest.body, appliedBody, live, dataWriters };
   const unmanaged = findUnmanagedPaths(subject, inputs);
   const { desired, warnings, ownsUnmanagedPaths } = withoutUnmanagedPaths(
     manifest,

@@ -77,15 +77,24 @@ test("consumers does not say that nothing uses what a child uses", async () => {
 
 test("only sync --stack applies a manual stack and its children, with or without an agent", async () => {
   const { commit, folder, run, runJson } = await openFamilyWorkspace({ apply: { manual: true } });
-  expect(await run("sync")).toMatchObject({ code: 1, stdout: expect.stringContaining("run: lockstep sync --stack") });
+  expect(await run("sync")).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining("run: lockstep sync --stack"),
+  });
   expect(await run("sync --stack prod")).toMatchObject({ code: 0 });
   await commit({ "apps/shop/settings.yaml": settings("2") });
   expect(await run("sync --stack shop")).toMatchObject({ code: 0 });
 
-  await commit({ "apps/web/settings.yaml": settings("2"), "values/db/settings.yaml": settings("2") });
+  await commit({
+    "apps/web/settings.yaml": settings("2"),
+    "values/db/settings.yaml": settings("2"),
+  });
   const agent = startLockstep(["run"], { folder });
   await eventually("the hint", async () => agent.output().includes("lockstep sync --stack web"));
   expect(await run("sync --stack web")).toMatchObject({ code: 0 });
-  expect(await runJson("status")).toMatchObject({ code: 1, stacks: { db: { suspended: { manual: true } } } });
+  expect(await runJson("status")).toMatchObject({
+    code: 1,
+    stacks: { db: { suspended: { manual: true } } },
+  });
   expect(await run("sync --stack prod")).toMatchObject({ code: 0 });
 }, 90_000);

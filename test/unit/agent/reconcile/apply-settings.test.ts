@@ -23,9 +23,9 @@ function child(name: string, spec: JsonObject, folder = "clusters/prod"): Record
   return { [`${folder}/${name}.yaml`]: document, ...content(name, "1") };
 }
 
-  function checking(...healthChecks: readonly JsonObject[]): JsonObject {
-    return { gates: { healthChecks } };
-  }
+function checking(...healthChecks: readonly JsonObject[]): JsonObject {
+  return { gates: { healthChecks } };
+}
 
 function liveValue({ cluster }: Agent, name: string): string | undefined {
   return textAt(cluster.objects.get(keyFrom(`ConfigMap/shop/${name}`)), "data", "value");
@@ -134,8 +134,8 @@ describe("apply.manual", () => {
   test("children are manual too, and a sync of their parent applies and removes them", async () => {
     const agent = await runParent(family);
     function values(): readonly unknown[] {
-return ["team", "db", "web"].map((name) => liveValue(agent, name));
-}
+      return ["team", "db", "web"].map((name) => liveValue(agent, name));
+    }
     expect(values()).toEqual([undefined, undefined, undefined]);
     await sync(agent, "team");
     expect([values(), agent.statusOf("prod")?.inSync]).toEqual([["1", "1", "1"], true]);

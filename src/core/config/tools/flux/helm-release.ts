@@ -35,7 +35,7 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
     ...commonKeysOf(release, chart.value.isSuspended),
     apply: (driftDetection.mode ?? "enabled") === "enabled" ? undefined : { selfHeal: false },
     gates: { progressDeadline: toProgressDeadline(seconds) },
-    ignore: ignoreKeysOf(driftDetection.ignore),
+    ignore: ignoreKeysOf(driftDetection.ignore).map((rule) => ({ ...rule, driftOnly: true })),
   });
   const prunesOnRemoval = isRemovable(release) && spec.uninstall.deletionPropagation !== "orphan";
   return { type: "stack", spec: keys, prunesOnRemoval };

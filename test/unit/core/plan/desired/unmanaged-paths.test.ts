@@ -152,3 +152,21 @@ describe("a rule with a JSON pointer", () => {
     expect(decide(snapshot).plan.objects[0]?.step?.why).toBe(step);
   });
 });
+
+test.each([
+  { git: withNewX, data: { x: "2", y: "1" } },
+  {
+    git: manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '2'}" }),
+    data: { y: "2" },
+  },
+])(
+  "with driftOnly, a change sends the ignored value only if Git changed it: $data",
+  ({ git, data }) => {
+    const ignore = [{ ...IGNORE, isPointer: true as const, driftOnly: true }];
+    const { plan } = decide(
+      snapshotOf({ git: [git], before: [a], live: [editedByTool], rules: { ignore } }),
+    );
+    expect(valueAt(plan.objects[0]?.step?.desired, "data")).toEqual(data);
+    expect(plan.warnings).toEqual([]);
+  },
+);
