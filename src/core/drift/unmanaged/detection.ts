@@ -209,7 +209,11 @@ function pathsIgnoredBy(
   entries: readonly ManagerEntry[],
 ): readonly UnmanagedPath[] {
   const { manager } = rule;
-  const ignoreCause = { by: "ignore", controllerOrRule: describeIgnoreRule(rule), ...(rule.driftOnly === true && { isDriftOnly: true as const }) } as const;
+  const ignoreCause = {
+    by: "ignore",
+    controllerOrRule: describeIgnoreRule(rule),
+    ...(rule.driftOnly === true && { isDriftOnly: true as const }),
+  } as const;
   if (manager === undefined) {
     const hasLiteralStar = rule.isPointer === true && path.includes("*");
     return [{ kind: hasLiteralStar ? "path" : "pattern", path, ...ignoreCause }];

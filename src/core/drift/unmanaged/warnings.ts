@@ -18,7 +18,9 @@ export function warnOfUnmanagedPaths(
   const where = formatLocation(location);
   const object = objectKey(id);
   const createOnlyMessages = unmanagedValues
-    .filter(({ unmanagedPath }) => (unmanagedPath.isPlaceholder ?? unmanagedPath.isDriftOnly) !== true)
+    .filter(
+      ({ unmanagedPath }) => (unmanagedPath.isPlaceholder ?? unmanagedPath.isDriftOnly) !== true,
+    )
     .map(({ path, unmanagedPath }) => {
       const subject = `${readablePath(formatPath(path))} of ${object}`;
       const reason =
