@@ -1,0 +1,190 @@
+import { setImmediate } from "node:timers/promises";
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { generateApplications } from "../../../core/config/tools/argocd/application-set/applications.ts";
+import {
+  TemplateChart,
+  type TemplateRequest,
+} from "../../../core/config/tools/argocd/application-set/go-templates.ts";
+import { readsSource } from "../../../core/config/tools/argocd/application-set/mapping.ts";
+import { GeneratorError } from "../../../core/config/tools/argocd/application-set/parameters.ts";
+import type { Footprint } from "../../../core/manifests/files/footprint.ts";
+import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
+import type { ParsedFile, Warning } from "../../../core/manifests/manifest.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import { invariant } from "../../../core/model/base/invariant.ts";
+import type { Problem } from "../../../core/model/base/problem.ts";
+import { type JsonObject, textAt } from "../../../core/model/object/json.ts";
+import type { RenderOptions } from "./outputs.ts";
+import { parseRendered } from "./parsing.ts";
+
+/** After this time, no further file is read and no further run of Helm starts. */
+const TIMEOUT_MS = 120_000;
+
+/** A stack with `applicationSet`. */
+export type SetStack = StackConfig & {
+  readonly applicationSet: NonNullable<StackConfig["applicationSet"]>;
+};
+
+export function isSetStack(stack: StackConfig): stack is SetStack {
+  return stack.applicationSet !== undefined;
+}
+
+interface RenderedSet {
+  /** One for each Application. An unchanged one is the same object as for the previous commit. */
+  readonly files: readonly ParsedFile[];
+  /** Errors of the set itself. Its children stay as they are, as for unreadable declarations. */
+  readonly setProblems: readonly Problem[];
+  /** Errors that may go away without a new commit. */
+  readonly problems: readonly Problem[];
+  readonly warnings: readonly Warning[];
+  readonly footprint: Footprint;
+  readonly retryAtMs: number | undefined;
+}
+
+/** Runs the generators of a stack's ApplicationSet at a commit. @throws {SourceError} */
+export async function renderApplicationSet(
+  commit: string,
+  stack: SetStack,
+  options: RenderOptions,
+): Promise<RenderedSet> {
+  const { source, cache, now } = options;
+  const where = stack.parent?.file ?? "applicationSet";
+  const subject = `ApplicationSet ${stack.parent?.tool?.id.name ?? stack.name}`;
+  const deadlineMs = now() + TIMEOUT_MS;
+  function checkDeadline(): void {
+    if (now() <= deadlineMs) return;
+    const what = `${subject} takes more than ${TIMEOUT_MS / 1000}s`;
+    throw new RenderError({ where, what, expected: "several smaller sets" }, { isTransient: true });
+  }
+  const batches = new Batches(async (requests) => {
+    checkDeadline();
+    return runTemplates(requests, where, options);
+  });
+  try {
+    if (stack.children?.from.includes("argocd") !== true) {
+      throw new GeneratorError("the stack reads no Applications", "children.from: [argocd]");
+    }
+    const { applications, footprint, warnings } = await cache.failures.attempt(
+      `${commit} ${where}`,
+      now,
+      async () =>
+        generateApplications(stack.applicationSet, {
+          cluster: stack.clusterMetadata,
+          engine: async (request) => batches.add(request),
+          repository: {
+            entries: await source.readRepositoryTree(commit),
+            isNamedBy: (url, revision) => readsSource(stack, url, revision),
+            async readText({ oid }) {
+              checkDeadline();
+              return decodeText(await source.readBytes(oid)).text;
+            },
+          },
+        }),
+    );
+    return {
+      files: await Promise.all(
+        applications.map(async (each) => parseApplication(each, where, options)),
+      ),
+      setProblems: [],
+      problems: [],
+      warnings: warnings.map((what) => ({ where, what: `${subject}: ${what}` })),
+      footprint,
+      retryAtMs: undefined,
+    };
+  } catch (error) {
+    const failed = {
+      files: [],
+      setProblems: [],
+      problems: [],
+      warnings: [],
+      footprint: ["."],
+      retryAtMs: undefined,
+    };
+    if (error instanceof GeneratorError) {
+      return {
+        ...failed,
+        setProblems: [{ where, what: `${subject}: ${error.message}`, expected: error.expected }],
+      };
+    }
+    if (!(error instanceof RenderError)) throw error;
+    return { ...failed, problems: [error.problem], retryAtMs: cache.failures.retryAtMs([error]) };
+  } finally {
+    await batches.close();
+  }
+}
+
+async function parseApplication(
+  application: JsonObject,
+  path: string,
+  { cache }: RenderOptions,
+): Promise<ParsedFile> {
+  const text = JSON.stringify(application);
+  const output = { path, text, isBuilt: true };
+  const slot = `${path}#${textAt(application, "metadata", "name")}`;
+  const [file = output] = await cache.renders.get(slot, text, async () => [output]);
+  return parseRendered(file, cache, undefined);
+}
+
+async function runTemplates(
+  requests: readonly TemplateRequest[],
+  where: string,
+  { cache, renderers }: RenderOptions,
+): Promise<readonly string[]> {
+  const { renderChart } = renderers.find((each) => each.renderChart !== undefined) ?? {};
+  invariant(renderChart !== undefined, "one renderer runs Helm");
+  const chart = new TemplateChart(requests);
+  const [output] = await cache.renders
+    .get(where, JSON.stringify([...chart.files]), async () => [
+      await renderChart(chart.files, where),
+    ])
+    .catch((error: unknown) => {
+      throw error instanceof RenderError && !error.isTransient
+        ? chart.explain(error.problem.what)
+        : error;
+    });
+  if (output?.secondText !== undefined) {
+    throw new GeneratorError(
+      "its templates differ in each render",
+      "no random value or time in a template",
+    );
+  }
+  return chart.readResults(output?.text ?? "");
+}
+
+/** Collects the templates that are waiting, so that one run of Helm serves them all. */
+class Batches {
+  readonly #run: (requests: readonly TemplateRequest[]) => Promise<readonly string[]>;
+  #open:
+    | { readonly requests: TemplateRequest[]; readonly results: Promise<readonly string[]> }
+    | undefined;
+  #last: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
+
+  constructor(run: (requests: readonly TemplateRequest[]) => Promise<readonly string[]>) {
+    this.#run = run;
+  }
+
+  async add(request: TemplateRequest): Promise<string> {
+    if (this.#open === undefined) {
+      const requests: TemplateRequest[] = [];
+      this.#open = { requests, results: this.#runNext(requests) };
+      this.#last = Promise.allSettled([this.#open.results]);
+    }
+    const { requests, results } = this.#open;
+    const index = requests.push(request) - 1;
+    return (await results)[index] ?? "";
+  }
+
+  /** After an error, other generators may still be running. No process may outlive the checkout. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#last;
+  }
+
+  async #runNext(requests: readonly TemplateRequest[]): Promise<readonly string[]> {
+    await this.#last;
+    await setImmediate();
+    this.#open = undefined;
+    return this.#isClosed ? [] : this.#run(requests);
+  }
+}

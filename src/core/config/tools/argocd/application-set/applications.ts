@@ -1,0 +1,136 @@
+import { z } from "zod";
+import type { Footprint } from "../../../../manifests/files/footprint.ts";
+import {
+  isJsonList,
+  type Json,
+  type JsonObject,
+  objectAt,
+  textAt,
+  textsAt,
+  valueAt,
+} from "../../../../model/object/json.ts";
+import type { ClusterMetadata, StackConfig } from "../../../agent-config.ts";
+import { Generators, mappings, templateOf } from "./generators.ts";
+import type { Repository } from "./git.ts";
+import { GeneratorError, mergeDeeply, type Parameters, readAs, readYaml } from "./parameters.ts";
+import { type GoEngine, Templates } from "./templates.ts";
+
+const APPLICATIONS_MAX = 2_000;
+const FINALIZER = "resources-finalizer.argocd.argoproj.io";
+
+const specSchema = z.object({
+  generators: mappings,
+  template: mappings.element,
+  templatePatch: z.string().nullish(),
+  goTemplate: z.boolean().nullish(),
+  goTemplateOptions: z
+    .array(
+      z.enum(["missingkey=default", "missingkey=invalid", "missingkey=zero", "missingkey=error"]),
+    )
+    .nullish(),
+  syncPolicy: z.object({ preserveResourcesOnDeletion: z.boolean().nullish() }).nullish(),
+});
+
+type Spec = z.output<typeof specSchema>;
+
+interface Surroundings {
+  readonly repository: Repository;
+  readonly cluster: ClusterMetadata | undefined;
+  readonly engine: GoEngine;
+}
+
+interface Generated {
+  readonly applications: readonly JsonObject[];
+  readonly footprint: Footprint;
+  readonly warnings: readonly string[];
+}
+
+/** Runs an ApplicationSet's generators, and fills in its template for each result. @throws {GeneratorError} */
+export async function generateApplications(
+  set: NonNullable<StackConfig["applicationSet"]>,
+  { repository, cluster, engine }: Surroundings,
+): Promise<Generated> {
+  const spec = readAs(specSchema, set.spec, "spec");
+  const isStrict = spec.goTemplateOptions?.at(-1) === "missingkey=error";
+  const templates = new Templates(spec.goTemplate === true ? { engine, isStrict } : undefined);
+  const generators = new Generators(templates, repository, cluster);
+  const results = await Promise.all(
+    spec.generators.map(async (entry) => {
+      const template = mergeDeeply(spec.template, templateOf(entry), (own, base) =>
+        isEmpty(own) ? (base ?? own) : own,
+      );
+      return (await generators.run(entry)).map((parameters) => ({ template, parameters }));
+    }),
+  );
+  if (results.flat().length > APPLICATIONS_MAX) {
+    throw new GeneratorError(
+      `it yields more than ${APPLICATIONS_MAX} Applications`,
+      "several smaller sets",
+    );
+  }
+  const applications = await Promise.all(
+    results
+      .flat()
+      .map(async ({ template, parameters }) =>
+        toApplication(await fillTemplate(template, parameters, spec, templates), set.namespace),
+      ),
+  );
+  return {
+    applications,
+    footprint: [...generators.git.footprint],
+    warnings: [...generators.warnings],
+  };
+}
+
+/** Whether Go reads the value as the zero value of its field. */
+function isEmpty(value: Json): boolean {
+  return isJsonList(value)
+    ? value.length === 0
+    : [null, false, "", 0].some((each) => each === value);
+}
+
+async function fillTemplate(
+  template: JsonObject,
+  parameters: Parameters,
+  { templatePatch, syncPolicy }: Spec,
+  templates: Templates,
+): Promise<JsonObject> {
+  const [filled, patchText] = await Promise.all([
+    templates.fill(template, parameters),
+    templates.fillText(templatePatch ?? "", parameters),
+  ]);
+  const patch = readAs(
+    mappings.element,
+    readYaml(patchText, "templatePatch") ?? {},
+    "templatePatch",
+  );
+  const written = textsAt(filled, "metadata", "finalizers");
+  // Argo CD adds no finalizer for an empty set of parameters.
+  const isPreserved =
+    syncPolicy?.preserveResourcesOnDeletion === true || Object.keys(parameters).length === 0;
+  const own = written.length > 0 || isPreserved ? written : [FINALIZER];
+  // Finalizers are the only list that a strategic merge patch of an Application adds to.
+  const finalizers =
+    valueAt(patch, "metadata", "finalizers") === null
+      ? []
+      : [...new Set([...own, ...textsAt(patch, "metadata", "finalizers")])];
+  const project = valueAt(filled, "spec", "project") ?? null;
+  const fixed = { metadata: { finalizers }, spec: { project } };
+  return mergeDeeply(filled, mergeDeeply(patch, fixed), (value) => value ?? undefined);
+}
+
+function toApplication(filled: JsonObject, namespace: string): JsonObject {
+  const name = textAt(filled, "metadata", "name") ?? "";
+  if (!/^[a-z\d](?:[-.a-z\d]{0,251}[a-z\d])?$/.test(name)) {
+    throw new GeneratorError(
+      `it yields an Application with the invalid name ${JSON.stringify(name.slice(0, 80))}`,
+      "lower-case letters, digits, dots and dashes, once all parameters are filled in",
+    );
+  }
+  return {
+    apiVersion: "argoproj.io/v1alpha1",
+    kind: "Application",
+    metadata: { ...objectAt(filled, "metadata"), namespace },
+    spec: filled["spec"] ?? {},
+  };
+}

@@ -1,0 +1,250 @@
+import { z } from "zod";
+import {
+  canonicalText,
+  isJsonObject,
+  type JsonObject,
+  objectAt,
+  valueAt,
+} from "../../../../model/object/json.ts";
+import { isSelected } from "../../../../model/object/label-index.ts";
+import type { ClusterMetadata } from "../../../agent-config.ts";
+import { GitGenerators, gitSchema, type Repository } from "./git.ts";
+import {
+  flatten,
+  GeneratorError,
+  mergeDeeply,
+  type Parameters,
+  readAs,
+  readYaml,
+} from "./parameters.ts";
+import type { Templates } from "./templates.ts";
+
+/** The most sets of parameters that all generators of a set yield, counting those inside others. */
+const PARAMETERS_MAX = 20_000;
+/** A matrix or merge generator may hold another one, which holds no further ones. */
+const DEPTH_MAX = 2;
+
+export const mappings = z.array(z.custom<JsonObject>(isJsonObject, "expected a mapping"));
+const texts = z.record(z.string(), z.string());
+
+const expression = z
+  .object({
+    key: z.string(),
+    operator: z.enum(["In", "NotIn", "Exists", "DoesNotExist"]),
+    values: z.array(z.string()).nullable().default([]),
+  })
+  .refine(
+    ({ operator, values }) => operator.endsWith("In") === (values?.length ?? 0) > 0,
+    "In and NotIn need values, and the other operators take none",
+  );
+const selectorSchema = z
+  .strictObject({ matchLabels: texts.nullish(), matchExpressions: z.array(expression).nullish() })
+  .nullish()
+  .transform((each) => ({
+    matchLabels: each?.matchLabels ?? {},
+    matchExpressions: each?.matchExpressions ?? [],
+  }));
+
+const listSchema = z.object({ elements: mappings.nullish(), elementsYaml: z.string().nullish() });
+const clustersSchema = z.object({
+  selector: selectorSchema,
+  values: texts.nullish(),
+  flatList: z.boolean().nullish(),
+});
+const matrixSchema = z.object({ generators: mappings.length(2) });
+const mergeSchema = z.object({
+  generators: mappings.min(2),
+  mergeKeys: z.array(z.string()).min(1),
+});
+
+const LOCAL_CLUSTER = {
+  name: "in-cluster",
+  nameNormalized: "in-cluster",
+  server: "https://kubernetes.default.svc",
+  project: "",
+};
+
+/** The kinds of generator in an entry of `generators`, such as `git`. */
+export function kindsOf(entry: JsonObject): readonly string[] {
+  return Object.keys(entry).filter((key) => key !== "selector" && entry[key] !== null);
+}
+
+/** Runs the generators of one set, as Argo CD's `applicationset/generators` do. Methods throw `GeneratorError`. */
+export class Generators {
+  readonly git: GitGenerators;
+  readonly warnings = new Set<string>();
+  readonly #templates: Templates;
+  readonly #cluster: ClusterMetadata | undefined;
+  #count = 0;
+
+  constructor(templates: Templates, repository: Repository, cluster: ClusterMetadata | undefined) {
+    this.git = new GitGenerators(repository, templates.isGo);
+    this.#templates = templates;
+    this.#cluster = cluster;
+  }
+
+  /** @param outer The parameters of a matrix's first generator, if this entry is its second. */
+  async run(entry: JsonObject, depth = 0, outer?: Parameters): Promise<readonly Parameters[]> {
+    const [kind, ...others] = kindsOf(entry);
+    if (kind === undefined || others.length > 0) {
+      throw new GeneratorError(
+        `an entry of generators has ${kindsOf(entry).length} generators`,
+        "one in each entry",
+      );
+    }
+    const selector = readAs(selectorSchema, entry["selector"], "selector");
+    const written = readAs(mappings.element, entry[kind], kind);
+    const generator = outer === undefined ? written : await this.#fill(written, outer);
+    const results = await this.#runKind(kind, generator, depth);
+    return results.filter((each) => isSelected(flatten(each), selector));
+  }
+
+  async #fill({ values, ...generator }: JsonObject, outer: Parameters): Promise<JsonObject> {
+    const [filled, filledValues] = await Promise.all([
+      this.#templates.fill(generator, outer),
+      isJsonObject(values) ? this.#templates.fillKnown(values, outer) : values,
+    ]);
+    return { ...filled, values: filledValues ?? null };
+  }
+
+  async #runKind(
+    kind: string,
+    generator: JsonObject,
+    depth: number,
+  ): Promise<readonly Parameters[]> {
+    if (kind === "list") return this.#counted(this.#list(readAs(listSchema, generator, kind)));
+    if (kind === "clusters") return this.#clusters(readAs(clustersSchema, generator, kind));
+    if (kind === "git") {
+      const git = readAs(gitSchema, generator, kind);
+      return this.#addValues(this.#counted(await this.git.run(git)), git.values);
+    }
+    if (kind !== "matrix" && kind !== "merge") {
+      throw new GeneratorError(
+        `the generator ${kind} is not supported`,
+        "git, list, clusters, matrix or merge",
+      );
+    }
+    if (depth >= DEPTH_MAX) {
+      throw new GeneratorError(`a ${kind} generator is nested too deeply`, "one level of nesting");
+    }
+    return kind === "matrix"
+      ? this.#matrix(readAs(matrixSchema, generator, kind).generators, depth + 1)
+      : this.#merge(readAs(mergeSchema, generator, kind), depth + 1);
+  }
+
+  #list({ elements, elementsYaml }: z.output<typeof listSchema>): readonly Parameters[] {
+    const written = (elements ?? []).map((element) => {
+      if (this.#templates.isGo) return element;
+      const { values = {}, ...keys } = element;
+      const path = "list.elements";
+      return flatten({
+        ...readAs(texts, keys, path),
+        values: readAs(texts, values, `${path}.values`),
+      });
+    });
+    const path = "list.elementsYaml";
+    return [...written, ...readAs(mappings, readYaml(elementsYaml ?? "", path) ?? [], path)];
+  }
+
+  /** `cluster.labels` and `cluster.annotations` stand for the Secret that registers the local cluster. */
+  async #clusters({
+    selector,
+    values,
+    flatList,
+  }: z.output<typeof clustersSchema>): Promise<readonly Parameters[]> {
+    const found: Parameters[] = [];
+    if (this.#cluster !== undefined) {
+      const { annotations = {} } = this.#cluster;
+      const labels = { "argocd.argoproj.io/secret-type": "cluster", ...this.#cluster.labels };
+      const metadata = { labels, ...(Object.keys(annotations).length > 0 && { annotations }) };
+      const parameters = { ...LOCAL_CLUSTER, metadata };
+      if (isSelected(labels, selector)) {
+        found.push(this.#templates.isGo ? parameters : flatten(parameters));
+      }
+    } else if (Object.keys(selector.matchLabels).length + selector.matchExpressions.length === 0) {
+      found.push(LOCAL_CLUSTER);
+    } else {
+      this.warnings.add(
+        "a cluster generator with a selector yields nothing unless cluster.labels is set",
+      );
+    }
+    const clusters = await this.#addValues(found, values);
+    return flatList === true ? [{ clusters }] : clusters;
+  }
+
+  async #matrix(
+    [first = {}, second = {}]: readonly JsonObject[],
+    depth: number,
+  ): Promise<readonly Parameters[]> {
+    const rows = (await this.run(first, depth)).map(async (outer) =>
+      this.#counted(await this.run(second, depth, outer)).map((inner) =>
+        this.#templates.isGo ? mergeDeeply(inner, outer) : combine(flatten(outer), flatten(inner)),
+      ),
+    );
+    return (await Promise.all(rows)).flat();
+  }
+
+  async #merge(
+    { generators, mergeKeys }: z.output<typeof mergeSchema>,
+    depth: number,
+  ): Promise<readonly Parameters[]> {
+    const [base = [], ...overrides] = await Promise.all(
+      generators.map(async (each) => indexByKeys(await this.run(each, depth), mergeKeys)),
+    );
+    return Array.from(base, ([key, parameters]) =>
+      overrides
+        .map((each) => each.get(key) ?? {})
+        .reduce(
+          (merged, each) =>
+            this.#templates.isGo ? mergeDeeply(merged, each) : { ...merged, ...each },
+          parameters,
+        ),
+    );
+  }
+
+  async #addValues(
+    all: readonly Parameters[],
+    values: JsonObject | null | undefined,
+  ): Promise<readonly Parameters[]> {
+    return Promise.all(all.map(async (each) => this.#templates.addValues(each, values ?? {})));
+  }
+
+  #counted(results: readonly Parameters[]): readonly Parameters[] {
+    this.#count += results.length;
+    if (this.#count <= PARAMETERS_MAX) return results;
+    throw new GeneratorError(
+      `its generators yield more than ${PARAMETERS_MAX} sets of parameters`,
+      "several smaller sets",
+    );
+  }
+}
+
+function combine(outer: Parameters, inner: Parameters): Parameters {
+  const conflict = Object.keys(inner).find(
+    (key) => (valueAt(outer, key) ?? inner[key]) !== inner[key],
+  );
+  if (conflict === undefined) return { ...outer, ...inner };
+  throw new GeneratorError(
+    `the generators of a matrix give ${conflict} different values`,
+    "different parameters; pathParamPrefix renames those of a Git generator",
+  );
+}
+
+function indexByKeys(
+  all: readonly Parameters[],
+  keys: readonly string[],
+): ReadonlyMap<string, Parameters> {
+  const index = new Map(
+    all.map((each) => [canonicalText(keys.map((key) => valueAt(each, key) ?? null)), each]),
+  );
+  if (index.size === all.length) return index;
+  throw new GeneratorError(
+    `a generator of a merge yields the same ${keys.join(", ")} twice`,
+    "mergeKeys that tell its parameters apart; with goTemplate, only top-level keys count",
+  );
+}
+
+/** The generator's own template, which takes precedence over the set's. */
+export function templateOf(entry: JsonObject): JsonObject {
+  return objectAt(entry, kindsOf(entry)[0] ?? "", "template") ?? {};
+}

@@ -1,0 +1,181 @@
+import { z } from "zod";
+import {
+  ancestorsOf,
+  folderOf,
+  isWithin,
+  normalizeFolder,
+  type TreeEntry,
+} from "../../../../manifests/files/source-tree.ts";
+import { once } from "../../../../model/base/memoize.ts";
+import { isJsonList, isJsonObject, type JsonObject } from "../../../../model/object/json.ts";
+import { flatten, GeneratorError, normalizeName, type Parameters, readYaml } from "./parameters.ts";
+
+const patterns = z.array(z.object({ path: z.string(), exclude: z.boolean().nullish() })).nullish();
+
+export const gitSchema = z.object({
+  repoURL: z.string(),
+  revision: z.string().nullish(),
+  directories: patterns,
+  files: patterns,
+  pathParamPrefix: z.string().nullish(),
+  values: z.record(z.string(), z.string()).nullish(),
+});
+
+type Git = z.output<typeof gitSchema>;
+
+/** The commit that the Git generators of a set read. */
+export interface Repository {
+  readonly entries: readonly TreeEntry[];
+  readonly readText: (entry: TreeEntry) => Promise<string>;
+  /** Whether a generator's repository and revision are those of the commit. */
+  readonly isNamedBy: (url: string, revision: string) => boolean;
+}
+
+/** Runs Git generators, and records the paths that they depend on. */
+export class GitGenerators {
+  readonly footprint = new Set<string>();
+  readonly #repository: Repository;
+  readonly #isGo: boolean;
+  /** Argo CD skips hidden folders. */
+  readonly #folders = once(() => {
+    const folders = this.#repository.entries.map(({ path, kind }) =>
+      kind === "submodule" ? path : folderOf(path),
+    );
+    return [...new Set([...new Set(folders)].flatMap((each) => [each, ...ancestorsOf(each)]))]
+      .filter((each) => !/(?:^|\/)\./.test(each))
+      .toSorted();
+  });
+
+  constructor(repository: Repository, isGo: boolean) {
+    this.#repository = repository;
+    this.#isGo = isGo;
+  }
+
+  async run(git: Git): Promise<readonly Parameters[]> {
+    const prefix = git.pathParamPrefix ?? "";
+    if (!this.#repository.isNamedBy(git.repoURL, git.revision || "HEAD")) {
+      throw new GeneratorError(
+        "a Git generator names another repository or revision than the set reads",
+        "one repository and revision in each set; if it is a template, the parent stack's",
+      );
+    }
+    if ((git.directories?.length ?? 0) > 0) {
+      const isSelected = this.#compile(git.directories, matchFolder);
+      return this.#folders()
+        .filter(isSelected)
+        .map((folder) => this.#describePath(prefix, folder));
+    }
+    if ((git.files?.length ?? 0) === 0) {
+      throw new GeneratorError("a Git generator selects nothing", "directories or files");
+    }
+    const isSelected = this.#compile(git.files, matchFile);
+    const files = this.#repository.entries
+      .filter(({ path }) => isSelected(path))
+      .toSorted((a, b) => (a.path < b.path ? -1 : 1));
+    const results: Parameters[] = [];
+    for (const file of files) {
+      const path = this.#describePath(prefix, folderOf(file.path), baseName(file.path));
+      for (const each of await this.#read(file)) {
+        results.push({ ...(this.#isGo ? each : flatten(each)), ...path });
+      }
+    }
+    return results;
+  }
+
+  /** An exclusion wins over any other pattern. */
+  #compile(
+    items: Git["files"],
+    compile: (pattern: string) => (path: string) => boolean,
+  ): (path: string) => boolean {
+    const matchers = (items ?? []).map(({ path, exclude }) => {
+      this.footprint.add(normalizeFolder(path.replace(/[^/]*[*?[\\].*/s, "")));
+      return { matches: compile(path), isExcluded: exclude === true };
+    });
+    return (path) => {
+      const found = matchers.filter(({ matches }) => matches(path));
+      return found.length > 0 && found.every(({ isExcluded }) => !isExcluded);
+    };
+  }
+
+  async #read(file: TreeEntry): Promise<readonly JsonObject[]> {
+    if (file.kind !== "file") {
+      throw new GeneratorError(
+        `the file of parameters ${file.path} is a ${file.kind}`,
+        "a regular file",
+      );
+    }
+    const content = readYaml(await this.#repository.readText(file), file.path) ?? {};
+    const items = isJsonList(content) ? content : [content];
+    if (items.every(isJsonObject)) return items;
+    throw new GeneratorError(
+      `${file.path} holds no parameters`,
+      "a mapping, or a list of mappings",
+    );
+  }
+
+  #describePath(prefix: string, folder: string, filename?: string): Parameters {
+    const basename = baseName(folder);
+    const names = {
+      basename,
+      basenameNormalized: normalizeName(basename),
+      ...(filename !== undefined && { filename, filenameNormalized: normalizeName(filename) }),
+    };
+    const segments = folder.split("/");
+    if (this.#isGo) {
+      const path = { ...names, path: folder, segments };
+      return prefix === "" ? { path } : { [prefix]: { path } };
+    }
+    const key = prefix === "" ? "path" : `${prefix}.path`;
+    return {
+      [key]: folder,
+      ...flatten({ [key]: names }),
+      ...Object.fromEntries(segments.map((each, index) => [`${key}[${index}]`, each])),
+    };
+  }
+}
+
+function baseName(path: string): string {
+  return path.slice(path.lastIndexOf("/") + 1);
+}
+
+/** Go's `path.Match`. */
+function matchFolder(pattern: string): (path: string) => boolean {
+  const glob = compileGlob(pattern, "[^/]");
+  return (path) => glob.test(path);
+}
+
+/** A pathspec of `git ls-files`, which is Argo CD's default: `*` also matches slashes. */
+function matchFile(pattern: string): (path: string) => boolean {
+  const normalized = normalizeFolder(pattern);
+  const glob = compileGlob(normalized.replaceAll("[!", "[^"), ".");
+  return (path) => isWithin(path, normalized) || glob.test(path);
+}
+
+/** @param any The expression for a character that a wildcard matches. */
+function compileGlob(pattern: string, any: string): RegExp {
+  const chunks = [""];
+  for (const [token] of pattern.matchAll(/\\.|\[(?:\\.|[^\]\\])+\]|\*+|./gsu)) {
+    if (token.startsWith("*")) chunks.push("");
+    else chunks.push(`${chunks.pop()}${token === "?" ? any : toExpression(token)}`);
+  }
+  // The lookahead takes the first match of a chunk and never another, so that matching stays fast.
+  const source = chunks.map((chunk, index) => {
+    if (index === 0) return chunk;
+    return index === chunks.length - 1 ? `${any}*${chunk}` : `(?=(${any}*?${chunk}))(?:\\${index})`;
+  });
+  try {
+    return new RegExp(`^${source.join("")}$`, "su");
+  } catch {
+    throw new GeneratorError(`the path ${JSON.stringify(pattern)} is invalid`, "a glob pattern");
+  }
+}
+
+/** Converts a character, an escaped one, or a class. An unclosed class gives an invalid expression. */
+function toExpression(token: string): string {
+  if (token === "[") return "(";
+  const literal = token.startsWith("[") ? /\\(.)/gsu : /\\?(.)/gsu;
+  return token.replaceAll(
+    literal,
+    (_, each: string) => `\\u{${each.codePointAt(0)?.toString(16)}}`,
+  );
+}

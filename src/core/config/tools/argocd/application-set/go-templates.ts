@@ -1,0 +1,180 @@
+// Go templates run in Helm's engine, which has the same Sprig functions as Argo CD's. It takes no
+// other functions or options, so calls to Argo CD's own, and accesses to fields, are rewritten.
+
+import { parseJson, textsAt, valueAt } from "../../../../model/object/json.ts";
+import { GeneratorError, type Parameters } from "./parameters.ts";
+
+export interface TemplateRequest {
+  readonly text: string;
+  readonly parameters: Parameters;
+  /** `missingkey=error`. */
+  readonly isStrict: boolean;
+}
+
+const QUOTED = /"(?:\\.|[^"\\])*"|`[^`]*`|'(?:\\.|[^'\\])*'|\/\*(?:(?!\*\/)[^])*\*\//.source;
+const ACTION = new RegExp(String.raw`\{\{(?:${QUOTED}|[^"'\x60/]|/(?!\*))*?\}\}`, "g");
+const NAME = String.raw`[\p{L}_][\p{L}\w]*`;
+const FIELDS = String.raw`(?<![\p{L}\w)$.])(?<variable>\$[\p{L}\w]*)?(?<fields>(?:\.${NAME})+)`;
+const SLUGIFY = String.raw`slugify\b(?:\s+(?<length>\d+)(?:\s+(?<isSmart>true|false)\b)?)?`;
+const LABEL_INDEX = String.raw`index(?=\s+\$?\.metadata\.(?:labels|annotations)\s)`;
+const TOKEN = new RegExp(
+  String.raw`${QUOTED}|${FIELDS}|(?<![\p{L}\w.$])(?:(?<slugify>${SLUGIFY})|(?<labelIndex>${LABEL_INDEX})|${NAME})`,
+  "gu",
+);
+
+/** Helm's functions that reach beyond the parameters, or run text that was not rewritten. */
+const REFUSED_FUNCTIONS: ReadonlySet<string> = new Set([
+  "getHostByName",
+  "include",
+  "lookup",
+  "tpl",
+]);
+
+const REPLACED_FUNCTIONS: ReadonlyMap<string, string> = new Map([
+  ["normalize", 'include "lockstep.normalize"'],
+  // Helm's `fromJson` reads only mappings.
+  ["fromJson", "mustFromJson"],
+]);
+
+const HELPERS = `
+{{- define "lockstep.has" }}
+  {{- $value := first . }}
+  {{- range rest . }}
+    {{- if not (kindIs "map" $value) }}{{ break }}{{ end }}
+    {{- if not (hasKey $value .) }}{{ fail (printf "there is no parameter .%s" (join "." (rest $))) }}{{ end }}
+    {{- $value = get $value . }}
+  {{- end }}true
+{{- end }}
+{{- define "lockstep.normalize" }}
+  {{- regexReplaceAll "[^-a-z0-9.]" (lower .) "-" | trunc 253 | trimAll "-." }}
+{{- end }}
+{{- define "lockstep.slugify" }}
+  {{- $slug := include "lockstep.normalize" .text }}
+  {{- if not .isSmart }}{{ $slug = trunc .length $slug }}{{ end }}
+  {{- $slug = regexReplaceAll "[-.]+" $slug "-" | trimAll "-" }}
+  {{- if and .length (gt (len $slug) .length) }}
+    {{- $slug = regexReplaceAll "-[^-]*$" (trunc (int (add1 .length)) $slug) "" | trunc .length }}
+  {{- end }}
+  {{- $slug }}
+{{- end }}`;
+
+/** The data is one string, because Helm drops null values. */
+const MAIN = `{{- $data := mustFromJson .Values.data }}
+results:
+{{- range $data.requests }}
+- {{ include (printf "set/templates/_%d" (int (first .))) (index $data.parameters (int (last .))) | toJson }}
+{{- end }}`;
+
+/** A chart whose render answers all requests. */
+export class TemplateChart {
+  /** The chart is in `chart/`, and its values in `values.json`. */
+  readonly files = new Map([
+    ["chart/Chart.yaml", "{apiVersion: v2, name: set, version: 1.0.0}"],
+    ["chart/templates/results.yaml", MAIN],
+  ]);
+  readonly #requests: readonly TemplateRequest[];
+  readonly #texts: string[] = [];
+  readonly #helpers = new Set([HELPERS]);
+
+  /** @throws {GeneratorError} */
+  constructor(requests: readonly TemplateRequest[]) {
+    this.#requests = requests;
+    const textIndexes = new Map<string, number>();
+    const parameterIndexes = new Map<Parameters, number>();
+    const pairs = requests.map((request) => {
+      const key = `${request.isStrict} ${request.text}`;
+      const text = textIndexes.get(key) ?? this.#addTemplate(request);
+      const parameters = parameterIndexes.get(request.parameters) ?? parameterIndexes.size;
+      textIndexes.set(key, text);
+      parameterIndexes.set(request.parameters, parameters);
+      return [text, parameters];
+    });
+    const data = JSON.stringify({ requests: pairs, parameters: [...parameterIndexes.keys()] });
+    this.files.set("values.json", JSON.stringify({ data }));
+    this.files.set("chart/templates/_helpers", [...this.#helpers].join(""));
+  }
+
+  /** The result of each request. @throws {GeneratorError} */
+  readResults(output: string): readonly string[] {
+    const items = output
+      .split("\n")
+      .flatMap((line) => (line.startsWith('- "') ? line.slice(2) : []));
+    const results = textsAt(parseJson(`[${items.join(",")}]`));
+    return this.#requests.map(({ text, isStrict }, index) => {
+      const result = results[index];
+      if (result === undefined) throw templateError(text, "helm printed no result");
+      // The rewriting does not see a field of a call's result.
+      if (isStrict && result.includes("<no value>")) {
+        throw templateError(text, "a parameter has no value");
+      }
+      return result;
+    });
+  }
+
+  /** Words a failure of Helm without the rewritten text and the chart's files. */
+  explain(message: string): GeneratorError {
+    const [, index] = /set\/templates\/_(\d+)/.exec(message) ?? [];
+    const cause = message.replace(/^.*(?:executing "[^"]*" at <.*?>|error at \(.*?\)): /, "");
+    return templateError(this.#texts[Number(index)], cause);
+  }
+
+  #addTemplate(request: TemplateRequest): number {
+    const rewritten = request.text.replaceAll(ACTION, (action) => {
+      let result = "";
+      let end = 0;
+      for (const token of action.matchAll(TOKEN)) {
+        result += action.slice(end, token.index) + this.#rewrite(token, request);
+        end = token.index + token[0].length;
+      }
+      return result + action.slice(end);
+    });
+    this.files.set(`chart/templates/_${this.#texts.length}`, rewritten);
+    return this.#texts.push(request.text) - 1;
+  }
+
+  #rewrite(
+    { 0: token, groups = {} }: RegExpExecArray,
+    { text, isStrict }: TemplateRequest,
+  ): string {
+    const { variable = "", fields, slugify, length = "50", isSmart = "true", labelIndex } = groups;
+    if (fields !== undefined) return rewriteFields(variable, fields, isStrict);
+    // Labels and annotations are maps of strings in Argo CD, so a missing one is empty.
+    if (labelIndex !== undefined) return "get";
+    if (REFUSED_FUNCTIONS.has(token)) throw templateError(text, `function "${token}" not defined`);
+    if (slugify === undefined) return REPLACED_FUNCTIONS.get(token) ?? token;
+    const name = `"lockstep.slugify.${length}.${isSmart}"`;
+    const call = `include "lockstep.slugify" (dict "length" ${length} "isSmart" ${isSmart} "text" .)`;
+    this.#helpers.add(`{{ define ${name} }}{{ ${call} }}{{ end }}`);
+    return `include ${name}`;
+  }
+}
+
+/** Helm accepts a missing last key and fails on any other, whereas Argo CD fails on all or on none. */
+function rewriteFields(variable: string, fields: string, isStrict: boolean): string {
+  const mayBeMethod = variable.length > 1 && /\.[A-Z]\w*$/.test(fields);
+  if (mayBeMethod) return variable + fields;
+  const keys = fields.split(".").slice(1);
+  if (!isStrict) return keys.reduce((chain, key) => `(${chain}.${key})`, variable);
+  const list = [variable || ".", ...keys.map((key) => `"${key}"`)].join(" ");
+  return `(and (include "lockstep.has" (list ${list})) ${variable}${fields})`;
+}
+
+/** Whether the parameters have every field that a template reads from them. */
+export function hasFieldsOf(text: string, parameters: Parameters): boolean {
+  let isDotRebound = false;
+  for (const [action] of text.matchAll(ACTION)) {
+    for (const { groups: { variable, fields } = {} } of action.matchAll(TOKEN)) {
+      const isParameter = variable === undefined ? !isDotRebound : variable === "$";
+      const keys = fields?.split(".").slice(1) ?? [];
+      if (isParameter && valueAt(parameters, ...keys) === undefined) return false;
+    }
+    isDotRebound ||= /^\{\{-?\s*(?:range|with)\b/.test(action);
+  }
+  return true;
+}
+
+function templateError(text: string | undefined, cause: string): GeneratorError {
+  const subject =
+    text === undefined ? "a template" : `the template ${JSON.stringify(text.slice(0, 80))}`;
+  return new GeneratorError(`${subject} fails: ${cause}`, "a Go template that Argo CD can render");
+}

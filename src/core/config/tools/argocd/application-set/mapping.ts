@@ -1,0 +1,106 @@
+import type { Problem } from "../../../../model/base/problem.ts";
+import {
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../model/object/json.ts";
+import type { StackConfig } from "../../../agent-config.ts";
+import { repositoryOrFolderKey } from "../../../values/git.ts";
+import { checkFields } from "../../fields.ts";
+import { locateSource } from "../../repositories.ts";
+import { toStackName } from "../../stack-name.ts";
+import {
+  describeToolObject,
+  type Mapping,
+  type MappingContext,
+  type ToolObject,
+} from "../../tool.ts";
+import { APPLICATION_SET_FIELDS } from "./fields.ts";
+
+export function nameOfApplicationSet({ id }: ToolObject): string {
+  return toStackName(`${id.name}-set`);
+}
+
+/**
+ * Converts an ApplicationSet to a stack that reads the repository of its Git generators.
+ *
+ * @param dependsOn The stacks of the previous sync wave.
+ */
+export function mapApplicationSet(
+  object: ToolObject,
+  { locate }: MappingContext,
+  dependsOn: readonly string[],
+): Mapping {
+  const spec = objectAt(object.body, "spec") ?? {};
+  const problems = checkNestedGenerators(object);
+  if (problems.length > 0) return { type: "invalid", problems };
+  const source = findSource(spec);
+  const policy = textAt(spec, "syncPolicy", "applicationsSync") || "sync";
+  const mayDelete = ["sync", "create-delete"].includes(policy);
+  const syncOptions = textAt(
+    object.body,
+    "metadata",
+    "annotations",
+    "argocd.argoproj.io/sync-options",
+  );
+  const isProtected = /\b(?:Prune|Delete)=(?:false|confirm)\b/.test(syncOptions ?? "");
+  return {
+    type: "stack",
+    spec: {
+      source: { ...(source && locate(source)), path: "." },
+      applicationSet: { namespace: object.id.namespace, spec },
+      ...(dependsOn.length > 0 && { dependsOn }),
+      // The set has no objects. Each Application's finalizer decides what its removal deletes.
+      prune: { enabled: mayDelete },
+    },
+    prunesOnRemoval: mayDelete && !isProtected,
+  };
+}
+
+/** Whether a Git generator of the stack's set names the repository and revision that the stack reads. */
+export function readsSource(stack: StackConfig, url: string, revision: string): boolean {
+  const own = findSource(stack.applicationSet?.spec);
+  const isFirst =
+    own?.revision === revision && repositoryOrFolderKey(own.url) === repositoryOrFolderKey(url);
+  return isFirst || Object.keys(locateSource({ url, revision }, stack)).length === 0;
+}
+
+/** The first repository and revision of a Git generator that are not templates. */
+function findSource(
+  spec: JsonObject | undefined,
+): { readonly url: string; readonly revision: string } | undefined {
+  return listAt(spec, "generators")
+    .flatMap((entry) => [entry, ...nestedIn(entry)])
+    .map((entry) => ({
+      url: textAt(entry, "git", "repoURL") ?? "",
+      revision: textAt(entry, "git", "revision") || "HEAD",
+    }))
+    .find(({ url, revision }) => url !== "" && !(url + revision).includes("{{"));
+}
+
+function nestedIn(entry: Json): readonly Json[] {
+  return ["matrix", "merge"]
+    .flatMap((kind) => listAt(entry, kind, "generators"))
+    .flatMap((each) => [each, ...nestedIn(each)]);
+}
+
+function checkNestedGenerators({ id, body, where }: ToolObject): readonly Problem[] {
+  const generators = listAt(body, "spec", "generators").flatMap(nestedIn);
+  return checkFields(id.kind, { spec: { generators } }, APPLICATION_SET_FIELDS).map(
+    ({ steps, status, note }) => {
+      const field = steps
+        .filter((step) => typeof step === "string")
+        .slice(2)
+        .join(".");
+      const verdict = status === "unknown" ? "is unknown" : `is not supported: ${note}`;
+      const what = `${field} in a nested generator of ${describeToolObject(id)} ${verdict}`;
+      return {
+        where,
+        what,
+        expected: "the fields of a git, list, clusters, matrix or merge generator",
+      };
+    },
+  );
+}

@@ -1,0 +1,95 @@
+import type { z } from "zod";
+import { parseYaml } from "../../../../manifests/yaml/parser.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  valueAt,
+} from "../../../../model/object/json.ts";
+
+/** What a generator yields for one Application. Without Go templates, the keys are dotted paths. */
+export type Parameters = JsonObject;
+
+/** An ApplicationSet that cannot yield its Applications. The caller adds its location. */
+export class GeneratorError extends Error {
+  override readonly name = "GeneratorError";
+  readonly expected: string;
+
+  constructor(what: string, expected: string) {
+    super(what);
+    this.expected = expected;
+  }
+}
+
+/** @param path Names the value in the error. */
+export function readAs<Value>(
+  schema: z.ZodType<Value>,
+  value: Json | undefined,
+  path: string,
+): Value {
+  const result = schema.safeParse(value);
+  if (result.success) return result.data;
+  const [issue] = result.error.issues;
+  const field = [path, ...(issue?.path ?? [])].join(".");
+  throw new GeneratorError(
+    `${field} is invalid: ${issue?.message}`,
+    "a value that Argo CD accepts",
+  );
+}
+
+/** The first document of a text; `null` if it has none. */
+export function readYaml(text: string, subject: string): Json {
+  const [document] = parseYaml(text);
+  const [problem] = document?.problems ?? [];
+  if (problem === undefined) return document?.value ?? null;
+  throw new GeneratorError(
+    `${subject} is invalid in line ${problem.line}: ${problem.what}`,
+    "YAML or JSON",
+  );
+}
+
+/** Argo CD's `SanitizeName`. */
+export function normalizeName(name: string): string {
+  return name
+    .toLowerCase()
+    .replaceAll(/[^-a-z\d.]/gu, "-")
+    .slice(0, 253)
+    .replaceAll(/^[-.]+|[-.]+$/g, "");
+}
+
+/** The scalars as text, by dotted path. A list index is a step like any other. */
+export function flatten(parameters: JsonObject): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    Object.entries(parameters).flatMap(([key, value]) => scalarsOf(value, key)),
+  );
+}
+
+function scalarsOf(value: Json, path: string): readonly (readonly [string, string])[] {
+  if (!isJsonObject(value) && !isJsonList(value)) return [[path, formatScalar(value)]];
+  return Object.entries(value).flatMap(([key, member]) => scalarsOf(member, `${path}.${key}`));
+}
+
+/** Go's `%v`, for which each number is a float. */
+function formatScalar(value: string | number | boolean | null): string {
+  if (typeof value !== "number") return String(value ?? "<nil>");
+  const size = Math.abs(value);
+  const isPlain = size === 0 || (size >= 1e-4 && size < 1e6);
+  return isPlain ? String(value) : value.toExponential().replace(/(?<=e[+-])\d$/, "0$&");
+}
+
+/** Merges mappings at every depth. `choose` decides between two other values, or drops the key. */
+export function mergeDeeply(
+  base: JsonObject,
+  override: JsonObject,
+  choose: (value: Json, baseValue: Json | undefined) => Json | undefined = (value) => value,
+): JsonObject {
+  const entries = Object.keys({ ...base, ...override }).flatMap((key) => {
+    const [old, value] = [valueAt(base, key), valueAt(override, key)];
+    let merged = old;
+    if (isJsonObject(value)) merged = mergeDeeply(isJsonObject(old) ? old : {}, value, choose);
+    else if (value !== undefined) merged = choose(value, old);
+    return merged === undefined ? [] : [[key, merged] as const];
+  });
+  return Object.fromEntries(entries);
+}

@@ -1,0 +1,159 @@
+import { describe, expect, test } from "vitest";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import {
+  applicationSet,
+  folders,
+  list,
+  matrix,
+  templateFor,
+} from "../../../support/agent/application-sets.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { runPreviewedParent } from "../../../support/agent/previewed-parent.ts";
+
+const SET = "clusters/prod/set.yaml";
+
+async function run(spec: JsonObject = {}) {
+  const files = {
+    [SET]: applicationSet(spec),
+    "clusters/prod/own.yaml": configMapText("own", "1"),
+    "apps/a/a.yaml": configMapText("a", "1"),
+    "apps/b/b.yaml": configMapText("b", "1"),
+  };
+  const agent = await runParent(files, { children: { from: ["argocd"] } });
+  await agent.clock.advance(10_000);
+  return {
+    ...agent,
+    errorsOf(name: string): string[] {
+      const status = agent.statusOf(name);
+      const problems = [...(status?.problems ?? []), ...(status?.children?.rejected ?? [])];
+      return problems.map(({ where, what }) => `${where}: ${what}`);
+    },
+  };
+}
+
+describe("an ApplicationSet", () => {
+  test("follows its folders, and restarts no other child for that", async () => {
+    const agent = await run();
+    expect(agent.has("ConfigMap/shop/a")).toBe(true);
+    agent.events.length = 0;
+    await agent.push({ "apps/c/c.yaml": configMapText("c", "1") });
+    expect(agent.has("ConfigMap/shop/c")).toBe(true);
+    expect(agent.events).toEqual(["start c"]);
+    await agent.push({ "apps/b/b.yaml": null });
+    expect(["a", "b", "c"].map((each) => agent.has(`ConfigMap/shop/${each}`))).toEqual([
+      true,
+      false,
+      true,
+    ]);
+    expect(agent.statusOf("prod").inSync).toBe(true);
+  });
+
+  test.each<[JsonObject, boolean]>([
+    [{}, false],
+    [{ preserveResourcesOnDeletion: true }, true],
+    [{ applicationsSync: "create-update" }, true],
+  ])(
+    "with the syncPolicy %j keeps the objects of what is removed: %s",
+    async (syncPolicy, isKept) => {
+      const agent = await run({ syncPolicy });
+      expect(agent.has("ConfigMap/shop/b")).toBe(true);
+      await agent.push({ "apps/b/b.yaml": null });
+      expect(agent.has("ConfigMap/shop/b")).toBe(isKept);
+      await agent.push({ [SET]: null });
+      expect(agent.has("ConfigMap/shop/a")).toBe(isKept);
+    },
+  );
+
+  const EMPTIED = `${SET}: ApplicationSet apps no longer yields any Application, so none is removed`;
+
+  describe.each(["push", "restart"] as const)("after a %s", (step) => {
+    test.each([
+      [
+        "a broken template",
+        { [SET]: applicationSet({ template: templateFor("{{typo}}", "{{path}}") }) },
+        `${SET}: ApplicationSet apps: it yields an Application with the invalid name "{{typo}}"`,
+      ],
+      [
+        "a generator that matches nothing",
+        { [SET]: applicationSet({ generators: [folders("aps/*")] }) },
+        EMPTIED,
+      ],
+      ["no folder left", { "apps/a/a.yaml": null, "apps/b/b.yaml": null }, EMPTIED],
+    ])(
+      "with %s has one error, deletes nothing, and still reverts drift",
+      async (_, changes, error) => {
+        const agent = await run();
+        await agent[step](changes);
+        await agent.clock.advance(120_000);
+        expect(agent.errorsOf("apps-set")).toEqual([error]);
+        expect(agent.deletes()).toEqual([]);
+        expect(agent.statusOf("prod").inSync).toBe(false);
+        agent.cluster.remove("ConfigMap/shop/a");
+        await agent.clock.advance(10_000);
+        expect(agent.has("ConfigMap/shop/a")).toBe(true);
+      },
+    );
+  });
+
+  test("that yields nothing can still be removed with all its Applications", async () => {
+    const agent = await run();
+    await agent.push({ [SET]: applicationSet({ generators: [list()] }) });
+    expect(agent.has("ConfigMap/shop/a")).toBe(true);
+    await agent.push({ [SET]: null });
+    expect(agent.has("ConfigMap/shop/a")).toBe(false);
+  });
+
+  test("shows a new folder's Application in a preview", async () => {
+    const agent = await runPreviewedParent({});
+    await agent.reconfigure({ children: { from: ["argocd"] } });
+    await agent.advanceBase({ [SET]: applicationSet(), "apps/a/a.yaml": configMapText("a", "1") });
+    expect(await agent.preview({ "apps/c/c.yaml": configMapText("new-one", "1") })).toContain(
+      "new-one",
+    );
+  });
+
+  test("that never yielded anything is in sync", async () => {
+    const agent = await run({ generators: [folders("later/*")] });
+    expect(agent.statusOf("prod").inSync).toBe(true);
+    await agent.push({ "later/c/c.yaml": configMapText("c", "1") });
+    expect(agent.has("ConfigMap/shop/c")).toBe(true);
+  });
+
+  test.each<[string, JsonObject, string, string]>([
+    [
+      "a duplicate name",
+      { generators: [folders("apps/*"), folders("apps/a")] },
+      "a",
+      "stack a is also declared",
+    ],
+    [
+      "an unknown field of its template",
+      { template: templateFor("{{path.basename}}", "{{path}}", { typo: 1 }) },
+      "a",
+      "spec.typo of Application argocd/a is unknown",
+    ],
+    [
+      "an unsupported generator",
+      { generators: [{ plugin: {} }] },
+      "apps-set",
+      "spec.generators.plugin of ApplicationSet argocd/apps is not supported",
+    ],
+    [
+      "an unknown field of a nested generator",
+      { generators: [matrix(list(), folders("apps/*", { typo: 1 }))] },
+      "apps-set",
+      "git.typo in a nested generator",
+    ],
+    [
+      "two revisions",
+      { generators: [folders("apps/a"), folders("apps/b", { revision: "v1" })] },
+      "apps-set",
+      "another repository or revision",
+    ],
+  ])("reports %s in its own file", async (_, spec, stack, message) => {
+    const agent = await run(spec);
+    expect(agent.errorsOf(stack)).toEqual([expect.stringMatching(`^${SET}.*${message}`)]);
+    expect(agent.has("ConfigMap/shop/a")).toBe(false);
+  });
+});

@@ -1,0 +1,260 @@
+import { describe, expect, test } from "vitest";
+import type { ClusterMetadata } from "../../../../../../src/core/config/agent-config.ts";
+import { generateApplications } from "../../../../../../src/core/config/tools/argocd/application-set/applications.ts";
+import { type JsonObject, textAt, valueAt } from "../../../../../../src/core/model/object/json.ts";
+import {
+  folders,
+  git,
+  list,
+  matrix,
+  merge,
+  REPOSITORY_URL,
+} from "../../../../../support/agent/application-sets.ts";
+
+const FILES: Readonly<Record<string, string>> = {
+  "apps/web/config.json": '{"port": 80, "db": {"hosts": ["a", "b"]}, "big": 1000000, "none": null}',
+  "apps/web/eu/config.json": '[{"port": 81}, {"port": 82}]',
+  "apps/My_Db/config.yaml": "port: 5432\ntls: yes",
+  "apps/.hidden/a.yaml": "",
+  "bad/text.yaml": "words",
+  "bad/syntax.yaml": "a: [",
+};
+
+async function generate(spec: JsonObject, cluster?: ClusterMetadata) {
+  const repository = {
+    entries: Object.keys(FILES).map((path) => ({ path, kind: "file" as const, oid: path })),
+    readText: async ({ path }: { path: string }) => FILES[path] ?? "",
+    isNamedBy: (url: string, revision: string) => url === REPOSITORY_URL && revision === "HEAD",
+  };
+  return generateApplications(
+    {
+      namespace: "argocd",
+      spec: { generators: [list({ a: "1" })], template: { metadata: { name: "a" } }, ...spec },
+    },
+    { repository, cluster, engine: async () => expect.unreachable() },
+  );
+}
+
+/** Fills in a text for each set of parameters. */
+async function fill(generator: JsonObject, text: string, cluster?: ClusterMetadata) {
+  const template = { metadata: { name: "a" }, spec: { project: text } };
+  const { applications } = await generate({ generators: [generator], template }, cluster);
+  return applications.map((each) => textAt(each, "spec", "project"));
+}
+
+function files(path: string, keys: JsonObject = {}): JsonObject {
+  return git({ files: [{ path }], ...keys });
+}
+
+function range(key: string, length: number): JsonObject {
+  return list(...Array.from({ length }, (_, index) => ({ [key]: String(index) })));
+}
+
+const AB = list({ x: "a" }, { x: "b" });
+
+describe("generators", () => {
+  test.each<[string, JsonObject, string, string[]]>([
+    [
+      "folders, without hidden ones",
+      folders("apps/*"),
+      "{{path}} {{ path[1] }} {{path.basenameNormalized}}",
+      ["apps/My_Db My_Db my-db", "apps/web web web"],
+    ],
+    ["folders at one depth only", folders("*/**/e?"), "{{path}}", ["apps/web/eu"]],
+    ["folders by a class", folders("apps/[^a-z]*"), "{{path}}", ["apps/My_Db"]],
+    [
+      "an exclusion before its pattern",
+      git({ directories: [{ path: "apps/web", exclude: true }, { path: "apps/*" }] }),
+      "{{path}}",
+      ["apps/My_Db"],
+    ],
+    [
+      "a prefix and values",
+      folders("apps/web", { pathParamPrefix: "p", values: { v: "{{p.path.basename}}!" } }),
+      "{{values.v}} {{path}}",
+      ["web! {{path}}"],
+    ],
+    [
+      "files, where * matches slashes",
+      files("apps/*/config.json"),
+      "{{path}} {{port}}",
+      ["apps/web 80", "apps/web/eu 81", "apps/web/eu 82"],
+    ],
+    [
+      "files, where ** needs its slashes",
+      files("apps/web/**/config.json"),
+      "{{port}}",
+      ["81", "82"],
+    ],
+    [
+      "the files of a folder",
+      files("./apps/My_Db"),
+      "{{path.filename}} {{tls}}",
+      ["config.yaml true"],
+    ],
+    ["an empty file", files("apps/.hidden/*"), "{{path.basename}}", [".hidden"]],
+    [
+      "nested values as Go prints them",
+      files("apps/web/config.json"),
+      "{{db.hosts.1}} {{big}} {{none}}",
+      ["b 1e+06 <nil>"],
+    ],
+    [
+      "excluded files",
+      git({ files: [{ path: "*.json" }, { path: "*/eu/*", exclude: true }] }),
+      "{{port}}",
+      ["80"],
+    ],
+    [
+      "a list",
+      { list: { elements: [{ x: "a", values: { v: "1" } }], elementsYaml: "- x: b" } },
+      "{{x}}{{values.v}}",
+      ["a1", "b{{values.v}}"],
+    ],
+    [
+      "a post-selector",
+      { ...AB, selector: { matchExpressions: [{ key: "x", operator: "NotIn", values: ["a"] }] } },
+      "{{x}}",
+      ["b"],
+    ],
+    ["a matrix", matrix(AB, list({ y: "1" }, { y: "2" })), "{{x}}{{y}}", ["a1", "a2", "b1", "b2"]],
+    [
+      "a matrix that passes parameters on",
+      matrix(
+        list({ app: "web" }),
+        folders("apps/{{app}}/*", { values: { v: "{{app}}-{{path.basename}}" } }),
+      ),
+      "{{values.v}}",
+      ["web-eu"],
+    ],
+    [
+      "a nested matrix with a selector",
+      matrix(
+        list({ z: "z" }),
+        matrix({ ...AB, selector: { matchLabels: { x: "b" } } }, list({ y: "{{z}}" })),
+      ),
+      "{{x}}{{y}}",
+      ["bz"],
+    ],
+    [
+      "a merge",
+      merge(
+        ["x"],
+        list({ x: "a", y: "1" }, { x: "b", y: "1" }),
+        list({ x: "b", y: "2" }, { x: "c", y: "2" }),
+        list({ x: "b", y: "3" }),
+      ),
+      "{{x}}{{y}}",
+      ["a1", "b3"],
+    ],
+    [
+      "the local cluster",
+      { clusters: { values: { v: "{{name}}" } } },
+      "{{values.v}} {{server}}",
+      ["in-cluster https://kubernetes.default.svc"],
+    ],
+  ])("yield %s", async (_, generator, text, expected) => {
+    expect(await fill(generator, text)).toEqual(expected);
+  });
+
+  test.each<[JsonObject, string]>([
+    [{}, "has 0 generators"],
+    [{ ...AB, clusters: {} }, "has 2 generators"],
+    [{ scmProvider: {} }, "the generator scmProvider is not supported"],
+    [git({}), "selects nothing"],
+    [folders("apps/*", { revision: "other" }), "another repository or revision"],
+    [folders("apps/[a"), 'the path "apps/[a" is invalid'],
+    [files("bad/text.yaml"), "bad/text.yaml holds no parameters"],
+    [files("bad/syntax.yaml"), "bad/syntax.yaml is invalid in line 1"],
+    [list({ x: 1 }), "list.elements.x is invalid"],
+    [
+      { ...AB, selector: { matchExpressions: [{ key: "x", operator: "in", values: ["a"] }] } },
+      "operator is invalid",
+    ],
+    [{ ...AB, selector: { matchExpressions: [{ key: "x", operator: "In" }] } }, "need values"],
+    [matrix(AB), "matrix.generators is invalid"],
+    [matrix(AB, AB), "give x different values"],
+    [matrix(AB, matrix(AB, matrix(AB, AB))), "nested too deeply"],
+    [merge([], AB, AB), "merge.mergeKeys is invalid"],
+    [merge(["y"], AB, AB), "yields the same y twice"],
+  ])("refuse %j", async (generator, message) => {
+    await expect(fill(generator, "")).rejects.toThrow(message);
+  });
+
+  test("are limited in what they yield", async () => {
+    expect(await fill(range("x", 2_000), "")).toHaveLength(2_000);
+    await expect(fill(range("x", 2_001), "")).rejects.toThrow("more than 2000 Applications");
+    await expect(fill(matrix(range("x", 150), range("y", 150)), "")).rejects.toThrow(
+      "more than 20000 sets",
+    );
+  });
+
+  test("select this cluster only by its configured labels", async () => {
+    const generator = { clusters: { selector: { matchLabels: { env: "prod" } } } };
+    const text = "{{metadata.labels.env}} {{metadata.annotations.a/b.c}}";
+    const annotations = { "a/b.c": "x" };
+    expect(await fill(generator, text, { labels: { env: "prod" }, annotations })).toEqual([
+      "prod x",
+    ]);
+    expect(await fill(generator, text, { labels: { env: "dev" } })).toEqual([]);
+    const unlabelled = {
+      clusters: { selector: { matchExpressions: [{ key: "env", operator: "DoesNotExist" }] } },
+    };
+    expect(await generate({ generators: [unlabelled] })).toMatchObject({
+      applications: [],
+      warnings: [expect.stringContaining("cluster.labels")],
+    });
+  });
+
+  test("depend on the folders above their wildcards", async () => {
+    const generators = [folders("apps/w*/eu"), files("new/a.yaml"), AB];
+    expect((await generate({ generators })).footprint).toEqual(["apps", "new/a.yaml"]);
+  });
+});
+
+describe("the template", () => {
+  const FINALIZER = "resources-finalizer.argocd.argoproj.io";
+
+  test("is overridden by a generator's fields that are not empty, and then patched", async () => {
+    const template = { metadata: {}, spec: { project: "", source: { path: "own" } } };
+    const { applications } = await generate({
+      generators: [{ list: { elements: [{ x: "a" }], template } }],
+      template: {
+        metadata: { name: "{{x}}", namespace: "other", annotations: { "{{x}}": "1" } },
+        spec: { project: "p", source: { path: "base", chart: "c", repoURL: "u" }, info: [1] },
+      },
+      templatePatch: "spec: {project: q, source: {chart: null}, info: ['{{x}}']}",
+    });
+    expect(applications).toEqual([
+      {
+        apiVersion: "argoproj.io/v1alpha1",
+        kind: "Application",
+        metadata: {
+          name: "a",
+          namespace: "argocd",
+          annotations: { a: "1" },
+          finalizers: [FINALIZER],
+        },
+        spec: { project: "p", source: { path: "own", repoURL: "u" }, info: ["a"] },
+      },
+    ]);
+  });
+
+  test.each<[JsonObject, string[]]>([
+    [{ syncPolicy: { preserveResourcesOnDeletion: true } }, []],
+    [{ template: { metadata: { name: "a", finalizers: ["own"] } } }, ["own"]],
+    [{ templatePatch: "metadata: {finalizers: [own]}" }, [FINALIZER, "own"]],
+    [{ templatePatch: "metadata: {finalizers: null}" }, []],
+  ])("with %j has the finalizers %j", async (spec, expected) => {
+    const { applications } = await generate(spec);
+    expect(valueAt(applications, 0, "metadata", "finalizers")).toEqual(expected);
+  });
+
+  test.each<[JsonObject, string]>([
+    [{ template: { metadata: { name: "{{typo}}" } } }, 'invalid name "{{typo}}"'],
+    [{ templatePatch: "spec: [" }, "templatePatch is invalid"],
+    [{ goTemplateOptions: ["missingkey=eror"] }, "spec.goTemplateOptions.0 is invalid"],
+  ])("is refused with %j", async (spec, message) => {
+    await expect(generate(spec)).rejects.toThrow(message);
+  });
+});
