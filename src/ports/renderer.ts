@@ -17,6 +17,11 @@ export interface Renderer {
   prepare(file: SelectedFile, context: RenderContext): Promise<RenderJob>;
   /** Asks a chart's repository for the newest version in its range. */
   readonly resolveVersion?: (chart: PublishedChart) => Promise<string>;
+  /** Renders the chart in `chart/` with `values.json`, for Go templates that are not in a chart. */
+  readonly renderChart?: (
+    files: ReadonlyMap<string, string>,
+    where: string,
+  ) => Promise<RenderedFile>;
 }
 
 export interface RenderContext {

@@ -49,7 +49,8 @@ export class SharedFiles {
 
   private constructor(otherStacks: readonly StackConfig[], stack: StackConfig | undefined) {
     this.#otherStacks = otherStacks;
-    this.#otherPaths = otherStacks.flatMap(({ name, parent, source }) => {
+    this.#otherPaths = otherStacks.flatMap(({ name, parent, source, applicationSet }) => {
+      if (applicationSet !== undefined) return [];
       const path = normalizeFolder(source.path);
       // A parent leaves out the folders of its children.
       const isLeftOut =

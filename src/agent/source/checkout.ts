@@ -24,6 +24,7 @@ import { compileTemplates } from "../../core/rollout/restart/rules.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { findCelProblems } from "../runtime/health-rules.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
+import { isSetStack } from "./render/application-set.ts";
 import { type Content, type ContentOptions, NO_CONTENT, readContent } from "./render/content.ts";
 import { checkDeclarations, findUnreadable } from "./render/declarations.ts";
 import type { BuildOptions } from "./render/desired-state.ts";
@@ -140,9 +141,9 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const { unparsed } = content.children;
   const declarations = {
     ...options.cache.declarations.read(content.children, options, secretValues),
-    isComplete: unreadable.length === 0,
+    isComplete: unreadable.length + content.children.problems.length === 0,
     // Each unparsed file of declarations is also one of the unreadable inputs.
-    ...(unreadable.length === unparsed.length && { unparsed }),
+    ...(unreadable.length === unparsed.length && options.setStack === undefined && { unparsed }),
     unreadable: secretValues.maskMessages(unreadable),
     problems: secretValues.maskMessages(content.children.problems),
   };
@@ -234,6 +235,7 @@ export function buildCheckOutOptions(
     directory: config.source.directory,
     children: config.children,
     allow: config.allow,
+    setStack: isSetStack(config) ? config : undefined,
     isChartOnly: config.parent?.isChartOnly,
     isRemoved: config.parent?.isRemoved,
     declarationProblems: config.parent?.invalid?.problems,

@@ -5,6 +5,7 @@ import {
   type CheckOutResult,
   checkOut,
 } from "../../agent/source/checkout.ts";
+import { isSetStack } from "../../agent/source/render/application-set.ts";
 import { openSourceCache } from "../../agent/source/render/source-cache.ts";
 import { configuredVariables, VariableSources } from "../../agent/source/variable-sources.ts";
 import { AccessPolicy } from "../../core/config/access/policy.ts";
@@ -154,6 +155,7 @@ function optionsOf(
     directory: stack.source.directory,
     children: stack.children,
     allow: stack.allow,
+    setStack: isSetStack(stack) ? stack : undefined,
     isChartOnly: stack.parent?.isChartOnly,
     isRemoved: stack.parent?.isRemoved,
     now: context.now,

@@ -14,6 +14,7 @@ import type {
 } from "../manifests/render/settings.ts";
 import type { Mode } from "../model/base/mode.ts";
 import type { Problem } from "../model/base/problem.ts";
+import type { JsonObject } from "../model/object/json.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
 import type { ChildRecord } from "../plan/inventory/child-record.ts";
 import type { Association } from "../rollout/graph/associations/association-index.ts";
@@ -46,6 +47,9 @@ export interface ClusterConfig extends Without<ConfigFile["cluster"], "embedded"
   };
 }
 
+/** What the cluster generator of an ApplicationSet sees. */
+export type ClusterMetadata = Pick<ClusterConfig, "labels" | "annotations">;
+
 export interface StackConfig
   extends NormalisedStackKeys,
     Without<ConfigFileStack, keyof NormalisedStackKeys & keyof ConfigFileStack> {}
@@ -54,6 +58,9 @@ export interface StackConfig
 interface NormalisedStackKeys {
   /** Set for a child stack. */
   readonly parent?: ChildInfo;
+  /** Set for a parent and the stacks below it, if the cluster has labels or annotations. */
+  readonly clusterMetadata?: ClusterMetadata;
+  readonly applicationSet?: { readonly namespace: string; readonly spec: JsonObject } | undefined;
   readonly source: SourceConfig;
   /** `source.allowHosts` and `source.credentials`. */
   readonly remotes: RemoteSettings;

@@ -14,6 +14,7 @@ import { Tree } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import { addChart } from "./chart.ts";
 import { CrdApis } from "./crds.ts";
+import { renderGeneratedChart } from "./generated-chart.ts";
 import { assumeCapabilities, withOverrides } from "./program.ts";
 import { addPublishedChart, type DownloadsFrom, resolveVersion } from "./published.ts";
 import { type ChartBuild, TemplateRun, type TemplateTools } from "./template.ts";
@@ -37,6 +38,7 @@ export function helmRenderer(tools: Tools): Renderer {
   return {
     markers: ["Chart.yaml"],
     prepare: async (file, context) => prepare(file, context, { ...tools, crdApis }),
+    renderChart: async (files, where) => renderGeneratedChart(tools.builder, files, where),
     resolveVersion: async (chart) => resolveVersion(chart, tools.downloadsFrom),
   };
 }

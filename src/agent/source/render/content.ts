@@ -22,6 +22,7 @@ import type {
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
+import { renderApplicationSet, type SetStack } from "./application-set.ts";
 import {
   type ChildContent,
   type ChildOptions,
@@ -49,6 +50,8 @@ export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "child
   readonly createNamespace?: boolean | undefined;
   readonly namespaceMetadata?: CommonMetadata | undefined;
   readonly isChartOnly?: boolean | undefined;
+  /** Set if the stack runs the generators of an ApplicationSet instead of selecting files. */
+  readonly setStack?: SetStack | undefined;
 }
 
 /** A file of declarations that cannot be parsed. It holds only the children that it may declare. */
@@ -88,6 +91,7 @@ export async function readContent(
   options: ContentOptions,
   variables: Variables | undefined,
 ): Promise<Content> {
+  if (options.setStack !== undefined) return readSetContent(commit, options.setStack, options);
   const folders = await findChildFolders(commit, options);
   const sourceSelection = await selectOwnFiles(commit, folders, options, variables);
   const { parsed, rendered, warnings, broken } = await parseSelection(
@@ -142,6 +146,24 @@ export async function readContent(
     ],
     decryptedValues: rendered.files.flatMap(({ secrets = [] }) => secrets),
     retryAtMs: rendered.retryAtMs,
+  };
+}
+
+async function readSetContent(
+  commit: string,
+  stack: SetStack,
+  options: ContentOptions,
+): Promise<Content> {
+  const { files, setProblems, ...rendered } = await renderApplicationSet(commit, stack, options);
+  return {
+    ...NO_CONTENT,
+    ...rendered,
+    problems: [...rendered.problems, ...files.flatMap((each) => (each.ok ? [] : each.problems))],
+    children: {
+      ...NO_CONTENT.children,
+      toolDocuments: files.flatMap(objectsOf),
+      problems: setProblems,
+    },
   };
 }
 

@@ -70,6 +70,7 @@ export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildCo
     helm: own.helm,
     takesOverCrds: own.takesOverCrds,
     kustomize: own.kustomize,
+    applicationSet: own.applicationSet,
     commonMetadata: own.commonMetadata,
     substitute: mergeVariables(parent, own),
     serviceAccount: sets(declared, "serviceAccount")

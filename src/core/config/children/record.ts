@@ -66,6 +66,8 @@ function withInheritedManual(spec: JsonObject, { apply }: ChildConfig): JsonObje
  * Secret has them.
  */
 function withoutInputs(spec: JsonObject): JsonObject {
+  // A template holds the values of its Applications.
+  if ("applicationSet" in spec) return {};
   const { helm: _, substitute: __, kustomize, commonMetadata, ...keys } = spec;
   const { values, parameters, postRenderers, ...helm } = objectAt(spec, "helm") ?? {};
   const { vars, ...substitute } = objectAt(spec, "substitute") ?? {};

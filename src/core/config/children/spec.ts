@@ -53,6 +53,7 @@ const CHILD_KEYS: ReadonlyMap<string, readonly string[] | "all"> = new Map<
   ["associations", "all"],
   ["health", "all"],
   ["ignore", "all"],
+  ["applicationSet", "all"],
   ["children", ["folders", "from"]],
 ]);
 

@@ -14,6 +14,7 @@ import {
   mayBeUnreadable,
   scanUnreadDeclaration,
 } from "./declarations.ts";
+import { holdEmptiedSet } from "./emptied-set.ts";
 import { isFolderDeclaration } from "./folders.ts";
 import { baseOf, type ChildConfig, inherit } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
@@ -191,7 +192,8 @@ class TreeBuilder {
     if (parent.parent?.isRemoved === true) return NO_DECLARATIONS;
     const { declarationsOf, memos } = this.#input;
     const found = declarationsOf(parent);
-    return found && memos.call(convertDeclarations, found, parent, this.#toolObjects);
+    const converted = found && memos.call(convertDeclarations, found, parent, this.#toolObjects);
+    return converted && holdEmptiedSet(converted, parent, this.#recordsOf(parent).length);
   }
 
   /** A folder does not fall back to its default settings while its document may only be unreadable. */
@@ -238,7 +240,11 @@ class TreeBuilder {
         this.#add(asRemoved(this.#configureRecorded(recorded, parent)), children);
         continue;
       }
-      const { child, source } = resolve(parent, unreadDeclarationOf(recorded), [], this.#input);
+      const unread = unreadDeclarationOf(recorded);
+      // Generated declarations are never unreadable, so the set's own error is the cause.
+      const hasCause = parent.applicationSet !== undefined && children.rejected.length > 0;
+      const declaration = hasCause ? { ...unread, problems: children.rejected } : unread;
+      const { child, source } = resolve(parent, declaration, [], this.#input);
       this.#add(child, children);
       if (source !== undefined) this.#lastGood.set(child.name, source);
     }

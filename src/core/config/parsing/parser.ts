@@ -65,10 +65,15 @@ function warnOfProtectedKey({ stacks }: ConfigFile, yaml: LocatedYaml): readonly
 
 function normalise(input: ConfigFile): AgentConfig {
   const { podStart, ...embedded } = input.cluster.embedded;
+  const { labels, annotations } = input.cluster;
+  const clusterMetadata = (labels ?? annotations) && { labels, annotations };
   return {
     cluster: { ...input.cluster, embedded: { ...embedded, podStartMs: podStart } },
     agent: input.agent,
-    stacks: input.stacks.map((stack) => normaliseStack(stack, input.cluster.name)),
+    stacks: input.stacks.map((stack) => ({
+      ...normaliseStack(stack, input.cluster.name),
+      ...(stack.children && clusterMetadata && { clusterMetadata }),
+    })),
   };
 }
 

@@ -86,6 +86,8 @@ const cluster = section({
   connect: z.enum(["embedded", "in-cluster", "kubeconfig"]),
   kubeconfig: plainString.optional(),
   context: plainString.optional(),
+  labels: z.record(z.string(), z.string()).optional(),
+  annotations: z.record(z.string(), z.string()).optional(),
   embedded: section({
     listen: loopbackListen.default({ host: "127.0.0.1", port: 0 }),
     podStart: text(checkDuration("0s", "1h")).default(1600),
@@ -351,6 +353,7 @@ const stack = section({
   }).prefault({}),
   dependsOn: z.array(text(STRING_CHECKS.stackName)).optional(),
   children: childrenConfig.optional(),
+  applicationSet: section({ namespace: dnsLabel, spec: z.record(z.string(), z.json()) }).optional(),
   promote: promote.optional(),
   associations: z.array(association).default([]),
   health: z.array(health).default([]),

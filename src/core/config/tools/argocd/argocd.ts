@@ -1,18 +1,27 @@
 import type { Tool } from "../tool.ts";
 import { mapApplication } from "./application.ts";
+import { APPLICATION_SET_FIELDS } from "./application-set/fields.ts";
+import { mapApplicationSet, nameOfApplicationSet } from "./application-set/mapping.ts";
 import { APPLICATION_FIELDS, PROJECT_FIELDS } from "./fields.ts";
 import { isInstallation } from "./installation.ts";
 import { partsOf } from "./sources.ts";
+import { findPreviousWave } from "./waves.ts";
 
 export const ARGO_CD: Tool = {
   name: "argocd",
   title: "Argo CD",
   tables: new Map([
     ["Application.argoproj.io", APPLICATION_FIELDS],
+    ["ApplicationSet.argoproj.io", APPLICATION_SET_FIELDS],
     ["AppProject.argoproj.io", PROJECT_FIELDS],
   ]),
   isInstallation,
-  namesOf: (object) =>
-    object.id.kind === "Application" ? partsOf(object).map(({ name }) => name) : [],
-  map: mapApplication,
+  namesOf(object) {
+    if (object.id.kind === "ApplicationSet") return [nameOfApplicationSet(object)];
+    return object.id.kind === "Application" ? partsOf(object).map(({ name }) => name) : [];
+  },
+  map: (object, name, context) =>
+    object.id.kind === "ApplicationSet"
+      ? mapApplicationSet(object, context, findPreviousWave(object, context, undefined))
+      : mapApplication(object, name, context),
 };
