@@ -20,7 +20,6 @@ describe("a declaration cannot set", () => {
     "skipLabels",
     "modes",
     "schedule",
-    "apply",
     "ownership",
     "fights",
     "secrets",
@@ -56,6 +55,8 @@ describe("a declaration cannot set", () => {
     ["gates", "unknownVersion"],
     ["children", "allow"],
     ["children", "limit"],
+    ["apply", "preflight"],
+    ["apply", "neverRecreate"],
   ])("%s.%s", (section, key) => {
     expect(childOf({}, { [section]: { [key]: "x" } }).errors).toEqual([
       `a child stack cannot set "spec.${section}.${key}"`,
