@@ -45,8 +45,9 @@ export async function selectDirectory(
     if (file === undefined) continue;
     const { text } = decodeText(await source.readBytes(file.entry.oid));
     const result = applyOverrideFile(settings, { path, text }, defaultNamespace);
-    if (!result.ok)
+    if (!result.ok) {
       return { selection: { ...EMPTY_SELECTION, problems: result.problems }, kustomize };
+    }
     settings = result.value;
   }
   const selection = select(filterDirectory(settings.directory));

@@ -49,12 +49,19 @@ export function findOwnDifferences(
       (key) => key in spec && !dequal(own.value[key], stack[key]),
     ),
     ...(hasOtherValues(own.value, stack) ? ["helm"] : []),
+    ...(selectsOtherFiles(own.value, stack) ? ["source.directory"] : []),
   ];
   return differing.map((key) => ({
     where,
     what: `${describeToolObject(object.id)} declares stack ${stack.name} itself, but with other ${key} settings`,
     expected: `the same ${key} in the agent's configuration; lockstep init <url> --from ${object.tool} --dry-run prints it`,
   }));
+}
+
+function selectsOtherFiles({ source: own }: StackConfig, { source }: StackConfig): boolean {
+  return (["include", "exclude"] as const).some(
+    (key) => own.directory?.[key] !== source.directory?.[key],
+  );
 }
 
 /** The release's name is left out, because Argo CD gives one to every Application. */

@@ -70,7 +70,10 @@ export function findNeeds(
     hosts: sorted([...deniedHosts, ...chartHosts].filter(isAllowed)),
     repositories: sorted(repositories.map(({ url }) => url)),
     serviceAccounts: sorted(specs.flatMap((spec) => textAt(spec, "serviceAccount") ?? [])),
-    own: withoutUnset(Object.fromEntries(OWN_KEYS.map((key) => [key, ownSpec[key]]))),
+    own: withoutUnset({
+      ...Object.fromEntries(OWN_KEYS.map((key) => [key, ownSpec[key]])),
+      source: withoutUnset({ directory: valueAt(ownSpec, "source", "directory") }),
+    }),
   };
 }
 
@@ -88,7 +91,11 @@ export function withNeeds(
   return {
     ...stack,
     ...own,
-    source: withoutUnset({ ...objectAt(stack, "source"), allowHosts: hosts }),
+    source: withoutUnset({
+      ...objectAt(stack, "source"),
+      ...objectAt(own, "source"),
+      allowHosts: hosts,
+    }),
     children: withoutUnset({ ...objectAt(stack, "children"), aliases, allow }),
   };
 }

@@ -112,21 +112,25 @@ function mapDestinations(
   spec: Json | undefined,
   clusterName: string,
 ): Pick<ProjectLimits, "namespaces" | "deniedNamespaces"> {
-  const namespaces: string[] = [];
-  const deniedNamespaces: string[] = [];
-  for (const each of listAt(spec, "destinations")) {
+  const destinations = listAt(spec, "destinations").map((each) => {
     const [name = "", server = ""] = [textAt(each, "name"), textAt(each, "server")];
     // An empty glob matches only an empty namespace.
     const namespace = nonEmptyAt(each, "namespace") ?? "{}";
-    const inverse = namespace.startsWith("!") ? namespace.slice(1) : `!${namespace}`;
     const hasName = matchesNegatable(name, clusterName);
     const hasServer = matchesNegatable(server, THIS_CLUSTER.server);
-    if (hasName || hasServer) namespaces.push(namespace);
-    if (!hasName && name.startsWith("!")) deniedNamespaces.push(hasServer ? inverse : "*");
-    else if (!hasName && !hasServer && server.startsWith("!")) deniedNamespaces.push(namespace);
-    else if (hasServer && namespace.startsWith("!")) deniedNamespaces.push(inverse);
-  }
-  return { namespaces, deniedNamespaces };
+    return { name, server, namespace, hasName, hasServer };
+  });
+  return {
+    namespaces: destinations.flatMap((each) =>
+      each.hasName || each.hasServer ? each.namespace : [],
+    ),
+    deniedNamespaces: destinations.flatMap(({ name, server, namespace, hasName, hasServer }) => {
+      const inverse = namespace.startsWith("!") ? namespace.slice(1) : `!${namespace}`;
+      if (!hasName && name.startsWith("!")) return hasServer ? inverse : "*";
+      if (!hasName && !hasServer && server.startsWith("!")) return namespace;
+      return hasServer && namespace.startsWith("!") ? inverse : [];
+    }),
+  };
 }
 
 function kindsAt(spec: Json | undefined, key: string): readonly string[] {
