@@ -60,6 +60,8 @@ interface NormalisedStackKeys {
   readonly parent?: ChildInfo;
   /** Set for a parent and the stacks below it, if the cluster has labels or annotations. */
   readonly clusterMetadata?: ClusterMetadata;
+  /** `cluster.name`, for stacks that read Argo CD's objects, which may name their destination so. */
+  readonly clusterName?: string;
   readonly applicationSet?: { readonly namespace: string; readonly spec: JsonObject } | undefined;
   readonly source: SourceConfig;
   /** `source.allowHosts` and `source.credentials`. */

@@ -73,6 +73,7 @@ function normalise(input: ConfigFile): AgentConfig {
     stacks: input.stacks.map((stack) => ({
       ...normaliseStack(stack, input.cluster.name),
       ...(stack.children && clusterMetadata && { clusterMetadata }),
+      ...(stack.children?.from.includes("argocd") && { clusterName: input.cluster.name }),
     })),
   };
 }

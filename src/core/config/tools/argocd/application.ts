@@ -8,7 +8,7 @@ import { checkProject } from "./project.ts";
 import { Remarks } from "./remarks.ts";
 import { mapSources } from "./source-settings.ts";
 import { partsOf } from "./sources.ts";
-import { mapSyncPolicy, prunesOnRemoval } from "./sync-policy.ts";
+import { mapSyncPolicy, prunesOnRemoval, respectsIgnoreDifferences } from "./sync-policy.ts";
 import { compact, nonEmptyAt } from "./values.ts";
 import { findPreviousWave } from "./waves.ts";
 
@@ -19,8 +19,7 @@ export function mapApplication(
   context: MappingContext,
 ): Mapping {
   const { id, body, where } = application;
-  const clusterName = undefined;
-  const cluster = findOtherCluster(body, clusterName);
+  const cluster = findOtherCluster(body, context.parent.clusterName);
   if (cluster !== undefined) {
     return { type: "left-out", reason: `its destination is the cluster ${cluster}` };
   }
@@ -45,9 +44,9 @@ export function mapApplication(
     // The Namespace can belong to only one of the stacks.
     namespaceMetadata: part === parts[0] ? namespaceMetadata : undefined,
     allow: project && { projects: [{ ...project }] },
-    dependsOn: findPreviousWave(application, context, clusterName),
+    dependsOn: findPreviousWave(application, context),
     ignore: listAt(body, "spec", "ignoreDifferences").flatMap((each) =>
-      mapIgnoreDifferences(each, remarks),
+      mapIgnoreDifferences(each, respectsIgnoreDifferences(body), remarks),
     ),
   });
   const { problems, warnings } = remarks;

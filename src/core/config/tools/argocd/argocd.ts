@@ -22,6 +22,6 @@ export const ARGO_CD: Tool = {
   },
   map: (object, name, context) =>
     object.id.kind === "ApplicationSet"
-      ? mapApplicationSet(object, context, findPreviousWave(object, context, undefined))
+      ? mapApplicationSet(object, context, findPreviousWave(object, context))
       : mapApplication(object, name, context),
 };

@@ -13,8 +13,16 @@ const UNCOMPARED =
 
 const NEVER_APPLIED = /^(?:Application|ApplicationSet|AppProject)\.argoproj\.io$/;
 
-/** Converts an entry of `ignoreDifferences` to rules of `ignore`. */
-export function mapIgnoreDifferences(entry: Json, remarks: Remarks): readonly JsonObject[] {
+/**
+ * Converts an entry of `ignoreDifferences` to rules of `ignore`.
+ *
+ * @param isRespected Whether a sync leaves the fields alone too.
+ */
+export function mapIgnoreDifferences(
+  entry: Json,
+  isRespected: boolean,
+  remarks: Remarks,
+): readonly JsonObject[] {
   if (NEVER_APPLIED.test(`${textAt(entry, "kind")}.${textAt(entry, "group")}`)) return [];
   const paths = textsAt(entry, "jqPathExpressions").flatMap((expression) => {
     const path = convertJqPath(expression.trim());
@@ -32,7 +40,11 @@ export function mapIgnoreDifferences(entry: Json, remarks: Remarks): readonly Js
   const selector = selectorOf(entry);
   return fields
     .filter((each) => !UNCOMPARED.test(textAt(each, "path") ?? textAt(each, "pointer") ?? ""))
-    .map((each) => ({ ...selector, ...each }));
+    .map((each) => ({
+      ...selector,
+      ...each,
+      ...(!isRespected && "pointer" in each && { driftOnly: true }),
+    }));
 }
 
 /** The group and the kind are globs. A missing group is the core group. */
@@ -65,7 +77,7 @@ function convertJqPath(expression: string): JsonObject | undefined {
     return name === undefined ? "*" : `[name=${name}]`;
   });
   const path = `/${segments.join("/")}`;
-  if (steps.every(({ groups }) => groups?.["index"] === undefined)) return { path };
   // Only a pointer has indexes, and only a path has wildcards.
-  return /\*|\[name=/.test(path) ? undefined : { pointer: path };
+  if (!/\*|\[name=/.test(path)) return { pointer: path };
+  return steps.some(({ groups }) => groups?.["index"] !== undefined) ? undefined : { path };
 }

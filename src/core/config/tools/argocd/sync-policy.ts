@@ -9,6 +9,7 @@ import { compact } from "./values.ts";
 const SYNC_OPTIONS: Readonly<Record<FieldRule["status"], readonly string[]>> = {
   honoured: [
     "CreateNamespace=true",
+    "RespectIgnoreDifferences=true",
     "Prune=false",
     "Prune=confirm",
     "Delete=false",
@@ -21,7 +22,6 @@ const SYNC_OPTIONS: Readonly<Record<FieldRule["status"], readonly string[]>> = {
     "PruneLast=true",
     "PrunePropagationPolicy=background",
     "PrunePropagationPolicy=foreground",
-    "RespectIgnoreDifferences=true",
     "ServerSideApply=true",
     "SkipDryRunOnMissingResource=true",
     "Validate=true",
@@ -58,6 +58,10 @@ export function annotationOf(application: JsonObject, name: string): string {
 
 function optionsOf(application: JsonObject): readonly string[] {
   return textsAt(application, "spec", "syncPolicy", "syncOptions");
+}
+
+export function respectsIgnoreDifferences(application: JsonObject): boolean {
+  return optionsOf(application).includes("RespectIgnoreDifferences=true");
 }
 
 /** The keys of a stack that say when and how it is applied. */

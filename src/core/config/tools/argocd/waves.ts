@@ -13,30 +13,27 @@ import { annotationOf, syncsAutomatically } from "./sync-policy.ts";
 export function findPreviousWave(
   application: ToolObject,
   { parent, siblings }: MappingContext,
-  clusterName: string | undefined,
 ): readonly string[] {
   // Waves order a sync, and an ApplicationSet does not sync its Applications.
   if (parent.parent?.tool?.id.kind === "ApplicationSet") return [];
   const own = waveOf(application);
-  return wavesOf(siblings, parent, clusterName).findLast(({ wave }) => wave < own)?.names ?? [];
+  return wavesOf(siblings, parent).findLast(({ wave }) => wave < own)?.names ?? [];
 }
 
 /** In ascending order. An Application that does not roll out on its own would hold the later waves forever. */
-const wavesOf = memoize(
-  (siblings: readonly ToolObject[], parent: StackConfig, clusterName: string | undefined) => {
-    const applications = siblings.filter(
-      (each) =>
-        each.id.kind === "Application" &&
-        syncsAutomatically(each.body) &&
-        findOtherCluster(each.body, clusterName) === undefined &&
-        !declaresParent(each, parent),
-    );
-    return Array.from(groupBy(applications, waveOf), ([wave, members]) => ({
-      wave,
-      names: members.flatMap((each) => partsOf(each).map(({ name }) => name)).toSorted(),
-    })).toSorted((a, b) => a.wave - b.wave);
-  },
-);
+const wavesOf = memoize((siblings: readonly ToolObject[], parent: StackConfig) => {
+  const applications = siblings.filter(
+    (each) =>
+      each.id.kind === "Application" &&
+      syncsAutomatically(each.body) &&
+      findOtherCluster(each.body, parent.clusterName) === undefined &&
+      !declaresParent(each, parent),
+  );
+  return Array.from(groupBy(applications, waveOf), ([wave, members]) => ({
+    wave,
+    names: members.flatMap((each) => partsOf(each).map(({ name }) => name)).toSorted(),
+  })).toSorted((a, b) => a.wave - b.wave);
+});
 
 function waveOf({ body }: ToolObject): number {
   const text = annotationOf(body, "sync-wave");

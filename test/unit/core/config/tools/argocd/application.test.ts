@@ -31,6 +31,15 @@ test("an app of apps runs to any depth, and no Application is applied", async ()
   expect(agent.has("Application.argoproj.io/argocd/web")).toBe(false);
 });
 
+test("cluster.name is this cluster", async () => {
+  const agent = await runArgoParent({
+    "clusters/prod/team.yaml": application("team"),
+    "team/web.yaml": application("web", { destination: { name: "demo", namespace: "shop" } }),
+    ...WEB,
+  });
+  expect(agent.values()).toEqual({ a: "1" });
+});
+
 test("an Application for another cluster is left out", async () => {
   const agent = await runApplication({ destination: { server: "https://other.example" } }, WEB);
   expect(agent.configOf("web")).toBeUndefined();
@@ -135,9 +144,9 @@ describe("ignoreDifferences", () => {
     ],
     [
       { jqPathExpressions: ['.metadata.labels["a.b/c"]', ".status"] },
-      { path: "/metadata/labels/a.b~1c" },
+      { pointer: "/metadata/labels/a.b~1c" },
     ],
-    [{ jqPathExpressions: ['.data."a.b"'] }, { path: "/data/a.b" }],
+    [{ jqPathExpressions: ['.data."a.b"'] }, { pointer: "/data/a.b" }],
     [{ jqPathExpressions: [".spec.rules[1].host"] }, { pointer: "/spec/rules/1/host" }],
     [
       { jqPathExpressions: ['.spec.containers[] | select(.name == "a") | .image'] },
@@ -158,10 +167,24 @@ describe("ignoreDifferences", () => {
     ],
   ])("%j becomes %j", async (entry, rule) => {
     const { configOf } = await runApplication({
+      ...withOptions("RespectIgnoreDifferences=true"),
       ignoreDifferences: [{ group: "apps", kind: "Deployment", ...entry }],
     });
     expect(configOf("web")?.ignore).toEqual([{ kinds: ["Deployment.apps"], names: [], ...rule }]);
   });
+
+  test.each([
+    [[], "2"],
+    [["RespectIgnoreDifferences=true"], "1"],
+  ])(
+    "with the options %j, a commit to an ignored field leaves the value %s",
+    async (options, a) => {
+      const ignoreDifferences = [{ kind: "ConfigMap", jsonPointers: ["/data/x"] }];
+      const agent = await runApplication({ ...withOptions(...options), ignoreDifferences }, WEB);
+      await agent.push({ "web/a.yaml": configMapText("a", "2") });
+      expect(agent.values()).toEqual({ a });
+    },
+  );
 
   test("an entry for Argo CD's own kinds is dropped", async () => {
     const entry = { group: "argoproj.io", kind: "Application", jqPathExpressions: ["del(.a)"] };

@@ -143,6 +143,8 @@ describe("an Application with limits", () => {
     [application("inner"), "does not permit the namespace argocd"],
     [argoObject("AppProject", "default", OPEN), "does not permit the namespace argocd"],
     [argoObject("AppProject", "own", OPEN, IN_SHOP), "only in namespace argocd"],
+    [argoObject("ApplicationSet", "set", {}), "does not permit the namespace argocd"],
+    [argoObject("ApplicationSet", "set", {}, IN_SHOP), "only in namespace argocd"],
     [stackDocument("inner", { source: { path: "inner" } }), "only with Argo CD's kinds"],
   ])("cannot declare %s", async (document, error) => {
     const settings = { children: { from: ["argocd", "lockstep"] } };
