@@ -32,7 +32,7 @@ export function commonKeysOf(application: Application, isSourceSuspended: boolea
   );
   return withoutUnset({
     commonMetadata: spec.commonMetadata,
-    serviceAccount: spec.serviceAccountName && `${id.namespace}/${spec.serviceAccountName}`,
+    serviceAccount: accountOf(application),
     mode: isPaused ? "observe" : undefined,
     dependsOn: [...new Set(dependencies)],
     health: spec.healthCheckExprs.map(({ apiVersion, kind = "*", ...cel }) => ({
@@ -40,6 +40,16 @@ export function commonKeysOf(application: Application, isSourceSuspended: boolea
       cel: withoutUnset(cel),
     })),
   });
+}
+
+/**
+ * A controller's own account means "with all of Flux's rights", and is part of its installation. The
+ * stack then keeps its parent's identity, so that it can still declare tenants.
+ */
+function accountOf({ object, spec: { serviceAccountName } }: Application): string | undefined {
+  if (serviceAccountName === undefined) return undefined;
+  const account = `${object.id.namespace}/${serviceAccountName}`;
+  return /^flux-system\/(?:kustomize|helm)-controller$/.test(account) ? undefined : account;
 }
 
 /** The stack to wait for in place of a Kustomization or HelmRelease; none if that is left out. */

@@ -42,7 +42,10 @@ const APPLICATION: FieldTable = {
   ...each("spec.healthCheckExprs", "apiVersion current failed inProgress kind", honoured("health")),
   "spec.interval": NO_EFFECT,
   "spec.kubeConfig": { status: "honoured", note: "the object is left out" },
-  "spec.serviceAccountName": honoured("serviceAccount"),
+  "spec.serviceAccountName": {
+    status: "honoured",
+    note: "`serviceAccount`; the account of one of Flux's controllers stands for the parent's",
+  },
   "spec.suspend": honoured("mode: observe"),
   "spec.timeout": honoured("gates.progressDeadline"),
 };

@@ -1,0 +1,421 @@
+import { createHash } from "node:crypto";
+import { describe, expect, test } from "vitest";
+import { parseSpec } from "../../../../../../src/core/config/children/spec.ts";
+import { readToolObject } from "../../../../../../src/core/config/children/tools.ts";
+import { FLUX } from "../../../../../../src/core/config/tools/flux/flux.ts";
+import { shortenReleaseName } from "../../../../../../src/core/config/tools/flux/names.ts";
+import { locateSource } from "../../../../../../src/core/config/tools/repositories.ts";
+import type { ToolObject } from "../../../../../../src/core/config/tools/tool.ts";
+import { invariant } from "../../../../../../src/core/model/base/invariant.ts";
+import { type JsonObject, textAt } from "../../../../../../src/core/model/object/json.ts";
+import { idOf } from "../../../../../../src/core/model/object/live-object.ts";
+import { type ObjectId, objectKey } from "../../../../../../src/core/model/object/object-id.ts";
+import { fluxObject, kustomization } from "../../../../../support/stack/flux-objects.ts";
+
+const OWN_URL = "https://git.example/team/prod";
+const OTHER_URL = "https://git.example/team/other";
+const DIGEST = `sha256:${"a".repeat(64)}`;
+const COMMIT = "b".repeat(40);
+
+function parse(name: string, spec: JsonObject) {
+  const parsed = parseSpec({ name, spec, file: "a.yaml", where: "a.yaml", problems: [] }, OWN_URL);
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
+  return parsed.value;
+}
+
+const PARENT = parse("prod", { source: { path: "clusters/prod", branch: "main" } });
+
+function manifestOf(body: JsonObject) {
+  const location = { file: "a.yaml", line: 1, column: 1 };
+  return { id: idOf(body), apiVersion: textAt(body, "apiVersion") ?? "", body, location };
+}
+
+/** Maps the first object, and checks that the result is a valid stack. */
+function map(...bodies: readonly JsonObject[]) {
+  const siblings = bodies.flatMap((each) => readToolObject(manifestOf(each), [FLUX], "x") ?? []);
+  function find(id: ObjectId): ToolObject | undefined {
+    return siblings.find((each) =>
+      [each.id, ...(FLUX.generatedIdsOf?.(each) ?? [])].map(objectKey).includes(objectKey(id)),
+    );
+  }
+  const [object] = siblings;
+  invariant(object !== undefined, "the first object has a table");
+  const [name = ""] = FLUX.namesOf(object);
+  const mapping = FLUX.map(object, name, {
+    parent: PARENT,
+    siblings,
+    find,
+    peek: find,
+    locate: (source) => locateSource(source, PARENT),
+  });
+  if (mapping.type === "stack") parse(name, mapping.spec);
+  return {
+    ...mapping,
+    name,
+    spec: mapping.type === "stack" ? mapping.spec : {},
+    errors: mapping.type === "invalid" ? mapping.problems.map(({ what }) => what) : [],
+    findings: siblings.flatMap((each) => each.findings.map((f) => `${f.status} ${f.field}`)),
+  };
+}
+
+function from(kind: string, spec: JsonObject = {}): JsonObject {
+  return kustomization("web", { sourceRef: { kind, name: "origin" }, ...spec });
+}
+
+describe("a Kustomization", () => {
+  test("with only a path reads the configured repository", () => {
+    expect(map(kustomization("web")).spec).toEqual({
+      source: { path: "web", conventions: "flux" },
+    });
+  });
+
+  test("passes on its settings, with references in its own namespace", () => {
+    const images = [{ name: "web", newTag: "2" }];
+    const result = map(
+      kustomization("team/web", {
+        targetNamespace: "shop",
+        namePrefix: "a-",
+        components: ["../tls"],
+        images,
+        patches: [{ patch: "[]", target: { group: "", kind: "Service" } }],
+        commonMetadata: { labels: { team: "" } },
+        postBuild: { substitute: { A: "" }, substituteFrom: [{ kind: "Secret", name: "vars" }] },
+        decryption: { provider: "sops", secretRef: { name: "age" } },
+        dependsOn: [{ name: "db" }, { name: "infra", namespace: "flux-system" }],
+        serviceAccountName: "deployer",
+        force: true,
+        prune: false,
+        suspend: true,
+        ignore: [{ paths: ["/spec/replicas", ""], target: { kind: "Deployment" } }],
+        healthCheckExprs: [{ apiVersion: "db.example/v1", kind: "Db", current: "status.ok" }],
+      }),
+    );
+    expect(result).toMatchObject({ name: "team-web", findings: [] });
+    expect(result.spec).toEqual({
+      source: { path: "team/web", conventions: "flux" },
+      namespace: "shop",
+      kustomize: {
+        namespace: "shop",
+        namePrefix: "a-",
+        components: ["../tls"],
+        images,
+        patches: [{ patch: "[]", target: { kind: "Service" } }],
+      },
+      commonMetadata: { labels: { team: "" } },
+      substitute: { vars: { A: "" }, from: [{ kind: "Secret", name: "vars", namespace: "team" }] },
+      decryption: { secretRef: { name: "age", namespace: "team" } },
+      dependsOn: ["team-db", "infra"],
+      serviceAccount: "team/deployer",
+      apply: { force: true },
+      prune: { enabled: false },
+      mode: "observe",
+      ignore: ["/spec/replicas", ""].map((pointer) => ({
+        pointer,
+        target: { kind: "Deployment" },
+      })),
+      health: [{ kind: "Db.db.example", cel: { current: "status.ok" } }],
+    });
+  });
+
+  test.each([
+    ["web", undefined],
+    ["team/web", "team/kustomize-controller"],
+  ])("%s with the account kustomize-controller has the account %s", (id, account) => {
+    const { spec } = map(kustomization(id, { serviceAccountName: "kustomize-controller" }));
+    expect(spec["serviceAccount"]).toBe(account);
+  });
+
+  test("takes the patches of older API versions", () => {
+    const patch = [{ op: "replace", path: "/a", value: null }];
+    const older = { patchesJson6902: [{ patch, target: { kind: "A" } }], validation: "client" };
+    expect(map(kustomization("web", older))).toMatchObject({
+      findings: [],
+      spec: { kustomize: { patches: [{ patch: JSON.stringify(patch), target: { kind: "A" } }] } },
+    });
+  });
+
+  test.each<[JsonObject, JsonObject, boolean]>([
+    [{}, {}, true],
+    [{ prune: false }, {}, false],
+    [{ prune: false, deletionPolicy: "WaitForTermination" }, {}, true],
+    [{ deletionPolicy: "Orphan" }, {}, false],
+    [{ suspend: true, deletionPolicy: "Delete" }, {}, false],
+    [{}, { labels: { "kustomize.toolkit.fluxcd.io/prune": "Disabled" } }, false],
+    [{}, { annotations: { "kustomize.toolkit.fluxcd.io/reconcile": "disabled" } }, false],
+  ])("with %j and %j prunes on removal: %s", (spec, metadata, prunesOnRemoval) => {
+    expect(map(kustomization("web", spec, metadata))).toMatchObject({ prunesOnRemoval });
+  });
+
+  const database = { apiVersion: "apps/v1", kind: "StatefulSet", namespace: "db", name: "db" };
+  const healthChecks = [
+    database,
+    { apiVersion: "helm.toolkit.fluxcd.io/v2", kind: "HelmRelease", namespace: "db", name: "db" },
+    { apiVersion: "source.toolkit.fluxcd.io/v1", kind: "GitRepository", name: "origin" },
+  ];
+
+  test.each<[JsonObject, JsonObject | undefined]>([
+    [{ timeout: "1m" }, undefined],
+    [{ wait: true, healthChecks }, { progressDeadline: "570s" }],
+    [{ wait: true, timeout: "1s" }, { progressDeadline: "30s" }],
+    [
+      { healthChecks, timeout: "1.5m0s" },
+      { progressDeadline: "90s", healthChecks: [database, { stack: "db-helm" }] },
+    ],
+  ])("waits as Flux does (%#)", (spec, gates) => {
+    expect(map(kustomization("web", spec)).spec["gates"]).toEqual(gates);
+  });
+
+  test("waits for the configured stack under its own name, and not for what is left out", () => {
+    const dependsOn = ["flux-system", "cluster", "remote"].map((name) => ({ name }));
+    const { spec } = map(
+      kustomization("web", { dependsOn }),
+      kustomization("cluster", { path: "./clusters/prod/" }),
+      kustomization("remote", { kubeConfig: { secretRef: { name: "edge" } } }),
+    );
+    expect(spec["dependsOn"]).toEqual(["prod"]);
+  });
+
+  test.each<JsonObject>([{ path: 5 }, { suspend: "true" }, { dependsOn: "db" }, { timeout: "5" }])(
+    "with %j is an error",
+    (spec) => {
+      expect(map(kustomization("web", spec)).errors).toEqual([
+        `spec.${Object.keys(spec)[0]} of Kustomization flux-system/web is missing or invalid`,
+      ]);
+    },
+  );
+});
+
+describe("a source of manifests", () => {
+  const secretRef = { name: "login" };
+  const ownSecret = { secretRef: { name: "login", namespace: "flux-system" } };
+
+  test.each<[JsonObject, JsonObject]>([
+    [{}, { branch: "master" }],
+    [{ branch: "a", semver: "1.x" }, { semver: "1.x" }],
+    [{ semver: "1.x", tag: "v1" }, { tag: "v1" }],
+    [{ tag: "v1", name: "refs/heads/b" }, { branch: "b" }],
+    [{ name: "refs/heads/b", commit: COMMIT }, { commit: COMMIT }],
+  ])("in Git with the ref %j follows %j", (ref, expected) => {
+    const repository = fluxObject("GitRepository", "origin", { url: OTHER_URL, ref, secretRef });
+    expect(map(from("GitRepository"), repository).spec).toEqual({
+      source: { url: OTHER_URL, ...expected, ...ownSecret, path: "web", conventions: "flux" },
+    });
+  });
+
+  test.each<[JsonObject, JsonObject]>([
+    [{ branch: "main" }, {}],
+    [{ tag: "v1" }, { url: OWN_URL, tag: "v1" }],
+  ])("that is the configured repository at %j uses its credentials", (ref, expected) => {
+    const spec = { url: "ssh://git@git.example/team/prod.git", ref, secretRef, ignore: "/docs" };
+    expect(map(from("GitRepository"), fluxObject("GitRepository", "origin", spec)).spec).toEqual({
+      source: { ...expected, path: "web", conventions: "flux", ignore: "/docs" },
+    });
+  });
+
+  test.each<[JsonObject, JsonObject]>([
+    [{}, { tag: "latest" }],
+    [{ tag: "v1", semver: "1.x" }, { semver: "1.x" }],
+    [{ semver: "1.x", digest: DIGEST }, { digest: DIGEST }],
+  ])("in a registry with the ref %j follows %j", (ref, expected) => {
+    const url = "oci://registry.example/web";
+    const repository = fluxObject("OCIRepository", "origin", {
+      url,
+      ref,
+      secretRef,
+      suspend: true,
+    });
+    expect(map(from("OCIRepository"), repository).spec).toEqual({
+      source: { artifact: { url, ...expected, ...ownSecret }, path: "web", conventions: "flux" },
+      mode: "observe",
+    });
+  });
+
+  test.each<[string, JsonObject, string]>([
+    ["Bucket", {}, "has a source of the kind Bucket"],
+    ["ExternalArtifact", {}, "refers to ExternalArtifact flux-system/origin, which no stack"],
+    ["GitRepository", { ref: { name: "refs/pull/1/head" } }, "unsupported spec.ref.name"],
+    ["GitRepository", { sparseCheckout: ["web/a"] }, "does not check out all of web"],
+  ])("of the kind %s with %j is one error", (kind, spec, error) => {
+    const repository = fluxObject("GitRepository", "origin", { url: OTHER_URL, ...spec });
+    expect(map(from(kind), repository).errors).toEqual([expect.stringContaining(error)]);
+  });
+});
+
+describe("a generated artifact", () => {
+  function mapCopies(path: string, copies: readonly string[]) {
+    const copy = copies.map((each) => {
+      const [source = "", target = ""] = each.split(" ");
+      return { from: `@git/${source}`, to: `@artifact/${target}` };
+    });
+    const generator = fluxObject("ArtifactGenerator", "split", {
+      sources: [{ alias: "git", kind: "GitRepository", name: "flux-system" }],
+      artifacts: [{ name: "origin", copy }],
+    });
+    return map(from("ExternalArtifact", { path }), generator);
+  }
+
+  test.each([
+    ["./db", ["infra/**"], "infra/db"],
+    [".", ["infra/**"], "infra"],
+    ["db", ["**"], "db"],
+    ["prod/db", ["apps/base/** base/", "apps/prod/** prod/"], "apps/prod/db"],
+    ["prod", ["apps/base/", "apps/prod/"], "apps/prod"],
+    ["app/db", ["teams/a/** app/"], "teams/a/db"],
+  ])("has %s of %j at %s in Git", (path, copies, expected) => {
+    expect(mapCopies(path, copies).spec).toEqual({
+      source: { path: expected, conventions: "flux" },
+    });
+  });
+
+  test.each([
+    ["prod", ["apps/base/** base/", "envs/prod/** prod/"]],
+    [".", ["base/**", "prod/**"]],
+    [".", ["apps/base/** base/", "apps/prod/** prod/"]],
+    [".", ["apps/*.yaml"]],
+    ["app", ["apps/web app"]],
+  ])("is refused for %s of %j", (path, copies) => {
+    expect(mapCopies(path, copies).errors).toEqual([
+      expect.stringContaining("ArtifactGenerator flux-system/split"),
+    ]);
+  });
+});
+
+describe("a HelmRelease", () => {
+  const repository = fluxObject("HelmRepository", "charts", {
+    url: "https://charts.example/stable/",
+    secretRef: { name: "login" },
+  });
+  const sourceRef = { kind: "HelmRepository", name: "charts", namespace: "flux-system" };
+
+  function release(spec: JsonObject = {}, chart: JsonObject = {}): JsonObject {
+    const template = { spec: { chart: "web", sourceRef, ...chart } };
+    return fluxObject("HelmRelease", "team/web", { chart: template, ...spec });
+  }
+
+  test("has Flux's defaults", () => {
+    const result = map(release({ install: { createNamespace: true } }), repository);
+    expect(result).toMatchObject({ name: "team-web-helm", prunesOnRemoval: true });
+    expect(result.spec).toEqual({
+      namespace: "team",
+      helm: {
+        chart: {
+          repository: "https://charts.example/stable",
+          name: "web",
+          version: "*",
+          secretRef: { name: "login", namespace: "flux-system" },
+        },
+        releaseName: "web",
+        crds: { install: "create", upgrade: "create" },
+      },
+      gates: { progressDeadline: "300s" },
+    });
+  });
+
+  test("passes on its settings, with references in its own namespace", () => {
+    const spec = {
+      targetNamespace: "shop",
+      install: { createNamespace: true, crds: "Skip", disableWait: true, disableHooks: true },
+      upgrade: { crds: "CreateReplace", timeout: "1h", disableHooks: true },
+      uninstall: { deletionPropagation: "orphan" },
+      values: { removed: null, empty: "" },
+      valuesFrom: [{ kind: "Secret", name: "db", targetPath: "password" }],
+      postRenderers: [{ kustomize: { patchesStrategicMerge: [{ kind: "Service" }] } }],
+      dependsOn: [{ name: "db" }],
+      driftDetection: { mode: "warn", ignore: [{ paths: ["/spec/replicas"] }] },
+    };
+    expect(map(release(spec, { valuesFiles: ["./prod.yaml"] }), repository)).toMatchObject({
+      findings: [],
+      prunesOnRemoval: false,
+      spec: {
+        namespace: "shop",
+        createNamespace: true,
+        helm: {
+          releaseName: "shop-web",
+          storageNamespace: "team",
+          crds: { install: "skip", upgrade: "replace" },
+          wait: false,
+          skipHooks: true,
+          values: spec.values,
+          valuesFiles: ["chart:prod.yaml"],
+          replacesDefaultValues: true,
+          valuesFrom: [{ name: "db", namespace: "team", targetPath: "password" }],
+          postRenderers: [{ patches: [{ patch: '{"kind":"Service"}' }] }],
+        },
+        dependsOn: ["team-db-helm"],
+        apply: { selfHeal: false },
+        gates: { progressDeadline: "3600s" },
+        ignore: [{ pointer: "/spec/replicas" }],
+      },
+    });
+  });
+
+  test("reads a chart and its values files from Git", () => {
+    const chart = {
+      chart: "./charts/web",
+      sourceRef: { ...sourceRef, kind: "GitRepository", name: "flux-system" },
+      valuesFiles: ["charts/web/prod.yaml"],
+      reconcileStrategy: "Revision",
+    };
+    expect(map(release({}, chart)).spec).toMatchObject({
+      source: { path: "charts/web" },
+      helm: { valuesFiles: ["/charts/web/prod.yaml"], versionSuffix: "commit" },
+    });
+  });
+
+  function mapChartRef(name: string, ref: JsonObject) {
+    return map(
+      fluxObject("HelmRelease", "web", { chartRef: { kind: "OCIRepository", name: "web" } }),
+      fluxObject("OCIRepository", "web", { url: `oci://registry.example/charts/${name}`, ref }),
+    );
+  }
+
+  test.each<[JsonObject, JsonObject]>([
+    [{}, { version: "latest" }],
+    [{ tag: "1.0.0", semver: "2.x" }, { version: "2.x" }],
+    [{ digest: DIGEST }, { digest: DIGEST }],
+  ])("takes the chart of an OCIRepository at %j", (ref, expected) => {
+    expect(mapChartRef("web", ref).spec["helm"]).toMatchObject({
+      chart: { repository: "oci://registry.example/charts", name: "web", ...expected },
+      versionSuffix: "digest",
+    });
+  });
+
+  test("is left out if it installs Flux", () => {
+    const leftOut = { type: "left-out", reason: "it installs Flux" };
+    expect(mapChartRef("flux-operator", {})).toMatchObject(leftOut);
+    expect(map(release({}, { chart: "flux2" }))).toMatchObject(leftOut);
+  });
+
+  test.each<[JsonObject, JsonObject, string]>([
+    [{}, { verify: {} }, "unsupported HelmRelease.spec.chart.spec.verify"],
+    [{ install: { disableHooks: true } }, {}, "unsupported HelmRelease.spec.install.disableHooks"],
+    [
+      { upgrade: { remediation: { retries: 3 } } },
+      {},
+      "warns HelmRelease.spec.upgrade.remediation",
+    ],
+    [{ install: { crd: "Skip" } }, {}, "unknown HelmRelease.spec.install.crd"],
+  ])("with %j and %j has the finding %s", (spec, chart, finding) => {
+    expect(map(release(spec, chart), repository).findings).toEqual([finding]);
+  });
+
+  test("shortens a name of more than 53 characters with its SHA-256", () => {
+    expect(shortenReleaseName("a".repeat(53))).toBe("a".repeat(53));
+    for (let length = 54; length <= 320; length += 1) {
+      const name = "shop-web-".repeat(40).slice(0, length);
+      const hash = createHash("sha256").update(name).digest("hex");
+      expect(shortenReleaseName(name)).toBe(`${name.slice(0, 40)}-${hash.slice(0, 12)}`);
+    }
+  });
+});
+
+test.each([
+  ["apps/v1", "Deployment", "flux", true],
+  ["apps/v1", "Deployment", "shop", false],
+  ["v1", "Namespace", "flux", false],
+  ["notification.toolkit.fluxcd.io/v1", "Receiver", "shop", true],
+  ["fluxcd.controlplane.io/v1", "FluxInstance", "shop", true],
+])("%s %s, part of %s, belongs to Flux's installation: %s", (apiVersion, kind, partOf, result) => {
+  const metadata = { name: "a", labels: { "app.kubernetes.io/part-of": partOf } };
+  expect(FLUX.isInstallation(manifestOf({ apiVersion, kind, metadata }))).toBe(result);
+});
