@@ -51,6 +51,11 @@ export function findOrigin(
   }
   const copy = copies.find(({ to }) => isWithin(path, to));
   if (copy === undefined) {
+    // Flux searches a folder without a kustomization, and here finds only this copy.
+    const [only, other] = copies.filter(({ to }) => isWithin(to, path));
+    if (only !== undefined && other === undefined) {
+      return { ok: true, value: { reference, path: only.from } };
+    }
     const what = `copies no single folder to ${path} in the artifact ${artifact}`;
     return refuse(generator, what, "a path inside one of the copied folders");
   }

@@ -241,25 +241,26 @@ describe("a source of manifests", () => {
   });
 });
 
-describe("a generated artifact", () => {
-  function mapCopies(path: string, copies: readonly string[]) {
-    const copy = copies.map((each) => {
-      const [source = "", target = ""] = each.split(" ");
-      return { from: `@git/${source}`, to: `@artifact/${target}` };
-    });
-    const generator = fluxObject("ArtifactGenerator", "split", {
-      sources: [{ alias: "git", kind: "GitRepository", name: "flux-system" }],
-      artifacts: [{ name: "origin", copy }],
-    });
-    return map(from("ExternalArtifact", { path }), generator);
-  }
+function mapCopies(path: string, copies: readonly string[]) {
+  const copy = copies.map((each) => {
+    const [source = "", target = ""] = each.split(" ");
+    return { from: `@git/${source}`, to: `@artifact/${target}` };
+  });
+  const generator = fluxObject("ArtifactGenerator", "split", {
+    sources: [{ alias: "git", kind: "GitRepository", name: "flux-system" }],
+    artifacts: [{ name: "origin", copy }],
+  });
+  return map(from("ExternalArtifact", { path }), generator);
+}
 
+describe("a generated artifact", () => {
   test.each([
     ["./db", ["infra/**"], "infra/db"],
     [".", ["infra/**"], "infra"],
     ["db", ["**"], "db"],
     ["prod/db", ["apps/base/** base/", "apps/prod/** prod/"], "apps/prod/db"],
     ["prod", ["apps/base/", "apps/prod/"], "apps/prod"],
+    ["apps/web", ["apps/web/ apps/web/"], "apps/web"],
     ["app/db", ["teams/a/** app/"], "teams/a/db"],
   ])("has %s of %j at %s in Git", (path, copies, expected) => {
     expect(mapCopies(path, copies).spec).toEqual({
@@ -279,6 +280,13 @@ describe("a generated artifact", () => {
     ]);
   });
 });
+
+function mapChartRef(name: string, ref: JsonObject) {
+  return map(
+    fluxObject("HelmRelease", "web", { chartRef: { kind: "OCIRepository", name: "web" } }),
+    fluxObject("OCIRepository", "web", { url: `oci://registry.example/charts/${name}`, ref }),
+  );
+}
 
 describe("a HelmRelease", () => {
   const repository = fluxObject("HelmRepository", "charts", {
@@ -305,7 +313,6 @@ describe("a HelmRelease", () => {
           secretRef: { name: "login", namespace: "flux-system" },
         },
         releaseName: "web",
-        crds: { install: "create", upgrade: "create" },
       },
       gates: { progressDeadline: "300s" },
     });
@@ -349,6 +356,11 @@ describe("a HelmRelease", () => {
     });
   });
 
+  test("without server-side apply only creates CRDs", () => {
+    const { spec } = map(release({ install: { serverSideApply: false } }), repository);
+    expect(spec["helm"]).toMatchObject({ crds: { install: "create", upgrade: "create" } });
+  });
+
   test("reads a chart and its values files from Git", () => {
     const chart = {
       chart: "./charts/web",
@@ -357,17 +369,10 @@ describe("a HelmRelease", () => {
       reconcileStrategy: "Revision",
     };
     expect(map(release({}, chart)).spec).toMatchObject({
-      source: { path: "charts/web" },
+      source: { path: "charts/web/Chart.yaml" },
       helm: { valuesFiles: ["/charts/web/prod.yaml"], versionSuffix: "commit" },
     });
   });
-
-  function mapChartRef(name: string, ref: JsonObject) {
-    return map(
-      fluxObject("HelmRelease", "web", { chartRef: { kind: "OCIRepository", name: "web" } }),
-      fluxObject("OCIRepository", "web", { url: `oci://registry.example/charts/${name}`, ref }),
-    );
-  }
 
   test.each<[JsonObject, JsonObject]>([
     [{}, { version: "latest" }],
