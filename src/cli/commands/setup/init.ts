@@ -1,14 +1,10 @@
 import { dirname, isAbsolute, relative, resolve } from "node:path";
+import { TOOLS } from "../../../core/config/children/tools.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
-import { ARGO_CD_IMPORTER } from "../../../core/config/init/argocd.ts";
 import { renderDraft, withoutUnset } from "../../../core/config/init/draft.ts";
-import { FLUX_IMPORTER } from "../../../core/config/init/flux.ts";
-import {
-  type Importer,
-  type ImportResult,
-  importStacks,
-} from "../../../core/config/init/import.ts";
+import { type ImportResult, importStacks } from "../../../core/config/init/import.ts";
 import { checkFolderPattern } from "../../../core/config/schema/children.ts";
+import type { Tool } from "../../../core/config/tools/tool.ts";
 import { parseFile } from "../../../core/manifests/parsing/file.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";
@@ -113,17 +109,17 @@ async function draftImport(
   command: InitCommand,
   commandContext: CommandContext,
 ): Promise<Parsed<Draft>> {
-  const importer = command.from === "flux" ? FLUX_IMPORTER : ARGO_CD_IMPORTER;
+  const tool = TOOLS[command.from ?? "flux"];
   const { filename } = command;
   const found = await (filename === undefined
-    ? listObjects(importer, command, commandContext)
+    ? listObjects(tool, command, commandContext)
     : readObjects(filename, commandContext));
   if (!found.ok) return found;
-  const imported = importStacks(importer, found.value.objects, command.namespace);
+  const imported = importStacks(tool, found.value.objects, command.namespace);
   if (imported.stacks.length > 0) {
     return { ok: true, value: { ...imported, context: found.value.context ?? command.context } };
   }
-  const expected = `${importer.kinds[0]} objects with a Git source`;
+  const expected = `objects of ${tool.title} with a Git source`;
   const problems = imported.unmapped.map(({ object, what }) => ({ where: object, what, expected }));
   if (problems.length > 0) return { ok: false, problems };
   return invalid(filename ?? "the cluster", "has nothing to import", expected);
@@ -135,7 +131,7 @@ interface ImportInput {
 }
 
 async function listObjects(
-  { kinds }: Importer,
+  { tables }: Tool,
   command: InitCommand,
   commandContext: CommandContext,
 ): Promise<Parsed<ImportInput>> {
@@ -147,7 +143,7 @@ async function listObjects(
   if (!config.ok) return config;
   const inspector = await commandContext.inspect(config.value);
   const { cluster } = inspector;
-  const lists = kinds.map(async (kind) => {
+  const lists = [...tables.keys()].map(async (kind) => {
     const served = await cluster.findKind(parseKind(kind));
     if (served === undefined) return [];
     // List all namespaces, because an object may use a source from another namespace.

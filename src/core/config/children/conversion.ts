@@ -5,7 +5,7 @@ import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { StackConfig } from "../agent-config.ts";
-import type { FieldFinding } from "../tools/fields.ts";
+import { describeFinding, type FieldFinding } from "../tools/fields.ts";
 import { locateSource } from "../tools/repositories.ts";
 import { describeToolObject, type Mapping, type ToolObject } from "../tools/tool.ts";
 import { type Declaration, type Declarations } from "./declarations.ts";
@@ -128,7 +128,7 @@ function withFindings(
   const findings = used.flatMap((each) =>
     each.findings
       .filter(({ field }) => !accepted.includes(field))
-      .map((finding) => ({ ...finding, problem: describeFinding(finding, each) })),
+      .map((finding) => ({ ...finding, problem: toProblem(finding, each) })),
   );
   const problems = [
     ...declaration.problems,
@@ -193,16 +193,10 @@ function mapObject(
   return { mapping, used: [...used], conflicts, hasMissed };
 }
 
-function describeFinding(
-  { field, status, note, where }: FieldFinding,
-  object: ToolObject,
-): Problem {
-  const path = field.slice(field.indexOf(".") + 1);
-  const verdict = { warns: "is ignored", unsupported: "is not supported", unknown: "is unknown" };
-  const reason = note === undefined ? "" : `: ${note}`;
+function toProblem(finding: FieldFinding, object: ToolObject): Problem {
   return {
-    where: where ?? object.where,
-    what: `${path} of ${describeToolObject(object.id)} ${verdict[status]}${reason}`,
-    expected: `the field to be removed, or ${field} in children.accept, in the agent's configuration`,
+    where: finding.where ?? object.where,
+    what: describeFinding(finding, object.id),
+    expected: `the field to be removed, or ${finding.field} in children.accept, in the agent's configuration`,
   };
 }

@@ -1,28 +1,19 @@
 import { groupBy } from "../../model/base/group-by.ts";
+import { invariant } from "../../model/base/invariant.ts";
 import { compareText } from "../../model/base/text.ts";
-import {
-  isJsonList,
-  isJsonObject,
-  type Json,
-  type JsonObject,
-  objectAt,
-  textAt,
-  valueAt,
-} from "../../model/object/json.ts";
+import { type JsonObject, objectAt, textAt, textsAt } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 import { dnsLabelOf } from "../../model/object/resource-names.ts";
+import type { StackConfig } from "../agent-config.ts";
+import { readToolObject } from "../children/tools.ts";
 import { parseConfig } from "../parsing/parser.ts";
-import { NAME_LENGTH_MAX, renderDraft, type StackDraft } from "./draft.ts";
+import { describeFinding } from "../tools/fields.ts";
+import type { Tool, ToolObject } from "../tools/tool.ts";
+import { NAME_LENGTH_MAX, renderDraft, type StackDraft, withoutUnset } from "./draft.ts";
 
 /** The stack that another tool's object converts to, or the reason why it cannot be converted. */
-export type Mapping = StackDraft | string;
-
-export interface Importer {
-  /** The kinds to read, as `Kind.group`. Objects of the first kind become stacks. */
-  readonly kinds: readonly string[];
-  /** Converts one object. Returns `undefined` for a supporting object, such as a GitRepository. */
-  readonly map: (object: JsonObject, all: readonly JsonObject[]) => Mapping | undefined;
-}
+type Conversion = StackDraft | string;
 
 export interface ImportResult {
   readonly stacks: readonly StackDraft[];
@@ -37,110 +28,162 @@ export interface ImportResult {
   }[];
 }
 
+/** The kinds that only run as the children of a repository. */
+const CHILD_KINDS: ReadonlySet<string> = new Set(["HelmRelease", "ApplicationSet"]);
+
+/** Stands in for a project that an export does not include. */
+const OPEN_PROJECT = {
+  sourceRepos: ["*"],
+  destinations: [{ server: "*", namespace: "*" }],
+  clusterResourceWhitelist: [{ group: "*", kind: "*" }],
+};
+
 /** Turns objects into valid stacks in `observe` mode. With `namespace`, only the objects of that namespace. */
 export function importStacks(
-  importer: Importer,
-  objects: readonly JsonObject[],
+  tool: Tool,
+  bodies: readonly JsonObject[],
   namespace?: string,
 ): ImportResult {
-  const mapped = objects
-    .flatMap((each) => {
-      const id = idOf(each);
-      const mapping =
-        (namespace ?? id.namespace) === id.namespace ? importer.map(each, objects) : undefined;
-      const object = [id.kind, id.namespace, id.name].filter(Boolean).join("/");
-      return mapping === undefined ? [] : [{ id, object, mapping: validateMapping(mapping) }];
-    })
-    .toSorted((a, b) => compareText(a.object, b.object));
-  const byName = groupBy(
-    mapped.filter(({ mapping }) => typeof mapping !== "string"),
-    ({ id }) => id.name,
+  const objects = bodies.flatMap((body) => readObject(body, tool) ?? []);
+  const parent = placeholderParent(tool);
+  const converted = objects
+    .filter((each) => tool.namesOf(each).length > 0)
+    .filter(({ id }) => (namespace ?? id.namespace) === id.namespace)
+    .toSorted((a, b) => compareText(a.where, b.where))
+    .map((object) => ({ object, result: validate(convert(object, { tool, objects, parent })) }));
+  const names = chooseNames(
+    converted.flatMap(({ object, result }) => (typeof result === "string" ? [] : object)),
   );
-  const stacks = new Map<string, StackDraft>();
+  const importedNames = new Map([...names].map(([each, name]) => [tool.namesOf(each)[0], name]));
+  const stacks: StackDraft[] = [];
   const unmapped: ImportResult["unmapped"][number][] = [];
-  for (const { id, object, mapping } of mapped) {
-    if (typeof mapping === "string") {
-      unmapped.push({ object, what: mapping });
+  for (const { object, result } of converted) {
+    if (typeof result === "string") {
+      unmapped.push({ object: object.where, what: result });
       continue;
     }
-    const name = uniqueName(
-      byName.get(id.name)?.length === 1 ? id.name : `${id.namespace}-${id.name}`,
-      stacks,
-    );
-    stacks.set(name, {
-      settings: { name, mode: "observe", ...mapping.settings },
-      notes: [`From ${object}`, ...mapping.notes.map((note) => `Not mapped: ${note}`)],
+    const name = names.get(object) ?? "";
+    const { settings, notes } = withImportedNames(result, importedNames);
+    stacks.push({
+      settings: { name, ...settings, mode: "observe" },
+      notes: [`From ${object.where}`, ...notes.map((note) => `Not mapped: ${note}`)],
     });
-    unmapped.push(...mapping.notes.map((what) => ({ object, stack: name, what })));
+    unmapped.push(...notes.map((what) => ({ object: object.where, stack: name, what })));
   }
-  return { stacks: [...stacks.values()], unmapped };
+  return { stacks, unmapped };
 }
 
-function uniqueName(preferredName: string, existingStacks: ReadonlyMap<string, unknown>): string {
-  let name = dnsLabelOf(preferredName, NAME_LENGTH_MAX) || "stack";
-  // Leave room for a suffix of up to six characters, such as `-2`.
-  const stem = name.slice(0, NAME_LENGTH_MAX - 6);
-  for (let count = 2; existingStacks.has(name); count += 1) name = `${stem}-${count}`;
-  return name;
+function readObject(body: JsonObject, tool: Tool): ToolObject | undefined {
+  const id = idOf(body);
+  const where = [id.kind, id.namespace, id.name].filter(Boolean).join("/");
+  const location = { file: where, line: 1, column: 1 };
+  const manifest = { id, apiVersion: textAt(body, "apiVersion") ?? "", body, location };
+  const object = readToolObject(manifest, [tool], "default");
+  return object && { ...object, where };
 }
 
-function validateMapping(mapping: Mapping): Mapping {
-  if (typeof mapping === "string") return mapping;
-  const stack = { settings: { name: "stack", ...mapping.settings }, notes: [] };
-  const parsed = parseConfig(
-    renderDraft({ context: undefined, kubeconfig: undefined }, [stack]),
-    "",
-    "",
+/** A stack without limits or a repository, for the tool's mapping to start from. */
+function placeholderParent({ name }: Tool): StackConfig {
+  const settings = { name: "stack", source: { url: "." }, children: { from: [name] } };
+  const parsed = parseDraft(settings);
+  const stack = parsed.ok ? parsed.value.config.stacks[0] : undefined;
+  invariant(stack !== undefined, "the placeholder is valid");
+  return stack;
+}
+
+interface Surroundings {
+  readonly tool: Tool;
+  readonly objects: readonly ToolObject[];
+  readonly parent: StackConfig;
+}
+
+function convert(object: ToolObject, { tool, objects, parent }: Surroundings): Conversion {
+  const advice = `run lockstep init <url> --from ${tool.name} on the repository that declares it`;
+  const [name = "", ...otherNames] = tool.namesOf(object);
+  if (CHILD_KINDS.has(object.id.kind)) return `it runs only as a child stack; ${advice}`;
+  if (otherNames.length > 0) return `it has several sources; ${advice}`;
+  const used = new Set([object]);
+  const notes: string[] = [];
+  function peek(id: ObjectId): ToolObject | undefined {
+    return objects.find(
+      (each) =>
+        kindKey(each.id) === kindKey(id) &&
+        each.id.name === id.name &&
+        ["*", each.id.namespace].includes(id.namespace),
+    );
+  }
+  function find(id: ObjectId): ToolObject | undefined {
+    const found = peek(id);
+    if (found !== undefined) used.add(found);
+    if (found !== undefined || id.kind !== "AppProject" || id.name === "default") return found;
+    notes.push("spec.project: it was not found; restrict the stack with allow and serviceAccount");
+    const { namespace } = object.id;
+    return { ...object, id: { ...id, namespace }, body: { spec: OPEN_PROJECT }, findings: [] };
+  }
+  const context = { parent, siblings: [object], find, peek, locate: (keys: JsonObject) => keys };
+  const mapping = tool.map(object, name, context);
+  if (mapping.type === "left-out") return mapping.reason;
+  if (mapping.type === "invalid") {
+    return mapping.problems.map(({ what }) => what).join("; ") || "it is not supported";
+  }
+  if (textAt(mapping.spec, "source", "url") === undefined) {
+    return `it names no Git repository; ${advice}`;
+  }
+  if (mapping.spec["mode"] !== undefined) {
+    notes.push(`suspend: ${tool.title} is not applying it, so Git may be ahead of the cluster`);
+  }
+  const findings = [...used].flatMap((each) =>
+    each.findings.map((finding) => describeFinding(finding, each.id)),
   );
-  return parsed.ok ? mapping : parsed.problems.map(({ what }) => what).join("; ");
+  return { settings: mapping.spec, notes: [...findings, ...notes] };
 }
 
-/**
- * Reads a `spec` and records which fields were read, so that all others can be reported, including
- * fields of future versions.
- */
-export class SpecReader {
-  readonly #spec: JsonObject;
-  readonly #readPaths: Set<string>;
-
-  /** @param ignoredFields Fields that have no effect on what is applied. */
-  constructor(object: JsonObject, ignoredFields: readonly string[]) {
-    this.#spec = objectAt(object, "spec") ?? {};
-    this.#readPaths = new Set(ignoredFields);
-  }
-
-  value(path: string): Json | undefined {
-    this.#readPaths.add(path);
-    return valueAt(this.#spec, ...path.split(".")) ?? undefined;
-  }
-
-  text(path: string): string | undefined {
-    return textAt(this.value(path)) || undefined;
-  }
-
-  /** The fields that are set and were not read, each with its advice. */
-  unread(advice: Readonly<Record<string, string>>): readonly string[] {
-    return this.#unreadIn(this.#spec, "").map(
-      (path) => `spec.${path}: ${textAt(advice, path) ?? "has no equivalent"}`,
-    );
-  }
-
-  #unreadIn(section: JsonObject, prefix: string): readonly string[] {
-    return Object.entries(section).flatMap(([key, value]) => {
-      const path = prefix + key;
-      const isEmpty =
-        isJsonObject(value) || isJsonList(value)
-          ? Object.keys(value).length === 0
-          : value === false || value === "" || value === null;
-      if (isEmpty || this.#readPaths.has(path)) return [];
-      const isPartlyRead = [...this.#readPaths].some((each) => each.startsWith(`${path}.`));
-      return isPartlyRead && isJsonObject(value) ? this.#unreadIn(value, `${path}.`) : [path];
-    });
-  }
+function parseDraft(settings: JsonObject): ReturnType<typeof parseConfig> {
+  const cluster = { context: undefined, kubeconfig: undefined };
+  return parseConfig(renderDraft(cluster, [{ settings, notes: [] }]), "", "");
 }
 
-/** Converts `refs/heads/…` or `refs/tags/…` to `source.branch` or `source.tag`. */
-export function fullRefOf(ref: string): JsonObject | undefined {
-  const [, type, name] = /^refs\/(heads|tags)\/(.+)$/.exec(ref) ?? [];
-  return name === undefined ? undefined : { [type === "tags" ? "tag" : "branch"]: name };
+/** The names of other stacks are left out, because they are chosen later. */
+function validate(conversion: Conversion): Conversion {
+  if (typeof conversion === "string") return conversion;
+  const { settings } = withImportedNames(conversion, new Map());
+  const parsed = parseDraft({ name: "stack", ...settings });
+  return parsed.ok ? conversion : parsed.problems.map(({ what }) => what).join("; ");
+}
+
+/** An object keeps its name, unless another one has it too. */
+function chooseNames(objects: readonly ToolObject[]): ReadonlyMap<ToolObject, string> {
+  const byName = groupBy(objects, ({ id }) => id.name);
+  const used = new Set<string>();
+  return new Map(
+    objects.map((object) => {
+      const { namespace, name: ownName } = object.id;
+      const preferred = byName.get(ownName)?.length === 1 ? ownName : `${namespace}-${ownName}`;
+      let name = dnsLabelOf(preferred, NAME_LENGTH_MAX) || "stack";
+      // Leave room for a suffix of up to six characters, such as `-2`.
+      const stem = name.slice(0, NAME_LENGTH_MAX - 6);
+      for (let count = 2; used.has(name); count += 1) name = `${stem}-${count}`;
+      used.add(name);
+      return [object, name];
+    }),
+  );
+}
+
+/** Replaces the names that child stacks would have, and drops those of stacks that are not imported. */
+function withImportedNames(
+  { settings, notes }: StackDraft,
+  names: ReadonlyMap<string | undefined, string>,
+): StackDraft {
+  const { dependsOn: _, gates: __, ...otherKeys } = settings;
+  const wanted = textsAt(settings, "dependsOn");
+  const { healthChecks, ...gates } = objectAt(settings, "gates") ?? {};
+  const dependsOn = wanted.flatMap((each) => names.get(each) ?? []);
+  return {
+    settings: { ...otherKeys, ...withoutUnset({ dependsOn, gates }) },
+    notes: [
+      ...notes,
+      ...wanted.flatMap((each) => (names.has(each) ? [] : `dependsOn: ${each} is not imported`)),
+      ...(healthChecks === undefined ? [] : ["healthChecks: set gates.healthChecks"]),
+    ],
+  };
 }

@@ -6,6 +6,7 @@ import {
   objectAt,
   type Step,
 } from "../../model/object/json.ts";
+import type { ObjectId } from "../../model/object/object-id.ts";
 
 /** What Lockstep does with a field of another tool's object. */
 export interface FieldRule {
@@ -43,6 +44,13 @@ export interface FieldFinding {
   readonly note: string | undefined;
   /** The field's own file and line, if they are known. */
   readonly where?: string;
+}
+
+export function describeFinding({ field, status, note }: FieldFinding, id: ObjectId): string {
+  const path = field.slice(field.indexOf(".") + 1);
+  const verdict = { warns: "is ignored", unsupported: "is not supported", unknown: "is unknown" };
+  const reason = note === undefined ? "" : `: ${note}`;
+  return `${path} of ${id.kind} ${id.namespace}/${id.name} ${verdict[status]}${reason}`;
 }
 
 /** Checks an object's `spec` against the table of its kind. */
