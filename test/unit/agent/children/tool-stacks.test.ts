@@ -1,0 +1,156 @@
+import { once } from "node:events";
+import { expect, test } from "vitest";
+import { stringify } from "yaml";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { fluxObject, kustomization } from "../../../support/stack/flux-objects.ts";
+
+const SETTINGS = { children: { from: ["flux"] } };
+const ORIGIN = { url: "git@git.example:team/prod.git", ref: { branch: "main" } };
+const FROM_ORIGIN = { sourceRef: { kind: "GitRepository", name: "origin" } };
+
+function yaml(...objects) {
+  return objects.map((each) => stringify(each)).join("---\n");
+}
+
+function configMapIn(namespace, name, value = "1") {
+  return yaml({
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name, namespace },
+    data: { value },
+  });
+}
+
+const REPOSITORY = {
+  "clusters/prod/data.yaml": yaml({
+    apiVersion: "v1",
+    kind: "Namespace",
+    metadata: { name: "data" },
+  }),
+  "clusters/prod/web.yaml": yaml(kustomization("web")),
+  "clusters/prod/db.yaml": yaml(kustomization("db")),
+  "web/a.yaml": configMapIn("shop", "first"),
+  "web/b.yaml": configMapIn("shop", "second"),
+  "db/a.yaml": configMapIn("data", "db"),
+};
+
+test("a child waits without an error for a source that a starting stack declares", async () => {
+  const manager = runFakeManager();
+  const start = new EventTarget();
+  manager.hooks.onOpen = async (name) => (name === "sources" ? once(start, "go") : undefined);
+  const files = {
+    "clusters/prod/all.yaml": yaml(kustomization("sources"), kustomization("web", FROM_ORIGIN)),
+    "sources/origin.yaml": yaml(fluxObject("GitRepository", "origin", ORIGIN)),
+    "web/config.yaml": configMapText("web", "1"),
+  };
+  const agent = await runParent(files, SETTINGS, manager);
+  expect(agent.statusOf("web").problems).toEqual([]);
+  expect(agent.statusOf("prod").children).toMatchObject({ inSync: 0, progressing: 2 });
+  start.dispatchEvent(new Event("go"));
+  await agent.clock.advance(10_000);
+  expect(agent.has("ConfigMap/shop/web")).toBe(true);
+  expect(agent.statusOf("prod").inSync).toBe(true);
+});
+
+test("a missing source is reported once the other stacks have failed to provide it", async () => {
+  const agent = await runParent(
+    {
+      "clusters/prod/all.yaml": yaml(kustomization("sources"), kustomization("web", FROM_ORIGIN)),
+      "sources/origin.yaml": "kind: [",
+    },
+    SETTINGS,
+  );
+  expect(agent.statusOf("web").problems).toMatchObject([
+    { what: expect.stringMatching(/flux-system\/origin/) },
+  ]);
+});
+
+test.each([
+  ["a broken file", { "db/a.yaml": `${configMapIn("data", "db")}  - x\n` }],
+  ["an unknown field", { "clusters/prod/db.yaml": yaml(kustomization("db", { colour: "red" })) }],
+])("an application with %s holds no prune or removal elsewhere", async (_, changes) => {
+  const agent = await runParent(REPOSITORY, { ...SETTINGS, namespace: "data" });
+  await agent.push(changes);
+  await agent.push({ "web/b.yaml": null });
+  expect(agent.has("ConfigMap/shop/second")).toBe(false);
+  await agent.push({ "clusters/prod/web.yaml": null });
+  expect(agent.has("ConfigMap/shop/first")).toBe(false);
+  expect(agent.has("ConfigMap/data/db")).toBe(true);
+});
+
+test("a child that moves into a broken application is not deleted", async () => {
+  const agent = await runParent(REPOSITORY, { ...SETTINGS, namespace: "data" });
+  await agent.push({
+    "clusters/prod/web.yaml": null,
+    "db/web.yaml": yaml(kustomization("web")),
+    "db/a.yaml": `${configMapIn("data", "db")}  - x\n`,
+  });
+  await agent.push({ "db/a.yaml": REPOSITORY["db/a.yaml"] });
+  expect(agent.deletes().filter((id) => id.includes("/shop/"))).toEqual([]);
+  expect(agent.configOf("web").parent.name).toBe("db");
+  expect(agent.statusOf("prod").inSync).toBe(true);
+});
+
+test("a parent that does not prune leaves its child's own pruning on, and never deletes the child's objects", async () => {
+  const { "clusters/prod/web.yaml": web, ...files } = REPOSITORY;
+  const parent = yaml(kustomization("db", { prune: false }));
+  const agent = await runParent(
+    { ...files, "clusters/prod/db.yaml": parent, "db/web.yaml": web },
+    SETTINGS,
+  );
+  await agent.push({ "web/b.yaml": null });
+  expect(agent.has("ConfigMap/shop/second")).toBe(false);
+  await agent.push({ "db/web.yaml": null });
+  expect(agent.configOf("web")).toBeUndefined();
+  expect(agent.has("ConfigMap/shop/first")).toBe(true);
+});
+
+test("a child gets no variables from its parent", async () => {
+  const agent = await runParent(
+    { ...REPOSITORY, "web/a.yaml": configMapIn("shop", "first", "${TIER}") },
+    { ...SETTINGS, substitute: { vars: { TIER: "gold" } } },
+  );
+  expect(agent.cluster.objects.get("ConfigMap/shop/first").data).toEqual({ value: "${TIER}" });
+});
+
+test("a suspended Kustomization applies no commit until it is resumed", async () => {
+  const agent = await runParent(REPOSITORY, SETTINGS);
+  const suspended = yaml(kustomization("web", { suspend: true }));
+  await agent.push({ "clusters/prod/web.yaml": suspended, "web/b.yaml": null });
+  expect(agent.has("ConfigMap/shop/second")).toBe(true);
+  await agent.push({ "clusters/prod/web.yaml": REPOSITORY["clusters/prod/web.yaml"] });
+  expect(agent.has("ConfigMap/shop/second")).toBe(false);
+});
+
+test("an object for another cluster is listed, and keeps nothing out of sync", async () => {
+  const remote = kustomization("db", { kubeConfig: { secretRef: { name: "edge" } } });
+  const agent = await runParent({ ...REPOSITORY, "clusters/prod/db.yaml": yaml(remote) }, SETTINGS);
+  expect(agent.has("ConfigMap/data/db")).toBe(false);
+  expect(agent.statusOf("prod")).toMatchObject({
+    inSync: true,
+    children: {
+      warnings: [{ what: expect.stringMatching(/Kustomization flux-system\/db is left out/) }],
+    },
+  });
+});
+
+test.each([
+  [{}, false],
+  [{ substitute: { vars: { TIER: "gold" } } }, true],
+])(
+  "the stack's own Kustomization with variables, and the settings %j, runs: %s",
+  async (settings, runs) => {
+    const own = kustomization("flux-system", {
+      path: "./clusters/prod",
+      postBuild: { substitute: { TIER: "gold" } },
+    });
+    const files = { ...REPOSITORY, "clusters/prod/sync.yaml": yaml(own) };
+    const agent = await runParent(files, { ...SETTINGS, ...settings });
+    expect([agent.has("ConfigMap/shop/first"), agent.statusOf("prod").inSync]).toEqual([
+      runs,
+      runs,
+    ]);
+  },
+);
