@@ -214,7 +214,10 @@ test.each([
   ["init --from flux --ssh-key id", "--ssh-key: cannot be combined with --from"],
   ["init", "init has no source"],
   ["init --from fleet", 'unknown tool "fleet"'],
-  ["init . --from flux", "--from: cannot be combined with a URL"],
+  ["init . --from flux -f export.yaml", "--filename: cannot be combined with a URL"],
+  ["plan --from flux", "--from: needs a repository"],
+  ["plan . --from fleet", 'unknown tool "fleet"'],
+  ["validate . --path clusters/prod", "--path: needs --from"],
   ["completion csh", 'unknown shell "csh"'],
 ])("lockstep %s is rejected instead of guessing", (commandLine, problem) => {
   expect(formatParsed(parseArguments(commandLine.split(" "), "0.1.0"))).toContain(problem);
