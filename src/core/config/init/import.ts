@@ -102,6 +102,9 @@ function convert(object: ToolObject, { tool, objects, parent }: Surroundings): C
   const [name = "", ...otherNames] = tool.namesOf(object);
   if (CHILD_KINDS.has(object.id.kind)) return `it runs only as a child stack; ${advice}`;
   if (otherNames.length > 0) return `it has several sources; ${advice}`;
+  if (object.findings.some(({ field }) => field.endsWith(".plugin"))) {
+    return "config management plugins are not supported";
+  }
   const used = new Set([object]);
   const notes: string[] = [];
   function peek(id: ObjectId): ToolObject | undefined {

@@ -27,7 +27,7 @@ spec: {path: prod, sourceRef: {kind: GitRepository, name: shop}}`,
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata: {name: shop}
-spec: {source: {repoURL: "${URL}", path: prod}, destination: {name: in-cluster}}`,
+spec: {source: {repoURL: "${URL}", path: prod, directory: {recurse: true}}, destination: {name: in-cluster}}`,
 };
 
 /** Runs one pass with the given source settings. Returns the names of the objects, and the warnings. */

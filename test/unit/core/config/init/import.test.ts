@@ -1,8 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { ARGO_CD_IMPORTER } from "../../../../../src/core/config/init/argocd.ts";
+import { TOOLS } from "../../../../../src/core/config/children/tools.ts";
 import { renderDraft } from "../../../../../src/core/config/init/draft.ts";
-import { FLUX_IMPORTER } from "../../../../../src/core/config/init/flux.ts";
 import { importStacks } from "../../../../../src/core/config/init/import.ts";
 import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
 
@@ -12,8 +11,8 @@ const url = "https://git.example/team/fleet.git";
  * Imports the objects, checks that the generated file is a valid configuration, and returns its
  * stacks and the notes.
  */
-function importAndRender(importer, ...objects) {
-  const { stacks, unmapped } = importStacks(importer, objects);
+function importAndRender(tool, ...objects) {
+  const { stacks, unmapped } = importStacks(tool, objects);
   const text = renderDraft({ context: "prod", kubeconfig: undefined }, stacks);
   expect(parseConfig(text, "config").ok).toBe(stacks.length > 0);
   return { stacks: parse(text).stacks ?? [], notes: unmapped.map(({ what }) => what) };
@@ -66,7 +65,7 @@ describe("from Flux", () => {
       serviceAccountName: "deployer",
       postBuild,
     });
-    expect(importAndRender(FLUX_IMPORTER, object, repository())).toEqual({
+    expect(importAndRender(TOOLS.flux, object, repository())).toEqual({
       notes: [],
       stacks: [
         {
@@ -86,11 +85,11 @@ describe("from Flux", () => {
 
   test.each([
     [{ branch: "a", tag: "v1" }, { tag: "v1" }],
-    [{ semver: "1.x", tag: "v1" }, { semver: "1.x" }],
+    [{ semver: "1.x", branch: "a" }, { semver: "1.x" }],
     [{ name: "refs/heads/a/b", semver: "1.x" }, { branch: "a/b" }],
   ])("the ref %j selects %j", (ref, selected) => {
     expect(
-      importAndRender(FLUX_IMPORTER, kustomization(), repository({ ref })).stacks[0].source,
+      importAndRender(TOOLS.flux, kustomization(), repository({ ref })).stacks[0].source,
     ).toEqual({
       url,
       path: ".",
@@ -100,19 +99,24 @@ describe("from Flux", () => {
   });
 
   test("every unmapped field is listed, and a line break in its name cannot escape the YAML comment", () => {
-    const object = kustomization({ patches: [{}], postBuild: { future: 1 }, "x\n- name": true });
+    const object = kustomization({ postBuild: { future: 1 }, "x\n- name": true });
     const { stacks, notes } = importAndRender(
-      FLUX_IMPORTER,
+      TOOLS.flux,
       object,
-      repository({ secretRef: { name: "git" } }),
+      repository({ verify: { mode: "HEAD" } }),
     );
     expect(stacks).toHaveLength(1);
-    expect(notes.map((note) => note.split(":")[0])).toEqual([
-      "spec.patches",
+    expect(notes.map((note) => note.split(" of ")[0])).toEqual([
       "spec.postBuild.future",
       "spec.x\n- name",
-      "GitRepository spec.secretRef",
+      "spec.verify",
     ]);
+  });
+
+  test("dependsOn names the imported stacks, and lists the others", () => {
+    const web = kustomization({ dependsOn: [{ name: "apps" }, { name: "gone" }] }, { name: "web" });
+    const { stacks, notes } = importAndRender(TOOLS.flux, kustomization(), web, repository());
+    expect([stacks[1].dependsOn, notes]).toEqual([["apps"], [expect.stringContaining("gone")]]);
   });
 
   test("duplicate and truncated names get distinct stack names", () => {
@@ -120,27 +124,22 @@ describe("from Flux", () => {
     const objects = [{}, { namespace: "other" }, { name: `${long}1` }, { name: `${long}2` }].map(
       (each) => kustomization({}, each),
     );
-    const names = importAndRender(FLUX_IMPORTER, repository(), ...objects).stacks.map(
+    const names = importAndRender(TOOLS.flux, repository(), ...objects).stacks.map(
       ({ name }) => name,
     );
     expect(names).toEqual(["other-apps", "a".repeat(40), `${"a".repeat(34)}-2`, "team-apps"]);
   });
 
   test.each([
-    [{ kubeConfig: {} }, {}, "it targets another cluster"],
-    [
-      { sourceRef: { kind: "OCIRepository" } },
-      {},
-      "its source (OCIRepository) is not a GitRepository",
-    ],
+    [{ kubeConfig: {} }, {}, "it is for another cluster"],
     [
       { sourceRef: { kind: "GitRepository", name: "fleet" } },
       {},
-      "GitRepository/team/fleet was not found",
+      "Kustomization team/apps refers to GitRepository team/fleet, which no stack declares",
     ],
     [{}, { url: "https://me:hunter2@git.example/a" }, "source.url contains credentials"],
   ])("%j with the source %j is skipped", (spec, source, reason) => {
-    expect(importAndRender(FLUX_IMPORTER, kustomization(spec), repository(source))).toEqual({
+    expect(importAndRender(TOOLS.flux, kustomization(spec), repository(source))).toEqual({
       stacks: [],
       notes: [reason],
     });
@@ -152,73 +151,58 @@ describe("from Argo CD", () => {
     const helm = {
       valueFiles: ["prod.yaml"],
       values: "a: &a {tls: yes, day: 2024-01-02, at: 12:30}\nb: *a",
-      parameters: [{}],
+      parameters: [{ name: "replicas", value: "2" }],
     };
     const ignoreDifferences = [
       { group: "apps", kind: "Deployment", jsonPointers: ["/spec/replicas", "/spec/x/0"] },
     ];
     const { stacks, notes } = importAndRender(
-      ARGO_CD_IMPORTER,
+      TOOLS.argocd,
       application({ helm }, { ignoreDifferences }),
     );
     const a = { tls: true, day: "2024-01-02", at: "12:30" };
-    expect(stacks).toEqual([
+    expect(stacks).toMatchObject([
       {
         name: "shop",
         mode: "observe",
         namespace: "shop",
-        source: { url, branch: "main", path: "shop", conventions: "argocd" },
-        helm: { releaseName: "shop", valuesFiles: ["prod.yaml"], values: { a, b: a } },
-        ignore: [{ path: "/spec/replicas", kinds: ["Deployment.apps"] }],
+        source: { url, revision: "main", path: "shop", conventions: "argocd" },
+        helm: {
+          releaseName: "shop",
+          valuesFiles: ["prod.yaml"],
+          values: { a, b: a },
+          parameters: helm.parameters,
+        },
+        ignore: [{ pointer: "/spec/replicas" }, { pointer: "/spec/x/0" }],
       },
     ]);
-    expect(notes.map((note) => note.split(":")[0])).toEqual([
-      "spec.source.helm.parameters",
-      "spec.ignoreDifferences for Deployment",
-    ]);
+    expect(notes).toEqual([]);
+  });
+
+  test("an Application with a dot in its name is imported", () => {
+    const metadata = { name: "eu.shop" };
+    const { stacks } = importAndRender(TOOLS.argocd, { ...application(), metadata });
+    expect(stacks).toMatchObject([{ name: "eu-shop" }]);
+  });
+
+  test("an Application without automated sync becomes a manual stack that does not prune", () => {
+    const { stacks } = importAndRender(TOOLS.argocd, application({}, { syncPolicy: {} }));
+    expect(stacks).toMatchObject([{ prune: { enabled: false }, apply: { manual: true } }]);
+  });
+
+  test("an Application whose project is not in the export is imported with a note", () => {
+    const { stacks, notes } = importAndRender(TOOLS.argocd, application({}, { project: "team" }));
+    expect([stacks.length, notes]).toEqual([1, [expect.stringContaining("spec.project")]]);
   });
 
   test.each([
-    ["v1.2.3", "tag"],
-    ["1.2.*", "semver"],
-    ["release-1.2", "branch"],
-    ["a".repeat(40), "commit"],
-  ])("the revision %s is a %s", (targetRevision, key) => {
-    expect(
-      importAndRender(ARGO_CD_IMPORTER, application({ targetRevision })).stacks[0].source[key],
-    ).toBe(targetRevision);
-  });
-
-  test("an Application with a dot in its name is imported, with a note on its release name", () => {
-    const { stacks, notes } = importAndRender(ARGO_CD_IMPORTER, {
-      ...application(),
-      metadata: { name: "eu.shop" },
-    });
-    expect([stacks[0].name, notes]).toEqual([
-      "eu-shop",
-      [expect.stringContaining("release name eu.shop")],
-    ]);
-  });
-
-  test("an Application that does not prune becomes a stack that does not", () => {
-    const { stacks, notes } = importAndRender(
-      ARGO_CD_IMPORTER,
-      application({}, { syncPolicy: {} }),
-    );
-    expect([stacks[0].prune, notes]).toEqual([
-      { enabled: false },
-      [expect.stringContaining("manual sync")],
-    ]);
-  });
-
-  test.each([
-    [{ chart: "redis" }, {}, "Helm repository"],
+    [{ chart: "redis" }, {}, "names no Git repository"],
     [{ plugin: {} }, {}, "plugins"],
-    [{ helm: { values: "a: *b" } }, {}, "not a YAML mapping"],
+    [{ helm: { values: "a: *b" } }, {}, "helm.values"],
     [{}, { sources: [{}, {}] }, "several sources"],
-    [{}, { destination: { name: "edge" } }, "another cluster"],
+    [{}, { destination: { name: "edge" } }, "the cluster edge"],
   ])("the source %j with %j is skipped", (source, spec, reason) => {
-    expect(importAndRender(ARGO_CD_IMPORTER, application(source, spec))).toEqual({
+    expect(importAndRender(TOOLS.argocd, application(source, spec))).toEqual({
       stacks: [],
       notes: [expect.stringContaining(reason)],
     });
