@@ -31,6 +31,8 @@ export interface RenderContext {
   readonly entries: () => Promise<readonly TreeEntry[]>;
   readonly namespace: string;
   readonly helm: HelmSettings;
+  /** The secret values in the stack's settings. A build treats them as decrypted. */
+  readonly secrets?: readonly string[] | undefined;
   /** The cluster's version and APIs. `undefined` without a cluster. */
   readonly capabilities: () => Promise<Capabilities | undefined>;
   /** Without a cluster: the APIs to assume besides Helm's built-in ones. */

@@ -222,6 +222,7 @@ function areSame(a: Declarations | undefined, b: Declarations | undefined): bool
     a.isComplete === b.isComplete &&
     dequal([a.unparsed, a.problems], [b.unparsed, b.problems]) &&
     haveSameItems(a.toolObjects ?? [], b.toolObjects ?? []) &&
+    haveSameItems(a.dataObjects ?? [], b.dataObjects ?? []) &&
     haveSameItems(a.children, b.children)
   );
 }

@@ -101,7 +101,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const { assembly, samples, scopeOf } = assembled;
   const isPartial = content.problems.length > 0;
   const graph = builder.buildGraph(assembled, options, isPartial);
-  const secrets = secretsOf(content, variables);
+  const secrets = secretsOf(content, variables, options);
   options.onSecrets?.(secrets);
   const secretValues = new SecretValues(secrets);
   const policyViolations =
@@ -141,6 +141,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const { unparsed } = content.children;
   const declarations = {
     ...options.cache.declarations.read(content.children, options, secretValues),
+    ...options.cache.declarations.readDataObjects(content.objects, options),
     isComplete: unreadable.length + content.children.problems.length === 0,
     // Each unparsed file of declarations is also one of the unreadable inputs.
     ...(unreadable.length === unparsed.length && options.setStack === undefined && { unparsed }),
@@ -163,7 +164,7 @@ export async function readManifests(
   if (options.variables?.ok === false) return [];
   const variables = options.variables?.value;
   const content = await readContent(commit, options, variables);
-  options.onSecrets?.(secretsOf(content, variables));
+  options.onSecrets?.(secretsOf(content, variables, options));
   if (content.problems.length > 0) return [];
   const { assembly } = await options.cache.builder.assemble(content.objects, options);
   return assembly.ok ? withDigests(assembly.value.manifests, options) : [];
@@ -186,10 +187,14 @@ function maskGraph(graph: Graph, secretValues: SecretValues): Graph {
     : { ...graph, refused: new Map(masked) };
 }
 
-function secretsOf(content: Content, variables: Variables | undefined): readonly string[] {
+function secretsOf(
+  content: Content,
+  variables: Variables | undefined,
+  { secrets: fromSettings = [] }: CheckOutOptions,
+): readonly string[] {
   const fromVariables =
     variables?.secretNames.flatMap((name) => variables.values[name] ?? []) ?? [];
-  const secrets = [...new Set([...content.decryptedValues, ...fromVariables])];
+  const secrets = [...new Set([...content.decryptedValues, ...fromVariables, ...fromSettings])];
   return secrets.length === 0 ? secrets : withoutKindsAndNames(secrets, content.objects.flat());
 }
 
@@ -230,6 +235,7 @@ export function buildCheckOutOptions(
     helm: config.helm,
     kustomize: config.kustomize,
     commonMetadata: config.commonMetadata,
+    secrets: config.parent?.secrets,
     createNamespace: config.createNamespace,
     namespaceMetadata: config.namespaceMetadata,
     directory: config.source.directory,

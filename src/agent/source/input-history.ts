@@ -29,6 +29,8 @@ export interface Inputs {
   readonly kustomize?: KustomizeSettings | undefined;
   readonly commonMetadata?: CommonMetadata | undefined;
   readonly variables?: Variables | undefined;
+  /** The secret values in the settings. */
+  readonly secrets?: readonly string[] | undefined;
   readonly capabilities?: Capabilities | undefined;
   /**
    * The revision of the stack's Helm release. `null` if none has been applied. Absent if the stack
@@ -60,6 +62,7 @@ const historySchema = z.array(
     variables: z
       .object({ values: z.record(z.string(), z.string()), secretNames: z.array(z.string()) })
       .optional(),
+    secrets: z.array(z.string()).optional(),
     capabilities: z
       .object({ kubeVersion: z.string(), apiVersions: z.array(z.string()) })
       .optional(),

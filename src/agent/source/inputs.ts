@@ -11,10 +11,10 @@ import type { Parsed } from "../../core/model/base/problem.ts";
 import type { DesiredState } from "../../core/plan/model/snapshot.ts";
 import type { CheckOutOptions } from "./checkout.ts";
 import { InputHistory, type Inputs, type InputsSetup } from "./input-history.ts";
+import { InputSources } from "./input-sources.ts";
 import { LookupReader } from "./release/lookup-reader.ts";
 import { type ReleaseRevision, releaseIdOf, toStoredRelease } from "./release/release.ts";
 import { Revisions } from "./release/revisions.ts";
-import { VariableSources } from "./variable-sources.ts";
 
 /** The maximum number of secret values that stay masked. The oldest are forgotten first. */
 const SECRETS_MAX = 20_000;
@@ -28,6 +28,7 @@ export type InputOptions = Pick<
   | "capabilities"
   | "variables"
   | "digests"
+  | "secrets"
   | "onSecrets"
   | "release"
 >;
@@ -49,7 +50,7 @@ interface ActiveInputs {
 export class StackInputs {
   readonly revisions: Revisions;
   readonly #setup: InputsSetup;
-  readonly #sources: VariableSources;
+  readonly #sources: InputSources;
   readonly #history: InputHistory;
   /** The current inputs. The object is replaced whenever an input changes. */
   #current: InputOptions;
@@ -70,7 +71,7 @@ export class StackInputs {
     this.#sharedSecrets = sharedSecrets;
     this.#secretValues = new SecretValues([], sharedSecrets);
     this.#setup = setup;
-    this.#sources = new VariableSources(setup.config, setup.ports.cluster, onChange);
+    this.#sources = new InputSources(setup.config, setup.ports.cluster, onChange);
     this.#history = new InputHistory(setup);
     const reader = new LookupReader(setup.config, setup.ports.cluster);
     this.revisions = new Revisions(setup.config, reader);
@@ -118,16 +119,17 @@ export class StackInputs {
   }
 
   /**
-   * Reads the variables and the cluster's capabilities again. @returns whether an input changed.
+   * Reads the variables, the values and the cluster's capabilities again. @returns whether an input changed.
    * @param helm The configured settings, with the version of a published chart chosen.
    */
   async refresh(tip: string, helm: HelmSettings): Promise<boolean> {
-    const variables = await this.#sources.read();
+    const { variables, ...resolved } = await this.#sources.read(helm);
     const previousCapabilities = this.#capabilities;
     if (previousCapabilities !== undefined) await this.#readCapabilities(tip !== this.#tip);
     this.#tip = tip;
     if (
-      helm === this.#current.helm &&
+      isSame(resolved.helm, this.#current.helm) &&
+      isSame(resolved.secrets, this.#current.secrets) &&
       isSame(variables, this.#current.variables) &&
       isSame(previousCapabilities, this.#capabilities)
     ) {
@@ -135,7 +137,7 @@ export class StackInputs {
     }
     this.#current = {
       ...this.#optionsOf({
-        helm,
+        ...resolved,
         kustomize: this.#setup.config.kustomize,
         commonMetadata: this.#setup.config.commonMetadata,
         capabilities: this.#capabilities,
@@ -172,7 +174,7 @@ export class StackInputs {
       substitute !== undefined ||
       (kustomize ?? commonMetadata) !== undefined ||
       Object.keys(helm).some((key) => key in helmRenderKeys) ||
-      helm.chart !== undefined ||
+      (helm.chart ?? helm.valuesFrom) !== undefined ||
       this.#capabilities !== undefined ||
       helm.valuesFiles.length + Object.keys(helm.values).length > 0;
     return (hasInputs ? (await this.readHistory())[0] : undefined) ?? this.#current;
@@ -208,7 +210,7 @@ export class StackInputs {
       return;
     }
     await this.#checkKey(active);
-    const { helm, kustomize, commonMetadata, variables, capabilities } = active.options;
+    const { helm, kustomize, commonMetadata, variables, secrets, capabilities } = active.options;
     const [newest] = await this.#history.read();
     const usedCapabilities =
       this.#capabilities === undefined ? newest?.capabilities : await capabilities();
@@ -220,6 +222,7 @@ export class StackInputs {
         kustomize,
         commonMetadata,
         variables: valueOf(variables),
+        secrets,
         capabilities: hasWrites ? usedCapabilities : (newest?.capabilities ?? usedCapabilities),
       });
     } catch (error) {
@@ -290,7 +293,7 @@ export class StackInputs {
   }
 
   #optionsOf(inputs: Inputs): InputOptions {
-    const { helm, kustomize, commonMetadata, variables, capabilities, release } = inputs;
+    const { helm, kustomize, commonMetadata, variables, secrets, capabilities, release } = inputs;
     let cachedCapabilities = capabilities;
     return {
       helm,
@@ -298,6 +301,7 @@ export class StackInputs {
       commonMetadata,
       ...(release && { release: async () => this.revisions.restore(release) }),
       variables: { ok: true, value: variables },
+      secrets,
       capabilities: async () => {
         cachedCapabilities ??= this.#capabilities ?? (await this.#readCapabilities(false));
         return cachedCapabilities;
@@ -309,12 +313,9 @@ export class StackInputs {
         this.#keyFingerprint = keyed("");
         return { plain, keyed };
       },
-      onSecrets: (secrets) => {
-        if (secrets.every((secret) => this.#secretStrings.has(secret))) return;
-        this.#secretStrings = new Set([
-          ...[...this.#secretStrings].slice(-SECRETS_MAX),
-          ...secrets,
-        ]);
+      onSecrets: (found) => {
+        if (found.every((secret) => this.#secretStrings.has(secret))) return;
+        this.#secretStrings = new Set([...[...this.#secretStrings].slice(-SECRETS_MAX), ...found]);
         this.#secretValues = new SecretValues(this.#secretStrings, this.#sharedSecrets);
       },
     };

@@ -17,10 +17,10 @@ import {
   checkOut,
   readManifests,
 } from "../source/checkout.ts";
+import { clusterSourcesOf, InputSources } from "../source/input-sources.ts";
 import { StackInputs } from "../source/inputs.ts";
 import { ReleaseRenderer } from "../source/release-renderer.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
-import { VariableSources } from "../source/variable-sources.ts";
 import { readStateObject } from "../state/store.ts";
 import type { SecretCollector } from "./secrets.ts";
 
@@ -86,7 +86,7 @@ export class StackCheckout {
       const isReusable =
         previous?.desired.revision === tip &&
         previous.unknownKinds.length === 0 &&
-        this.#stack.substitute === undefined &&
+        clusterSourcesOf(this.#stack).length === 0 &&
         !hasVersionRange(this.#stack.helm.chart);
       this.#checkout = isReusable ? previous : await this.#read(source, tip);
       this.#fault = this.#checkout === undefined ? FAULTS.invalid : undefined;
@@ -100,19 +100,17 @@ export class StackCheckout {
   async #read(source: SourcePort, tip: string): Promise<Checkout | undefined> {
     const { clock } = this.#setup.ports;
     const cluster = this.#setup.clusterFor(this.#stack);
-    const rawVariables = await new VariableSources(this.#stack, cluster).read();
-    const variables =
-      this.#setup.isUnmerged === true
-        ? withPlaceholders(rawVariables, this.#setup.ports.digest)
-        : rawVariables;
-    const options = buildCheckOutOptions(
+    const inputs = await new InputSources(this.#stack, cluster).read();
+    const configured = buildCheckOutOptions(
       { ...this.#setup.idsOf(this.#stack), config: this.#stack, renderers: this.#renderers },
       { source, cache: this.#cache, cluster, clock },
     );
+    const options = { ...configured, ...inputs };
     let values: readonly string[] = [];
     const result = await this.#checkOut(tip, cluster, {
-      ...options,
-      variables,
+      ...(this.#setup.isUnmerged === true
+        ? withPlaceholders(options, this.#setup.ports.digest)
+        : options),
       onSecrets: (secretValues) => {
         values = secretValues;
       },

@@ -5,9 +5,13 @@ import {
   type CheckOutResult,
   checkOut,
 } from "../../agent/source/checkout.ts";
+import {
+  clusterSourcesOf,
+  InputSources,
+  resolveOffline,
+} from "../../agent/source/input-sources.ts";
 import { isSetStack } from "../../agent/source/render/application-set.ts";
 import { openSourceCache } from "../../agent/source/render/source-cache.ts";
-import { configuredVariables, VariableSources } from "../../agent/source/variable-sources.ts";
 import { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
@@ -27,9 +31,6 @@ interface OfflineOptions {
   readonly apiVersions?: readonly string[] | undefined;
 }
 
-export const UNREAD_VARIABLES =
-  "substitute.from is not read without a cluster; run lockstep plan to check for unset variables";
-
 /** Checks out each stack's tip without a cluster. */
 export async function checkOutAll(
   stacks: readonly StackConfig[],
@@ -40,12 +41,22 @@ export async function checkOutAll(
   return Promise.all(
     stacks.map(async (stack) => {
       // Whole repositories of Flux use variables, and are warned of once.
-      if (configuredVariables(stack)?.isIncomplete === true && stack.parent?.tool === undefined) {
-        context.log.warn(UNREAD_VARIABLES, { stack: stack.name });
-      }
+      const warnings = stack.parent?.tool === undefined ? describeUnreadSources(stack) : [];
+      for (const warning of warnings) context.log.warn(warning, { stack: stack.name });
       return checkOutOffline(stack, config, context, options);
     }),
   );
+}
+
+/** Warnings for the sources of variables and values that are not in Git. */
+export function describeUnreadSources(stack: StackConfig): readonly string[] {
+  const variables = clusterSourcesOf({ ...stack, helm: { ...stack.helm, valuesFrom: [] } });
+  const values = clusterSourcesOf({ ...stack, substitute: undefined });
+  const notRead = "is not read without a cluster; run lockstep plan";
+  return [
+    ...(variables.length > 0 ? [`substitute.from ${notRead} to check for unset variables`] : []),
+    ...(values.length > 0 ? [`helm.valuesFrom ${notRead} to render with its values`] : []),
+  ];
 }
 
 /** Checks out a stack's tip without a cluster. The scope of a kind is inferred from the manifests. */
@@ -60,7 +71,7 @@ export async function checkOutOffline(
   const source = context.openSource(config, stack, preview);
   const options = optionsOf(stack, config, context, {
     source,
-    variables: { ok: true, value: configuredVariables(stack) },
+    ...resolveOffline(stack),
     capabilities: async () => undefined,
     assumedApiVersions: apiVersions,
     findScopes: async () => () => undefined,
@@ -106,7 +117,7 @@ export async function checkOutForCluster(
     resources.map((each) => [kindKey(each), each.isNamespaced ? "namespaced" : "cluster"] as const),
   );
   const options = optionsOf(stack, config, context, {
-    variables: await new VariableSources(stack, inspector.clusterAs(stack.serviceAccount)).read(),
+    ...(await new InputSources(stack, inspector.clusterAs(stack.serviceAccount)).read()),
     source: context.openSource(config, stack, preview),
     capabilities: async () => inspector.cluster.readCapabilities(false),
     findScopes: async () => (kind) => scopes.get(kindKey(kind)),
@@ -137,7 +148,13 @@ function optionsOf(
   context: CommandContext,
   inputs: Pick<
     CheckOutOptions,
-    "source" | "variables" | "capabilities" | "assumedApiVersions" | "findScopes"
+    | "source"
+    | "helm"
+    | "secrets"
+    | "variables"
+    | "capabilities"
+    | "assumedApiVersions"
+    | "findScopes"
   >,
 ): CheckOutOptions {
   const cache = openSourceCache();
@@ -147,7 +164,6 @@ function optionsOf(
     ...inputs,
     cache: { ...cache, renders },
     renderers: context.openRenderers(config, stack),
-    helm: stack.helm,
     kustomize: stack.kustomize,
     commonMetadata: stack.commonMetadata,
     createNamespace: stack.createNamespace,

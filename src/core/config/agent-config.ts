@@ -5,6 +5,7 @@ import type { FightRules } from "../drift/fights/fight.ts";
 import type { AllowRule } from "../drift/ownership/rules/allow-rules.ts";
 import { compilePattern } from "../drift/ownership/rules/field-managers.ts";
 import type { Conventions } from "../manifests/files/conventions.ts";
+import type { DataObject } from "../manifests/inputs/data-objects.ts";
 import type {
   DecryptionSettings,
   HelmSettings,
@@ -112,6 +113,10 @@ export interface ChildInfo {
   readonly defaults?: ChildDefaults;
   /** The tools in an ancestor's `children.from`, if there are any. */
   readonly tools?: readonly Conventions[];
+  /** The secret values in the child's values, variables and patches. Never show or hash them. */
+  readonly secrets?: readonly string[];
+  /** The sources of its variables and values that an ancestor has in Git. They may be secret too. */
+  readonly dataObjects?: readonly DataObject[];
   /** Whether it is at its parent's commit. Otherwise it follows another repository or ref. */
   readonly sharesCommit: boolean;
   /** Set for a published chart without `source.path`. Only its values files are read from Git. */

@@ -52,6 +52,12 @@ interface Rendering {
   readonly isSensitive: boolean;
   /** The fields that variables were substituted into. */
   readonly substituted?: readonly (readonly Step[])[];
+  /** Those of them that got a variable from a Secret. */
+  readonly secretFields?: readonly SecretField[];
+  /** Those that got a placeholder, because there is no cluster to read the variable from. */
+  readonly placeholderFields?: readonly (readonly Step[])[];
+  /** For a sensitive object: the secret values of the file or build that it comes from. */
+  readonly decrypted?: DecryptedValues;
   /** Whether it is renderer output, and so does not appear as text in its file. */
   readonly isBuilt?: boolean;
   /** Whether it is part of the stack's Helm release. */
@@ -60,6 +66,20 @@ interface Rendering {
   readonly isChartCrd?: boolean;
   /** For such a manifest: the entry of `helm.crds` for this revision, if there is one. */
   readonly crdPolicy?: CrdPolicy;
+}
+
+/** A field of a manifest that holds secret values. */
+export interface SecretField {
+  readonly path: readonly Step[];
+  readonly secrets: readonly string[];
+  /** Set if the field only equals a decrypted value that Git also shows openly, such as `postgres`. */
+  readonly mayBeCoincidence?: true;
+}
+
+interface DecryptedValues {
+  readonly secrets: readonly string[];
+  /** Those that also occur unencrypted in the files. */
+  readonly openSecrets: readonly string[];
 }
 
 /** One desired object and where it came from. */

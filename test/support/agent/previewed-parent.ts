@@ -31,11 +31,15 @@ const CHILDREN = {
 export async function runPreviewedParent(
   files: Record<string, string> = FILES,
   otherFiles: Record<string, string> = {},
+  { manager = runFakeManager(), settings = {} } = {},
 ) {
-  const manager = runFakeManager();
   manager.hooks.renderers = RENDERERS;
   manager.repository("other").commit(otherFiles);
-  const agent = await runParent(files, { source: SOURCE_WITH_CHARTS, children: CHILDREN }, manager);
+  const agent = await runParent(
+    files,
+    { source: SOURCE_WITH_CHARTS, children: CHILDREN, ...settings },
+    manager,
+  );
   const source = agent.repository("prod");
   const base = { commit: agent.firstCommit, files };
   const pulls: object[] = [];
@@ -95,8 +99,8 @@ export async function runPreviewedParent(
     renderedFiles,
     publish,
     /** Continues with a publisher that knows only what the comments record. */
-    async reconfigure(settings: object = {}): Promise<void> {
-      await agent.install({ prod: { ...agent.prod, ...settings } });
+    async reconfigure(changes: object = {}): Promise<void> {
+      await agent.install({ prod: { ...agent.prod, ...changes } });
       publisher = openPublisher();
       await publish();
     },

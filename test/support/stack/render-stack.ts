@@ -39,6 +39,8 @@ interface Options {
   /** Makes it a child stack. */
   readonly isChild?: boolean;
   readonly variables?: Readonly<Record<string, string>>;
+  /** The secret values in the settings. */
+  readonly secrets?: readonly string[];
   readonly workDir?: string;
   readonly timeoutMs?: number;
   readonly release?: (chartsKey: string) => Promise<Release>;
@@ -111,6 +113,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     defaultNamespace: stack.namespace,
     now: () => nowMs,
     release: options.release,
+    secrets: options.secrets,
   };
   async function render(tree: Files, capabilities?: Capabilities): Promise<Rendered> {
     nowMs += 3_600_000;

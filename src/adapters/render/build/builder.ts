@@ -2,6 +2,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import pLimit from "p-limit";
+import { findOpenSecrets } from "../../../core/manifests/inputs/secret-fields.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import { Slots } from "../../../core/model/base/slots.ts";
@@ -145,7 +146,10 @@ export class Builder {
    * a secret in a form that masking misses: truncated, escaped or encoded.
    */
   async #failsAlike(build: Build, files: Files, message: string): Promise<boolean> {
-    const withoutSecrets = { ...build, hasTemplates: false, files, decrypted: new Map() };
+    const args = build.args.map((each) =>
+      each.startsWith("--set") ? build.inputs.withoutSecrets(each) : each,
+    );
+    const withoutSecrets = { ...build, args, hasTemplates: false, files, decrypted: new Map() };
     const [result] = (await this.#runConnected(withoutSecrets, true)).results;
     return result?.ok === false && result.stderr === message;
   }
@@ -234,11 +238,13 @@ export class Builder {
 
 /** The secrets that went into a build, or `undefined` if nothing was decrypted or looked up. */
 function describeSecrets(
-  loaded: { readonly decrypted: Files; readonly secrets: readonly string[] },
+  loaded: { readonly files: Files; readonly decrypted: Files; readonly secrets: readonly string[] },
   connection: Connection | undefined,
-): Pick<RenderedFile, "secrets" | "areSecretsGenerated"> | undefined {
+): Pick<RenderedFile, "secrets" | "openSecrets" | "areSecretsGenerated"> | undefined {
   const secrets = [...loaded.secrets, ...(connection?.secrets ?? [])];
-  if (loaded.decrypted.size > 0 || connection?.hasForeignSecrets === true) return { secrets };
+  if (loaded.decrypted.size > 0 || connection?.hasForeignSecrets === true) {
+    return { secrets, openSecrets: findOpenSecrets(loaded.secrets, [...loaded.files.values()]) };
+  }
   return secrets.length === 0 ? undefined : { secrets, areSecretsGenerated: true };
 }
 

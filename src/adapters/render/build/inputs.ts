@@ -4,6 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
 import { ancestorsOf } from "../../../core/manifests/files/source-tree.ts";
 import { isNonManifestFile } from "../../../core/manifests/files/unread-input.ts";
+import { hideSecrets } from "../../../core/manifests/inputs/placeholders.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Sops } from "../sops/sops.ts";
@@ -32,7 +33,7 @@ export type InputHandling = "copy" | "decrypt" | "decrypt-template" | "unpack";
 export type Files = ReadonlyMap<string, Buffer>;
 
 interface LoadedInputs {
-  /** The contents as stored in Git. */
+  /** The contents as stored in Git, or with placeholders for the secrets of the settings. */
   readonly files: Files;
   readonly decrypted: Files;
   readonly secrets: readonly string[];
@@ -49,9 +50,19 @@ export class BuildInputs {
   >();
   readonly #decryptedRepositoryPaths = new Set<string>();
   readonly #links = new Map<string, string>();
+  readonly #textPaths = new Set<string>();
+  readonly #secrets: readonly string[];
 
-  constructor(where: string) {
+  /** @param secrets The secret values that the stack's settings put into texts and arguments. */
+  constructor(where: string, secrets: readonly string[] = []) {
     this.#where = where;
+    this.#secrets = secrets;
+  }
+
+  /** A text or argument with placeholders for the secrets of the settings. */
+  withoutSecrets(text: string): string {
+    const escaped = this.#secrets.map((each) => JSON.stringify(each).slice(1, -1));
+    return hideSecrets(text, [...this.#secrets, ...escaped]);
   }
 
   add(path: string, file: TreeFile, handling: InputHandling = "copy"): void {
@@ -62,6 +73,7 @@ export class BuildInputs {
   }
 
   addText(path: string, text: string): void {
+    this.#textPaths.add(path);
     this.replace(path, { path, id: text, read: async () => Buffer.from(text) });
   }
 
@@ -133,7 +145,13 @@ export class BuildInputs {
     );
     // After all have settled, the first failure in input order wins, so a retry reports the same error.
     await Promise.allSettled(reads);
-    const secrets = [...new Set((await Promise.all(reads)).flat())];
+    const secrets = [...new Set([...(await Promise.all(reads)).flat(), ...this.#secrets])];
+    for (const path of this.#secrets.length === 0 ? [] : this.#textPaths) {
+      const bytes = files.get(path);
+      if (bytes === undefined || decrypted.has(path)) continue;
+      decrypted.set(path, bytes);
+      files.set(path, Buffer.from(this.withoutSecrets(String(bytes))));
+    }
     return { files, decrypted, secrets, lfsPointers };
   }
 

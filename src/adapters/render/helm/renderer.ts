@@ -58,7 +58,7 @@ async function prepare(
     });
   }
   const tree = new Tree(await context.entries(), context.source);
-  const inputs = new BuildInputs(where);
+  const inputs = new BuildInputs(where, context.secrets);
   const folder = folderOf(chartPath);
   const chartBuildPath = posix.join(REPOSITORY_FOLDER, folder);
   const collector = { ...tools, tree, inputs };

@@ -28,7 +28,7 @@ async function prepare(
 ): Promise<RenderJob> {
   const { builder } = tools;
   const tree = new Tree(await context.entries(), context.source);
-  const inputs = new BuildInputs(where);
+  const inputs = new BuildInputs(where, context.secrets);
   const root = { tree, mount: REPOSITORY_FOLDER, path: folderOf(where) };
   const { hasCharts, hasRemotes, reads } = await new Collector(inputs, tools).collect(
     root,

@@ -2,6 +2,7 @@ import { mayReadStack } from "../../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { toolsOf } from "../../../core/config/children/tools.ts";
 import { listCheckedObjects } from "../../../core/config/health-checks.ts";
+import { inputSourcesOf } from "../../../core/config/input-sources.ts";
 import { type Permission, RBAC_GROUP } from "../../../core/config/install/rbac.ts";
 import { autoscalerKindsOf } from "../../../core/drift/unmanaged/autoscalers.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
@@ -365,13 +366,7 @@ function dependencyAccess({ stack, desired }: StackContent): readonly AccessRule
   return [
     ...targets.flatMap(({ target }) => readinessAccess(target, stack)),
     ...listCheckedObjects(stack).flatMap(({ id }) => readinessAccess(id, stack)),
-    ...(stack.substitute?.from ?? []).map(({ kind, name, namespace = stack.namespace }) => ({
-      group: "",
-      kind,
-      namespace,
-      name,
-      verbs: READ,
-    })),
+    ...inputSourcesOf(stack).map((id) => ({ group: "", ...id, verbs: READ })),
   ];
 }
 

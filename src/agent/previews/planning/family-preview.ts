@@ -28,6 +28,7 @@ import { ConfiguredStacks } from "../../runtime/configured-stacks.ts";
 import type { Checkout } from "../../source/checkout.ts";
 import { findMovedObjects } from "./moved-objects.ts";
 import {
+  type Baseline,
   type Merge,
   type OtherStacks,
   type Preview,
@@ -36,7 +37,7 @@ import {
   reviewOf,
 } from "./planner.ts";
 import type { Impact, RunningFamily } from "./running-family.ts";
-import { readDeclaredInputs } from "./settings.ts";
+import { type DeclaredBase, hasSecrets, readDeclaredInputs } from "./settings.ts";
 
 /** The most stacks that one preview renders. */
 const RENDERED_MAX = 200;
@@ -69,18 +70,23 @@ export class FamilyPreview {
   readonly #impact: Impact;
   readonly #entries: Entry[] = [];
   readonly #declarations = new Map<string, Declarations | undefined>();
+  /** What the rendered parents declare before the merge, with placeholders for secrets. */
+  readonly #baseDeclarations = new Map<string, Declarations | undefined>();
   readonly #checkouts = new Map<string, Checkout>();
   readonly #footprint = new Set<string>();
   /** The sources of other repositories, which are closed at the end. */
   readonly #opened: SourcePort[] = [];
   /** The stacks after the merge. */
   #tree: StackTree;
+  /** The stacks before the merge. Unlike the running ones, they have the same placeholders as `#tree`. */
+  #baseTree: StackTree;
 
   constructor(family: RunningFamily, merge: Merge, impact: Impact) {
     this.#family = family;
     this.#merge = merge;
     this.#impact = impact;
     this.#tree = family.tree;
+    this.#baseTree = family.tree;
   }
 
   /** Renders all affected stacks before it plans one, because objects may move between them. @throws {AgentError} */
@@ -109,7 +115,11 @@ export class FamilyPreview {
         await this.#visit(stack, stack === config ? config : tree.byName.get(stack.name));
       }
       // Build twice, because name conflicts are checked against the previous tree.
-      if (this.#declarations.size > knownCount) this.#tree = this.#buildTree(this.#buildTree(tree));
+      if (this.#declarations.size === knownCount) continue;
+      this.#tree = this.#buildTree(this.#buildTree(tree));
+      if (this.#family.stacks.some(hasSecrets)) {
+        this.#baseTree = this.#buildTree(tree, this.#baseDeclarations);
+      }
     }
   }
 
@@ -129,16 +139,16 @@ export class FamilyPreview {
     return declared.length > 0 ? declared : next;
   }
 
-  #declarationsOf(name: string): Declarations | undefined {
+  #declarationsOf(name: string, rendered = this.#declarations): Declarations | undefined {
     const { ports, tree } = this.#family;
     const { children } = ports.localStacks;
     return (
-      this.#declarations.get(name) ??
+      rendered.get(name) ??
       (tree.children.has(name) ? children.relayOf(name).declarations : undefined)
     );
   }
 
-  #buildTree(previous: StackTree): StackTree {
+  #buildTree(previous: StackTree, rendered = this.#declarations): StackTree {
     const { memos, ports, root, tree } = this.#family;
     const { children } = ports.localStacks;
     return buildStackTree({
@@ -147,7 +157,7 @@ export class FamilyPreview {
       memos,
       previous,
       states: children.states,
-      declarationsOf: ({ name }) => this.#declarationsOf(name),
+      declarationsOf: ({ name }) => this.#declarationsOf(name, rendered),
     });
   }
 
@@ -157,7 +167,7 @@ export class FamilyPreview {
     if (change === undefined) return;
     const isTouched = this.#impact.touched.has(name);
     if (hasErrors(stack)) return this.#addInvalid(stack, running, change);
-    const notes = describeDeclaration(change, running ?? stack, stack, this.#tree);
+    const notes = describeDeclaration(change, this.#baseOf(running) ?? stack, stack, this.#tree);
     const isRedeclared = change !== "changed" || notes.length > 0;
     if (!isTouched && !isRedeclared) return;
     const work =
@@ -167,6 +177,11 @@ export class FamilyPreview {
     if (isRedeclared && change !== "removed") this.#addFootprint(stack);
     const isHidden = isForeign(stack, this.#tree) || isForeign(running, this.#family.tree);
     this.#entries.push({ name, change, isForeign: isHidden, notes, work });
+  }
+
+  #baseOf(running: StackConfig | undefined): StackConfig | undefined {
+    if (running === undefined || !hasSecrets(running)) return running;
+    return this.#baseTree.byName.get(running.name) ?? running;
   }
 
   /** Any commit may repair a render that failed, or add a folder that declares a child. */
@@ -208,6 +223,9 @@ export class FamilyPreview {
         : await family.plannerOf(stack);
       const renders = await planner.render(merge);
       if (renders.merged.ok) {
+        if (renders.active?.ok === true) {
+          this.#baseDeclarations.set(stack.name, renders.active.value.declarations);
+        }
         const { declarations } = renders.merged.value;
         this.#checkouts.set(stack.name, renders.merged.value);
         if (declaresChildren(stack)) this.#declarations.set(stack.name, declarations);
@@ -238,9 +256,18 @@ export class FamilyPreview {
     const former =
       baseline?.stack ?? (formerName === undefined ? undefined : family.get(formerName));
     const trusted = former ?? ancestors.findLast((each) => each !== undefined);
-    const inputs = await readDeclaredInputs(setup, (trusted ?? family.root).source.inputs.current);
+    const inputs = await readDeclaredInputs(setup, trusted ?? family.root);
+    const before = baseline && (await this.#readBase(baseline));
     const release = former?.source.inputs.release;
-    return new PreviewPlanner({ setup, baseline, inputs, release }, family.ports, source);
+    return new PreviewPlanner({ setup, baseline, inputs, before, release }, family.ports, source);
+  }
+
+  /** `undefined` if the running stack has no secrets, and so its own inputs can be compared. */
+  async #readBase({ stack, source }: Baseline): Promise<DeclaredBase | undefined> {
+    const base = this.#baseOf(stack.setup.config);
+    if (base === undefined || !hasSecrets(base)) return undefined;
+    const setup = this.#family.setupOf(base, source);
+    return { setup, inputs: await readDeclaredInputs(setup, stack) };
   }
 
   async #openSource(stack: StackConfig): Promise<SourcePort> {

@@ -36,6 +36,7 @@ import { readInputKeys } from "../../source/render/outputs.ts";
 import { openSourceCache } from "../../source/render/source-cache.ts";
 import { type RegisteredStack, StackRegistry } from "../../stacks/registry.ts";
 import { PreviewRelease } from "./release.ts";
+import type { DeclaredBase, DeclaredInputs } from "./settings.ts";
 
 /**
  * The maximum number of concurrent requests. It is low so that a preview does not slow the sync.
@@ -92,7 +93,8 @@ interface Subject {
   /** `undefined` for a stack that does not run. */
   readonly baseline: Baseline | undefined;
   /** Set if the pull request declares other settings than the running ones. */
-  readonly inputs?: Pick<InputOptions, "helm" | "variables">;
+  readonly inputs?: DeclaredInputs;
+  readonly before?: DeclaredBase | undefined;
   /** The Helm release to continue, if there is no baseline. */
   readonly release?: ReleaseRevision | undefined;
   /** The commit that input keys are compared with. */
@@ -134,17 +136,17 @@ export class PreviewPlanner {
   #tipInputKey: string | undefined;
 
   constructor(subject: Subject, ports: PreviewPorts, source: SourcePort) {
-    const { setup, baseline, inputs, release } = subject;
+    const { setup, baseline, inputs, before, release } = subject;
     const running = baseline?.stack.source;
     this.#subject = subject;
     this.#ports = ports;
     this.#activeState = running?.desired;
     this.#release = new PreviewRelease(running?.inputs.release ?? release, setup.ports.digest);
-    this.#activeOptions = this.#optionsOf(
-      baseline?.stack.setup ?? setup,
-      baseline?.source ?? source,
-      running?.inputs.current ?? inputs,
-    );
+    const base = before ?? {
+      setup: baseline?.stack.setup ?? setup,
+      inputs: running?.inputs.current ?? inputs,
+    };
+    this.#activeOptions = this.#optionsOf(base.setup, baseline?.source ?? source, base.inputs);
     this.#options = inputs ? this.#optionsOf(setup, source, inputs) : this.#activeOptions;
   }
 
@@ -158,20 +160,27 @@ export class PreviewPlanner {
     inputs?: Partial<InputOptions>,
   ): CheckOutOptions {
     const { digest } = setup.ports;
-    const { variables = { ok: true, value: undefined }, capabilities, helm } = inputs ?? {};
-    return {
+    const {
+      variables = { ok: true, value: undefined },
+      capabilities,
+      helm,
+      secrets,
+    } = inputs ?? {};
+    const options: CheckOutOptions = {
       ...buildCheckOutOptions(
         { ...setup, renderers: this.#ports.openRenderers(setup.config) },
         { ...setup.ports, source, cache: openSourceCache() },
       ),
       ...(capabilities && { capabilities }),
       ...(helm && { helm }),
+      ...(secrets && { secrets }),
       // A running child with an invalid declaration has the settings of its last valid one.
       declarationProblems: undefined,
       release: this.#release.next,
-      variables: withPlaceholders(variables, digest),
+      variables,
       digests: async () => ({ plain: digest, keyed: digest }),
     };
+    return withPlaceholders(options, digest);
   }
 
   /** A key for the render inputs at the tip, computed without rendering. */
@@ -443,7 +452,7 @@ export class PreviewPlanner {
       concurrency: Math.min(setup.concurrency, CONCURRENCY),
       config: {
         ...setup.config,
-        helm: this.#options.helm,
+        helm: { ...this.#options.helm, valuesFrom: undefined },
         substitute: undefined,
         dependsOn: undefined,
         promote: undefined,

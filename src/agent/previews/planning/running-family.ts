@@ -19,6 +19,7 @@ import {
   PreviewPlanner,
   type PreviewPorts,
 } from "./planner.ts";
+import { withoutSecrets } from "./settings.ts";
 
 /** The most stacks whose renders are kept for the next pull request. */
 const PLANNERS_MAX = 100;
@@ -148,7 +149,12 @@ export class RunningFamily {
   /** What the preview of a child depends on, whether its files or its declaration change. */
   async #describeChild(stack: StackConfig): Promise<unknown> {
     const { suspended, chart } = this.get(stack.name)?.status ?? {};
-    return [await (await this.plannerOf(stack)).readTipKey(), stack, suspended, chart?.version];
+    return [
+      await (await this.plannerOf(stack)).readTipKey(),
+      withoutSecrets(stack),
+      suspended,
+      chart?.version,
+    ];
   }
 
   /** The planner of a stack on the branch, with its running settings. */

@@ -1,30 +1,43 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { inputSourcesOf } from "../../../core/config/input-sources.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { hasVersionRange, keptVersion } from "../../../core/manifests/render/published-chart.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
+import { InputSources } from "../../source/input-sources.ts";
 import type { InputOptions } from "../../source/inputs.ts";
-import { VariableSources } from "../../source/variable-sources.ts";
+
+export type DeclaredInputs = Pick<InputOptions, "helm" | "variables" | "secrets">;
+
+/** A running stack that has secrets, with the placeholders that a pull request's settings get. */
+export interface DeclaredBase {
+  readonly setup: StackSetup;
+  readonly inputs: DeclaredInputs;
+}
 
 /**
- * The variables and the chart version for settings that a pull request declares.
+ * The variables, the values and the chart version for settings that a pull request declares.
  *
- * @param trusted The inputs of the running stack, or else of its nearest running ancestor.
+ * @param running The running stack, or else its nearest running ancestor.
  * @throws {ClusterError} @throws {SourceError}
  */
 export async function readDeclaredInputs(
   setup: StackSetup,
-  trusted: InputOptions,
-): Promise<Pick<InputOptions, "helm" | "variables">> {
+  running: {
+    readonly setup: StackSetup;
+    readonly source: { readonly inputs: { readonly current: InputOptions } };
+  },
+): Promise<DeclaredInputs> {
   const { config, ports } = setup;
+  const trusted = running.source.inputs.current;
   try {
-    const variables = await new VariableSources(config, ports.cluster).read();
-    return {
-      helm: await pinChart(setup, trusted.helm),
-      variables: markUntrustedAsSecret(variables, config, trusted),
-    };
+    const inputs = await new InputSources(config, ports.cluster).readUnmerged(
+      await pinChart(setup, trusted.helm),
+      inputSourcesOf({ ...running.setup.config, substitute: undefined }),
+    );
+    return { ...inputs, variables: markUntrustedAsSecret(inputs.variables, config, trusted) };
   } catch (error) {
     if (!(error instanceof RenderError)) throw error;
     return { helm: config.helm, variables: { ok: false, problems: [error.problem] } };
@@ -48,15 +61,35 @@ async function pinChart(
  */
 function markUntrustedAsSecret(
   variables: Parsed<Variables | undefined>,
-  { substitute }: StackConfig,
+  { substitute, parent }: StackConfig,
   { variables: trusted }: InputOptions,
 ): Parsed<Variables | undefined> {
   if (!variables.ok || variables.value === undefined) return variables;
   const known = trusted?.ok === true ? trusted.value : undefined;
   const secretNames = Object.entries(variables.value.values).flatMap(([name, value]) => {
     const isKnown = known?.values[name] === value && !known.secretNames.includes(name);
-    const isPublic = isKnown || Object.hasOwn(substitute?.vars ?? {}, name);
+    const isInGit = parent?.dataObjects?.some(({ data }) => data[name] === value) === true;
+    const isPublic = isKnown || isInGit || Object.hasOwn(substitute?.vars ?? {}, name);
     return isPublic && variables.value?.secretNames.includes(name) !== true ? [] : [name];
   });
   return { ok: true, value: { ...variables.value, secretNames } };
+}
+
+/** A child's settings for a fingerprint, which is published, and must not let a reader test guesses. */
+export function withoutSecrets(stack: StackConfig): unknown {
+  const { secrets, dataObjects = [], ...parent } = stack.parent ?? {};
+  const contents = dataObjects.flatMap(({ kind, data, secrets: contained }) =>
+    kind === "Secret" || contained !== undefined ? [] : [data],
+  );
+  if (secrets === undefined) {
+    return dataObjects.length === 0 ? stack : [{ ...stack, parent }, contents];
+  }
+  // The key of the render covers the inputs, with placeholders.
+  const { helm, kustomize: _, substitute: __, commonMetadata: ___, ...settings } = stack;
+  return [{ ...settings, parent }, helm.chart, contents];
+}
+
+/** Whether a child's settings, or the values that it reads, may hold secrets. */
+export function hasSecrets({ parent, helm }: StackConfig): boolean {
+  return (parent?.secrets ?? parent?.dataObjects ?? helm.valuesFrom) !== undefined;
 }

@@ -24,6 +24,7 @@ import {
 import type { ToolObject } from "../../../core/config/tools/tool.ts";
 import { denyDeclaration } from "../../../core/config/values/project-limits.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
+import { type DataObject, readDataObject } from "../../../core/manifests/inputs/data-objects.ts";
 import type { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
 import {
   formatLocation,
@@ -206,6 +207,21 @@ export class DeclarationCache {
       (each) => this.#readToolObject(each, children?.from, defaultNamespace) ?? [],
     );
     await this.#locations.search(objects, buildPaths, commit, source);
+  }
+
+  readonly #readDataObject = memoize(readDataObject);
+
+  readonly #readDataObjects = memoize((objects: readonly ParsedManifest[], namespace: string) =>
+    objects.flatMap((each) => this.#readDataObject(each, namespace) ?? []),
+  );
+
+  /** @param files The objects of each file. */
+  readDataObjects(
+    files: readonly (readonly ParsedManifest[])[],
+    { children, defaultNamespace }: ChildOptions,
+  ): { readonly dataObjects?: readonly DataObject[] } {
+    if ((children?.from.length ?? 0) === 0) return {};
+    return { dataObjects: files.flatMap((each) => this.#readDataObjects(each, defaultNamespace)) };
   }
 
   read(

@@ -16,7 +16,7 @@ const CONCURRENCY = 32;
 const FILE_ERROR_CODES: ReadonlySet<string> = new Set(["too-large", "unsupported"]);
 
 export interface RenderOptions
-  extends Pick<RenderContext, "helm" | "capabilities" | "assumedApiVersions"> {
+  extends Pick<RenderContext, "helm" | "capabilities" | "assumedApiVersions" | "secrets"> {
   readonly source: Pick<SourcePort, "readRepositoryTree" | "readBytes">;
   readonly cache: SourceCache;
   readonly renderers: readonly Renderer[];
@@ -59,6 +59,7 @@ async function prepareJobs(
     entries: once(async () => source.readRepositoryTree(commit)),
     capabilities: once(options.capabilities),
     assumedApiVersions: options.assumedApiVersions,
+    secrets: options.secrets,
   };
   return mapAll(selectedFiles, async (file) => ({
     path: file.path,
@@ -144,13 +145,22 @@ async function runCached(
   path: string,
   job: RenderJob,
   getRelease: () => Promise<Release | undefined>,
-  { cache, now }: RenderOptions,
+  { cache, now, secrets = [] }: RenderOptions,
 ): Promise<readonly RenderedFile[]> {
   const release = job.chartKey === undefined ? undefined : await getRelease();
-  const key = release ? `${job.key} ${release.revision} ${release.lookups?.id}` : job.key;
-  return cache.renders.get(path, key, async () =>
-    cache.failures.attempt(key, now, async () => job.run(release)),
-  );
+  const inputKey = [job.key, ...secrets].join("\n");
+  const key = release ? `${inputKey} ${release.revision} ${release.lookups?.id}` : inputKey;
+  return cache.renders.get(path, key, async () => {
+    const files = await cache.failures.attempt(key, now, async () => job.run(release));
+    return secrets.length === 0 ? files : files.map((file) => withSecrets(file, secrets));
+  });
+}
+
+/** Marks the output of any build, through however many programs the settings have passed. */
+function withSecrets(file: RenderedFile, secrets: readonly string[]): RenderedFile {
+  if (file.isBuilt !== true) return file;
+  const all = new Set([...(file.secrets ?? []), ...secrets]);
+  return { ...file, secrets: [...all], areSecretsGenerated: false };
 }
 
 async function catchRenderError<Result>(

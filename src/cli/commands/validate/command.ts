@@ -15,7 +15,7 @@ import {
 } from "../../../core/report/messages/errors.ts";
 import type { LocalPath } from "../../../ports/source-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
-import { checkOutAll, UNREAD_VARIABLES } from "../../context/checkouts.ts";
+import { checkOutAll, describeUnreadSources } from "../../context/checkouts.ts";
 import { findRejected, withChildrenOf, withSelection } from "../../context/children/selection.ts";
 import { loadToolRepository } from "../../context/children/survey.ts";
 import type { CommandContext } from "../../context/command-context.ts";
@@ -163,9 +163,9 @@ function listWarnings(
   );
   const ofDeclarations = results.flatMap(({ stack }): readonly Warning[] => [
     ...(children?.get(stack.name)?.warnings ?? []),
-    ...(stack.parent?.tool !== undefined && (stack.substitute?.from.length ?? 0) > 0
-      ? [{ where: stack.parent.file, what: UNREAD_VARIABLES }]
-      : []),
+    ...describeUnreadSources(stack).flatMap((what) =>
+      stack.parent?.tool === undefined ? [] : { where: stack.parent.file, what },
+    ),
   ]);
   return [...ofManifests, ...mergeRepeatedWarnings(ofDeclarations)].map(
     ({ where, what }) => `${where}: ${what}`,

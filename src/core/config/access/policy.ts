@@ -1,3 +1,4 @@
+import { isSameDataObject } from "../../manifests/inputs/data-objects.ts";
 import { formatLocation, type Manifest } from "../../manifests/manifest.ts";
 import { haveSameItems, memoizeScan } from "../../model/base/memoize.ts";
 import type { Problem } from "../../model/base/problem.ts";
@@ -5,6 +6,7 @@ import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { AgentConfig, StackConfig } from "../agent-config.ts";
 import { isGroupLeaseName } from "../children/lease-name.ts";
+import { inputSourcesOf } from "../input-sources.ts";
 import { denyInProject, permitsAllNamespaces } from "../values/project-limits.ts";
 
 const STATE_KINDS: ReadonlySet<string> = new Set([
@@ -46,16 +48,10 @@ export class AccessPolicy {
    * that are not in Git, such as pods.
    */
   denyRead(id: ObjectId): string | undefined {
-    const { substitute, namespace } = this.#stack;
-    const isVariableSource = substitute?.from.some(
-      (each) =>
-        each.kind === kindKey(id) &&
-        each.name === id.name &&
-        (each.namespace ?? namespace) === id.namespace,
-    );
-    return isVariableSource === true || !isTenant(this.#stack)
-      ? undefined
-      : this.#denyNamespaceOrName(id);
+    if (!isTenant(this.#stack)) return undefined;
+    const isInputSource =
+      id.group === "" && inputSourcesOf(this.#stack).some((each) => isSameDataObject(each, id));
+    return isInputSource ? undefined : this.#denyNamespaceOrName(id);
   }
 
   denyWrite(id: ObjectId): string | undefined {

@@ -1,4 +1,5 @@
 import { normalizeFolder } from "../../manifests/files/source-tree.ts";
+import type { DataObject } from "../../manifests/inputs/data-objects.ts";
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
@@ -32,6 +33,8 @@ export interface Declarations {
   readonly children: readonly Declaration[];
   /** The objects of Flux or Argo CD, including those that declare no stack. */
   readonly toolObjects?: readonly ToolObject[];
+  /** The ConfigMaps and Secrets among the parent's manifests, which children may take inputs from. */
+  readonly dataObjects?: readonly DataObject[];
   /** False if a file could not be read. A child that is missing may then still be declared. */
   readonly isComplete: boolean;
   /** The errors in files of declarations that cannot be parsed. */

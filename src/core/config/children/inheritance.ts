@@ -105,6 +105,8 @@ function describeChild(
   sharesCommit: boolean,
 ): ChildInfo {
   const { file, tool } = declared.declaration;
+  // A tool's object inherits no variables, and so no secrets.
+  const { secrets } = declared.declaration.object ?? (tool ? {} : (parent.parent ?? {}));
   const isChartOnly = declared.own.helm.chart !== undefined && !sets(declared, "source", "path");
   const tools = toolsOf(parent).map(({ name }) => name);
   return {
@@ -113,6 +115,7 @@ function describeChild(
     file,
     ...(tool && { tool, defaults: defaultsOf(parent) }),
     ...(tools.length > 0 && { tools }),
+    ...(secrets && { secrets }),
     sharesCommit,
     ...(isChartOnly && { isChartOnly }),
     ...(parent.mode !== "enforce" && { modeMax: parent.mode }),

@@ -114,10 +114,14 @@ function checkKinds({ parent, child }: Request): Refusal | undefined {
   };
 }
 
-/** Sources of variables are exempt from `allow`, because an administrator normally lists them. */
+/** Sources of variables and values are exempt from `allow`, because an administrator normally lists them. */
 function checkVariableSources({ child, declared, agentNamespace }: Request): Refusal | undefined {
   const { namespaces = [], kinds = [] } = child.allow ?? {};
-  const refused = declared.own.substitute?.from.find(
+  const { substitute, helm } = declared.own;
+  const refused = [
+    ...(substitute?.from ?? []).map((each) => ({ ...each, key: "substitute.from" })),
+    ...(helm.valuesFrom ?? []).map((each) => ({ ...each, key: "helm.valuesFrom" })),
+  ].find(
     ({ kind, namespace = child.namespace }) =>
       namespace === agentNamespace ||
       (namespaces.length > 0 && !namespaces.includes(namespace)) ||
@@ -125,7 +129,7 @@ function checkVariableSources({ child, declared, agentNamespace }: Request): Ref
   );
   return (
     refused && {
-      what: `spec.substitute.from may not read the ${refused.kind} ${refused.name}`,
+      what: `spec.${refused.key} may not read the ${refused.kind} ${refused.name}`,
       expected: "an object that the stack's allow permits, outside the agent's namespace",
     }
   );

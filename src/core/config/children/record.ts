@@ -75,9 +75,11 @@ function withoutInputs(spec: JsonObject): JsonObject {
   if (vars !== undefined && "children" in spec) return {};
   return {
     declared: { ...keys, helm, ...("substitute" in spec && { substitute }) },
-    isPartial: [values, parameters, postRenderers, vars, kustomize, commonMetadata].some(
-      (each) => each !== undefined,
-    ),
+    isPartial:
+      "valuesFrom" in helm ||
+      [values, parameters, postRenderers, vars, kustomize, commonMetadata].some(
+        (each) => each !== undefined,
+      ),
   };
 }
 

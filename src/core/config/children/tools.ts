@@ -4,10 +4,14 @@ import type { StackConfig } from "../agent-config.ts";
 import { ARGO_CD } from "../tools/argocd/argocd.ts";
 import { checkFields } from "../tools/fields.ts";
 import { FLUX } from "../tools/flux/flux.ts";
+import { checkSecrets, withSecretGuard } from "../tools/secrets.ts";
 import type { Tool, ToolName, ToolObject } from "../tools/tool.ts";
 import type { Declaration } from "./declarations.ts";
 
-export const TOOLS: Readonly<Record<ToolName, Tool>> = { flux: FLUX, argocd: ARGO_CD };
+export const TOOLS: Readonly<Record<ToolName, Tool>> = {
+  flux: withSecretGuard(FLUX),
+  argocd: withSecretGuard(ARGO_CD),
+};
 
 /** The tools among the entries of `children.from`. */
 export function toolsIn(from: readonly string[] = []): readonly Tool[] {
@@ -28,10 +32,11 @@ export function belongsToTool(manifest: ParsedManifest, tools: readonly Tool[]):
 
 /** `undefined` unless one of the tools has a table for the object's kind. */
 export function readToolObject(
-  { id, body, location }: ParsedManifest,
+  manifest: ParsedManifest,
   tools: readonly Tool[],
   defaultNamespace: string,
 ): ToolObject | undefined {
+  const { id, body, location } = manifest;
   const tool = tools.find(({ tables }) => tables.has(kindKey(id)));
   const table = tool?.tables.get(kindKey(id));
   if (tool === undefined || table === undefined) return undefined;
@@ -42,6 +47,7 @@ export function readToolObject(
     file: location.file,
     where: formatLocation(location),
     findings: checkFields(id.kind, body, table),
+    ...checkSecrets(manifest, table),
   };
 }
 

@@ -1,3 +1,4 @@
+import { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import type { Memos } from "../../model/base/memoize.ts";
@@ -6,6 +7,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
 import type { ChildInfo, StackConfig } from "../agent-config.ts";
 import { type ConvertedDeclarations, convertDeclarations } from "./conversion.ts";
+import { withDataObjects } from "./data-objects.ts";
 import {
   type ChildOrigin,
   type Declaration,
@@ -252,7 +254,11 @@ class TreeBuilder {
 
   #add(child: ChildConfig, children: FoundChildren): void {
     const hasFormerChildren = !declaresChildren(child) && this.#recordsByParent.has(child.name);
-    const stack = hasFormerChildren ? withChildInfo(child, { hasFormerChildren }) : child;
+    const { memos, declarationsOf } = this.#input;
+    const stack = withDataObjects(
+      hasFormerChildren ? withChildInfo(child, { hasFormerChildren }) : child,
+      { stacks: this.#stacks, declarationsOf, memos },
+    );
     children.stacks.push(stack);
     this.#stacks.push(stack);
   }
@@ -286,7 +292,7 @@ function withChildInfo(child: ChildConfig, changes: Partial<ChildInfo>): ChildCo
  * only serve to read the commits that its objects were applied at.
  */
 export function asRemoved(child: ChildConfig): ChildConfig {
-  const { chart: _, ...helm } = child.helm;
+  const { chart: _, valuesFrom: __, ...helm } = child.helm;
   return withChildInfo(
     { ...child, helm, substitute: undefined },
     { isRemoved: true, sharesCommit: true },
@@ -367,7 +373,7 @@ function configure(
 ): Parsed<ChildConfig> {
   if (declaration.problems.length > 0) return { ok: false, problems: declaration.problems };
   const own = parseSpec(declaration, parent.source.url);
-  if (!own.ok) return own;
+  if (!own.ok) return new SecretValues(declaration.object?.secrets ?? []).maskMessages(own);
   const declared = { declaration, own: own.value };
   const child = inherit(parent, declared);
   const problems = findPermissionErrors({

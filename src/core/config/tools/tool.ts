@@ -36,6 +36,10 @@ export interface ToolObject {
   readonly where: string;
   /** The fields that are set, and that Lockstep does not honour. */
   readonly findings: readonly FieldFinding[];
+  /** The secret values in its values, variables and patches. */
+  readonly secrets?: readonly string[];
+  /** Set if another setting has a secret value or a placeholder. Nothing of its `spec` may then be shown. */
+  readonly problems?: readonly Problem[];
 }
 
 export interface MappingContext {

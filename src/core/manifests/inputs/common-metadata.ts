@@ -3,6 +3,7 @@ import { hookEventsOf } from "../hook-annotations.ts";
 import type { ParsedManifest } from "../manifest.ts";
 import type { HelmOptions } from "../render/helm-options.ts";
 import { setField } from "./generated/generated-fields.ts";
+import { holdsSecret } from "./secret-fields.ts";
 
 /** `stacks[].commonMetadata`. */
 export interface CommonMetadata {
@@ -13,6 +14,8 @@ export interface CommonMetadata {
 interface Settings {
   readonly commonMetadata?: CommonMetadata | undefined;
   readonly helm: HelmOptions;
+  /** The secret values in the settings. */
+  readonly secrets?: readonly string[] | undefined;
 }
 
 type Objects = readonly ParsedManifest[];
@@ -21,14 +24,17 @@ type Objects = readonly ParsedManifest[];
 export class CommonMetadataCache {
   readonly #results = new WeakMap<Objects, { readonly key: string; readonly objects: Objects }>();
 
-  addTo(objects: Objects, { commonMetadata, helm }: Settings): Objects {
+  addTo(objects: Objects, { commonMetadata, helm, secrets = [] }: Settings): Objects {
     if (commonMetadata === undefined) return objects;
     const skipsHooks = helm.postRenderStrategy === "nohooks";
-    const key = JSON.stringify([commonMetadata, skipsHooks]);
+    const isSensitive = [commonMetadata.labels, commonMetadata.annotations]
+      .flatMap((each) => Object.entries(each ?? {}).flat())
+      .some((text) => secrets.some((secret) => holdsSecret(text, secret)));
+    const key = JSON.stringify([commonMetadata, skipsHooks, isSensitive]);
     const cached = this.#results.get(objects);
     if (cached?.key === key) return cached.objects;
     const result = objects.map((each) =>
-      isExempt(each, skipsHooks) ? each : withMetadata(each, commonMetadata),
+      isExempt(each, skipsHooks) ? each : withMetadata(each, commonMetadata, isSensitive),
     );
     this.#results.set(objects, { key, objects: result });
     return result;
@@ -42,7 +48,11 @@ function isExempt({ body, rendering }: ParsedManifest, skipsHooks: boolean): boo
 }
 
 /** The result has `rendering`, so that a change of the settings is a pending change, not drift. */
-function withMetadata(manifest: ParsedManifest, metadata: CommonMetadata): ParsedManifest {
+function withMetadata(
+  manifest: ParsedManifest,
+  metadata: CommonMetadata,
+  isSensitive: boolean,
+): ParsedManifest {
   const fields = (["labels", "annotations"] as const).flatMap((field) =>
     Object.entries(metadata[field] ?? {}).map(([key, value]) => ({
       path: ["metadata", field, key],
@@ -53,6 +63,11 @@ function withMetadata(manifest: ParsedManifest, metadata: CommonMetadata): Parse
   return {
     ...manifest,
     body: fields.reduce((body, { path, value }) => setField(body, path, value), manifest.body),
-    rendering: manifest.rendering ?? { generated: [], isSensitive: false },
+    rendering: {
+      generated: [],
+      isSensitive,
+      ...manifest.rendering,
+      ...(isSensitive && { isSensitive }),
+    },
   };
 }

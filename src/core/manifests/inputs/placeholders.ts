@@ -1,5 +1,10 @@
 import { type Digest } from "../../model/base/digest.ts";
 import { type Parsed } from "../../model/base/problem.ts";
+import { isJsonList, isJsonObject } from "../../model/object/json.ts";
+import type { KustomizeSettings } from "../files/overlay.ts";
+import type { HelmSettings } from "../render/settings.ts";
+import type { CommonMetadata } from "./common-metadata.ts";
+import { holdsSecret } from "./secret-fields.ts";
 import { type Variables } from "./variables/substitution.ts";
 
 /**
@@ -10,8 +15,12 @@ export function placeholderOf(hexDigest: string): string {
   return `x${hexDigest.slice(0, 23)}`;
 }
 
+export function isPlaceholder(text: string): boolean {
+  return /^x[0-9a-f]{23}$/.test(text);
+}
+
 /** Replaces the values that come from Secrets. A placeholder depends on the variable's name alone. */
-export function withPlaceholders(
+function hideVariables(
   variables: Parsed<Variables | undefined>,
   digest: Digest,
 ): Parsed<Variables | undefined> {
@@ -21,4 +30,72 @@ export function withPlaceholders(
     secretNames.map((name) => [name, placeholderOf(digest(name))]),
   );
   return { ok: true, value: { ...variables.value, values: { ...values, ...placeholders } } };
+}
+
+/** The placeholders for a secret in a setting. They are constant, because a digest would let a reader test guesses. */
+const TEXT_PLACEHOLDER = placeholderOf("5ec2e75ec2e75ec2e75ec2e7");
+const NUMBER_PLACEHOLDER = 29_876;
+
+/** The placeholder for a secret. One that is a placeholder already stays, so that a change of it shows. */
+export function hideValue(secret: string | number): string | number {
+  if (typeof secret === "number") return NUMBER_PLACEHOLDER;
+  if (/^\d+$/.test(secret)) return String(NUMBER_PLACEHOLDER);
+  return isPlaceholder(secret) ? secret : TEXT_PLACEHOLDER;
+}
+
+/** A copy of plain data with placeholders for the secrets in its keys, strings and numbers. */
+export function hideSecrets<Data>(data: Data, secrets: readonly string[]): Data {
+  const longestFirst = secrets.toSorted((a, b) => b.length - a.length);
+  function visit(value: unknown): unknown {
+    if (typeof value === "number") {
+      return secrets.includes(String(value)) ? hideValue(value) : value;
+    }
+    if (typeof value === "string") return longestFirst.reduce(hideIn, value);
+    if (isJsonList(value)) return value.map(visit);
+    if (!isJsonObject(value)) return value;
+    return Object.fromEntries(
+      Object.entries(value).map(([key, each]) => [hideKey(key), visit(each)]),
+    );
+  }
+  /** A key that equals a secret is a field's name, such as `password`. */
+  function hideKey(key: string): string {
+    return longestFirst.filter((each) => !/^[A-Za-z]*$/.test(each)).reduce(hideIn, key);
+  }
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- strings and numbers keep their types
+  return secrets.length === 0 ? data : (visit(data) as Data);
+}
+
+function hideIn(text: string, secret: string): string {
+  return holdsSecret(text, secret) ? text.replaceAll(secret, String(hideValue(secret))) : text;
+}
+
+interface RenderInputs {
+  readonly helm: HelmSettings;
+  readonly kustomize?: KustomizeSettings | undefined;
+  readonly commonMetadata?: CommonMetadata | undefined;
+  readonly variables?: Parsed<Variables | undefined>;
+  readonly secrets?: readonly string[] | undefined;
+}
+
+/** The inputs for rendering unmerged content, which could print a secret in any form. */
+export function withPlaceholders<Inputs extends RenderInputs>(
+  inputs: Inputs,
+  digest: Digest,
+): Inputs {
+  const { helm, kustomize, commonMetadata, secrets } = inputs;
+  const variables = hideVariables(inputs.variables ?? { ok: true, value: undefined }, digest);
+  if (secrets === undefined) return { ...inputs, variables };
+  const { values, parameters, postRenderers } = helm;
+  return {
+    ...inputs,
+    variables,
+    helm: { ...helm, ...hideSecrets({ values, parameters, postRenderers }, secrets) },
+    kustomize: kustomize && {
+      ...hideSecrets(kustomize, secrets),
+      namespace: kustomize.namespace,
+      components: kustomize.components,
+    },
+    commonMetadata: hideSecrets(commonMetadata, secrets),
+    secrets: [...new Set(secrets.map((each) => String(hideValue(each))))],
+  };
 }

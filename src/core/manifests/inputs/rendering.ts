@@ -24,7 +24,7 @@ export function withRenderingInfo(
   first: ParsedFile,
   second: ParsedFile,
 ): ParsedFile {
-  const { hasExternalInputs = false, secrets, secondText } = file;
+  const { hasExternalInputs = false, secrets, openSecrets = [], secondText } = file;
   if (!first.ok || (!hasExternalInputs && secrets === undefined && secondText === undefined)) {
     return first;
   }
@@ -54,6 +54,7 @@ export function withRenderingInfo(
         ...manifest.rendering,
         generated,
         isSensitive,
+        ...(holdsSecret && { decrypted: { secrets, openSecrets } }),
         isBuilt: file.isBuilt === true,
         ...(file.isInRelease === true && { isInRelease: true }),
         ...(file.isChartCrd === true && { isChartCrd: true }),

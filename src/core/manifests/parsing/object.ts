@@ -145,7 +145,10 @@ function parseSubstituted(written: JsonObject, context: ParseContext): ParsedObj
   if (context.variables === undefined || explainExcludedHook(written) !== undefined) {
     return parseSingle(written, context);
   }
-  const { value, errors, warnings, isChanged, usesSecret } = substitute(written, context.variables);
+  const { value, errors, warnings, isChanged, usesSecret, ...fields } = substitute(
+    written,
+    context.variables,
+  );
   const problems = errors.map(({ path, ...error }) => ({
     where: whereOf(context, path),
     ...error,
@@ -157,6 +160,7 @@ function parseSubstituted(written: JsonObject, context: ParseContext): ParsedObj
     generated: [],
     isSensitive: usesSecret,
     substituted: findSubstituted(written, value),
+    ...fields,
   };
   const locatedWarnings = warnings.map(({ path, what }) => ({
     where: whereOf(context, path),

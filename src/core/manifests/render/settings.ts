@@ -47,8 +47,21 @@ export interface HelmSettings extends HelmOptions {
   readonly valuesFiles: readonly string[];
   /** Inline values, which override the files. */
   readonly values: JsonObject;
+  /** Absent in the inputs of a render, in which they are merged into `values`. */
+  readonly valuesFrom?: readonly ValuesReference[] | undefined;
   /** Leaves out the `crds/` folders of the chart and its dependencies. */
   readonly skipCrds?: boolean | undefined;
+}
+
+/** An entry of `helm.valuesFrom`. */
+export interface ValuesReference {
+  readonly kind: "ConfigMap" | "Secret";
+  readonly name: string;
+  readonly namespace?: string | undefined;
+  readonly valuesKey?: string | undefined;
+  readonly targetPath?: string | undefined;
+  readonly optional?: boolean | undefined;
+  readonly literal?: boolean | undefined;
 }
 
 /** `stacks[].decryption`. Without a key file, sops finds its keys through the environment. */

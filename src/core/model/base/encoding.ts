@@ -2,6 +2,7 @@
 declare function atob(encoded: string): string;
 declare function btoa(bytes: string): string;
 declare const TextEncoder: new () => { encode(text: string): Uint8Array };
+declare const TextDecoder: new () => { decode(bytes: Uint8Array): string };
 
 const UTF8 = new TextEncoder();
 
@@ -43,6 +44,13 @@ export function decodeBytes(encoded: string): string | undefined {
   return encoded.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(encoded)
     ? atob(encoded)
     : undefined;
+}
+
+/** Decodes base64 as UTF-8. Returns `undefined` for invalid base64. */
+export function decodeUtf8(encoded: string): string | undefined {
+  const bytes = decodeBytes(encoded);
+  if (bytes === undefined) return undefined;
+  return new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
 }
 
 /** The inverse of `decodeBytes`. A string with characters above U+00FF is encoded as UTF-8. */

@@ -38,6 +38,9 @@ export function describeChangedSettings(
       const [from, to] = showsValues && SHOWN.has(key) ? values.map(valueText) : [];
       return markdownCode(key) + (from && to ? ` from ${from} to ${to}` : "");
     });
+  if (!dequal(before.parent?.dataObjects, after.parent?.dataObjects)) {
+    texts.push("the content of a ConfigMap or Secret that it reads");
+  }
   const warning = `**Its namespace changes** from ${markdownCode(before.namespace)} to ${markdownCode(after.namespace)}. Objects that follow it are recreated there, without their data.`;
   return [
     ...(warnsOfNamespace ? [warning] : []),

@@ -194,3 +194,14 @@ test("a path that names Chart.yaml renders the chart beside a kustomization, wit
   expect(errors).toEqual([]);
   expect(objects).toMatchObject([{ data: { value: "hello" } }, { data: { value: "hi" } }]);
 });
+
+test.each([
+  ["is hidden if it depends on", "fail (.Values.a | b32enc)", "the message is hidden"],
+  ["is hidden if it depends on", "fail (.Values.b | b32enc)", "the message is hidden"],
+  ["is shown if it does not depend on", 'fail "set a host"', "set a host"],
+])("a chart's error %s a secret in the settings: %s", async (_, expression, message) => {
+  const secrets = ['first"secret', "second-secret"];
+  const helm = { values: { a: secrets[0] }, parameters: [{ name: "b", value: secrets[1] }] };
+  const { errors } = await renderOnce(printing("app", expression), { config: { helm }, secrets });
+  expect(errors).toEqual([expect.stringContaining(message)]);
+});

@@ -59,8 +59,10 @@ function variablesOf({ object, spec }: Kustomization): JsonObject {
     vars: spec.postBuild.substitute,
     from: spec.postBuild.substituteFrom.map((each) => ({ ...each, namespace })),
   });
-  const isAlways = spec.postBuild.substituteStrategy === "Always";
-  return isAlways || Object.keys(substitute).length > 0 ? { substitute } : {};
+  if (spec.postBuild.substituteStrategy === "Always") {
+    return { substitute: { ...substitute, always: true } };
+  }
+  return Object.keys(substitute).length > 0 ? { substitute } : {};
 }
 
 function decryptionOf({ object, spec: { decryption } }: Kustomization): JsonObject {

@@ -1,5 +1,11 @@
 /** The value of a variable; `undefined` when it is not set. */
-export type Lookup = (name: string) => string | undefined;
+export type Lookup = (name: string, hasDefault: boolean) => string | undefined;
+
+interface Options {
+  readonly depth?: number;
+  /** Is given the result of each expression, after the lookups that it needed. */
+  readonly onExpression?: (text: string) => void;
+}
 
 export interface Expansion {
   readonly text: string;
@@ -18,7 +24,11 @@ const ESCAPE_HINT = "$${…} to keep the text as it is";
  *
  * @see https://fluxcd.io/flux/components/kustomize/kustomizations/#post-build-variable-substitution
  */
-export function expand(template: string, lookup: Lookup, depth = 0): Expansion {
+export function expand(
+  template: string,
+  lookup: Lookup,
+  { depth = 0, onExpression }: Options = {},
+): Expansion {
   const parts: Expansion[] = [];
   const opening = /\$[${]/g;
   let consumed = 0;
@@ -26,10 +36,11 @@ export function expand(template: string, lookup: Lookup, depth = 0): Expansion {
     const isEscape = match[0] === "$$";
     const end = isEscape ? match.index + 1 : findClosingBrace(template, opening.lastIndex);
     if (end === undefined) return invalid("a variable expression has no closing brace");
-    parts.push(
-      literal(template.slice(consumed, match.index)),
-      isEscape ? literal("$") : evaluate(template.slice(opening.lastIndex, end), lookup, depth),
-    );
+    const part = isEscape
+      ? literal("$")
+      : evaluate(template.slice(opening.lastIndex, end), lookup, depth);
+    onExpression?.(part.text);
+    parts.push(literal(template.slice(consumed, match.index)), part);
     consumed = end + 1;
     opening.lastIndex = consumed;
   }
@@ -53,18 +64,18 @@ function evaluate(expression: string, lookup: Lookup, depth: number): Expansion 
   if (depth > DEPTH_MAX) return invalid(`variables are nested more than ${DEPTH_MAX} levels deep`);
   const [, name, operation = ""] = /^([A-Za-z_]\w*)(.*)$/s.exec(expression) ?? [];
   if (name === undefined) return invalid("a variable expression has no valid name");
-  const value = lookup(name);
   const [, fallback] = /^(?::=|:-|=)(.*)$/s.exec(operation) ?? [];
+  const value = lookup(name, fallback !== undefined);
   if (fallback !== undefined) {
     return value === undefined || value === ""
-      ? expand(fallback, lookup, depth + 1)
+      ? expand(fallback, lookup, { depth: depth + 1 })
       : literal(value);
   }
   if (value === undefined) {
     const expected = `a value in substitute.vars or substitute.from, a default as in \${${name}:=value}, or ${ESCAPE_HINT}`;
     return { text: "", errors: [{ what: `variable ${name} is not set`, expected }] };
   }
-  const operand = expand(operation, lookup, depth + 1);
+  const operand = expand(operation, lookup, { depth: depth + 1 });
   const text = transform(value, operand.text);
   return text === undefined
     ? invalid(`variable ${name} is used with an unsupported operator`)
@@ -73,8 +84,9 @@ function evaluate(expression: string, lookup: Lookup, depth: number): Expansion 
 
 function transform(value: string, operation: string): string | undefined {
   if (operation === "") return value;
-  if (operation === "^^") return value.toUpperCase();
-  if (operation === ",,") return value.toLowerCase();
+  if (/^[,^]/.test(operation)) return changeCase(value, operation);
+  if (/^[#%]/.test(operation)) return trim(value, operation);
+  if (/^\/[#%]/.test(operation)) return replaceAffix(value, operation);
   const [, position, length] = /^:(\d+)(?::(\d+))?$/.exec(operation) ?? [];
   if (position !== undefined) {
     return value.slice(Number(position)).slice(0, Number(length ?? value.length));
@@ -85,6 +97,35 @@ function transform(value: string, operation: string): string | undefined {
   return globalFlag === ""
     ? value.replace(search, () => replacement)
     : value.split(search).join(replacement);
+}
+
+function changeCase(value: string, operation: string): string | undefined {
+  if (operation === "^^") return value.toUpperCase();
+  if (operation === ",,") return value.toLowerCase();
+  if (operation === "^") return value.replace(/^./su, (first) => first.toUpperCase());
+  return operation === "," ? value.replace(/^./su, (first) => first.toLowerCase()) : undefined;
+}
+
+/** Replaces a prefix (`/#`) or a suffix (`/%`). */
+function replaceAffix(value: string, operation: string): string | undefined {
+  const [, anchor, affix = "", other = ""] = /^\/([#%])([^/\\]+)\/([^\\]+)$/.exec(operation) ?? [];
+  if (anchor === undefined) return undefined;
+  if (anchor === "#") return value.startsWith(affix) ? other + value.slice(affix.length) : value;
+  return value.endsWith(affix) ? value.slice(0, -affix.length) + other : value;
+}
+
+/** Removes a prefix (`#`) or suffix (`%`), the longest if the sign is doubled. The pattern may have one `*`. */
+function trim(value: string, operation: string): string | undefined {
+  const [, operator = "", pattern = ""] = /^(##?|%%?)([^?[\\]*)$/.exec(operation) ?? [];
+  const parts = pattern.split("*").map((each) => each.replaceAll(/\W/g, String.raw`\$&`));
+  if (parts.length > 2 || parts.join("") === "") return undefined;
+  const [shortest, longest] = [parts.join(".*?"), parts.join(".*")];
+  if (operator.startsWith("#")) {
+    return value.replace(new RegExp(`^${operator === "#" ? shortest : longest}`, "s"), "");
+  }
+  // A lookbehind matches from right to left.
+  const suffix = new RegExp(`$(?<=(${operator === "%" ? shortest : longest}))`, "s").exec(value);
+  return value.slice(0, value.length - (suffix?.[1]?.length ?? 0));
 }
 
 function literal(text: string): Expansion {

@@ -9,9 +9,10 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../../model/object/live-object.ts";
+import type { SecretField } from "../../manifest.ts";
 import { parseYaml } from "../../yaml/parser.ts";
 import { parseScalar } from "../../yaml/scalars.ts";
-import { type Expansion, expand } from "./expansion.ts";
+import { type Expansion, expand, type Lookup } from "./expansion.ts";
 import { isStringField } from "./string-fields.ts";
 import {
   describeUnintendedChanges,
@@ -33,10 +34,15 @@ export interface Variables {
   readonly isIncomplete?: boolean;
 }
 
+type Path = readonly Step[];
+
 interface Substitution {
   readonly value: JsonObject;
   readonly isChanged: boolean;
   readonly usesSecret: boolean;
+  readonly secretFields?: readonly SecretField[];
+  /** The fields that got a placeholder for an unknown variable. */
+  readonly placeholderFields?: readonly (readonly Step[])[];
   readonly errors: readonly (Expansion["errors"][number] & { readonly path: readonly Step[] })[];
   readonly warnings: ReturnType<typeof describeUnintendedChanges>;
 }
@@ -46,19 +52,33 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
   const errors: Substitution["errors"][number][] = [];
   const unintendedChanges: UnintendedChange[] = [];
   const flags = { isChanged: false, usesSecret: false };
-  function lookup(name: string, template: string, path: readonly Step[]): string | undefined {
-    flags.usesSecret ||= variables.secretNames.includes(name);
+  const secretFields: SecretField[] = [];
+  const placeholderFields: Path[] = [];
+  function lookup(
+    name: string,
+    hasDefault: boolean,
+    path: Path,
+    template: string,
+  ): ReturnType<Lookup> {
     if (variables.multilineNames?.includes(name)) {
       unintendedChanges.push({ cause: "line-break", path });
     }
     if (Object.hasOwn(variables.values, name)) return variables.values[name];
-    if (variables.isIncomplete === true) return name.toLowerCase().replaceAll("_", "");
+    if (variables.isIncomplete === true) {
+      if (hasDefault) return undefined;
+      placeholderFields.push(path);
+      return name.toLowerCase().replaceAll("_", "");
+    }
     if (isScript(template, path)) unintendedChanges.push({ cause: "shell-variable", path });
     return undefined;
   }
   function expandString(template: string, path: readonly Step[]): string {
     if (!template.includes("$")) return template;
-    const expansion = expand(template, (name) => lookup(name, template, path));
+    const { secrets, ...expansion } = expandWithSecrets(template, variables, (name, hasDefault) =>
+      lookup(name, hasDefault, path, template),
+    );
+    flags.usesSecret ||= secrets.length > 0;
+    if (secrets.some((each) => each !== "")) secretFields.push({ path, secrets });
     for (const error of expansion.errors) errors.push({ ...error, path });
     if (losesDollar(template, object["kind"] === "Secret")) {
       unintendedChanges.push({ cause: "lost-dollar", path });
@@ -84,16 +104,48 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     // Flux quotes a template that begins like YAML syntax or has several lines, so it stays a string.
     if (text === value || /^[^\w$]|\n/.test(value)) return text;
     const parsedValue = parseSubstitutedValue(text, isStringField(object, path));
+    if (parsedValue !== text && secretFields.at(-1)?.path === path) {
+      const secrets =
+        typeof parsedValue === "number" ? [String(parsedValue)] : stringsIn(parsedValue);
+      secretFields.push({ path, secrets });
+    }
     if (isChangedByParsing(text, parsedValue, path)) {
       unintendedChanges.push({ cause: "changed-type", path });
     }
     return parsedValue;
   }
-  const isDisabled = [labelOf(object, OPT_OUT_KEY), annotationOf(object, OPT_OUT_KEY)].includes(
-    "disabled",
-  );
-  const value = isDisabled ? object : visitObject(object, []);
-  return { value, ...flags, errors, warnings: describeUnintendedChanges(unintendedChanges) };
+  const value = isOptedOut(object) ? object : visitObject(object, []);
+  return {
+    value,
+    ...flags,
+    ...(secretFields.length > 0 && { secretFields }),
+    ...(placeholderFields.length > 0 && { placeholderFields }),
+    errors,
+    warnings: describeUnintendedChanges(unintendedChanges),
+  };
+}
+
+function isOptedOut(object: JsonObject): boolean {
+  return [labelOf(object, OPT_OUT_KEY), annotationOf(object, OPT_OUT_KEY)].includes("disabled");
+}
+
+/** Expands a template, and collects the results of the expressions that use a variable from a Secret. */
+function expandWithSecrets(
+  template: string,
+  { secretNames }: Variables,
+  lookup: Lookup,
+): Expansion & { readonly secrets: readonly string[] } {
+  const secrets: string[] = [];
+  let isSecret = false;
+  function trackedLookup(name: string, hasDefault: boolean): string | undefined {
+    isSecret ||= secretNames.includes(name);
+    return lookup(name, hasDefault);
+  }
+  function onExpression(text: string): void {
+    if (isSecret) secrets.push(text);
+    isSecret = false;
+  }
+  return { ...expand(template, trackedLookup, { onExpression }), secrets };
 }
 
 /** The paths in a result of `substitute` that differ from what was written. */

@@ -29,7 +29,10 @@ test.each([
   ["${UNSET:=www.${HOST}}", "www.a.b.org"],
   ["${HOST:2} ${HOST:2:1}", "b.org b"],
   ["${HOST/./-} ${HOST//./-}", "a-b.org a-b-org"],
-  ["${HOST^^}", "A.B.ORG"],
+  ["${HOST^^} ${HOST^}", "A.B.ORG A.b.org"],
+  ["${HOST%.org} ${HOST%.*} ${HOST%%.*} ${HOST%.com}", "a.b a.b a a.b.org"],
+  ["${HOST#a.} ${HOST#*.} ${HOST##*.} ${HOST#x*}", "b.org b.org org a.b.org"],
+  ["${HOST/#a/x} ${HOST/%org/com} ${HOST/#b/x}", "x.b.org a.b.com a.b.org"],
   ["$HOST $(HOST) $${HOST}", "$HOST $(HOST) ${HOST}"],
   ["${SPECIAL_CHARS}", "x: ${N} # $&"],
   ["${N}", 3],
@@ -52,7 +55,7 @@ test.each([
   ["${constructor}", "variable constructor is not set"],
   ["${HOST", "no closing brace"],
   ["${1}", "no valid name"],
-  ["${HOST%.org}", "unsupported operator"],
+  ["${HOST%[a-z]}", "unsupported operator"],
   [`${"${A:=".repeat(50)}${"}".repeat(50)}`, "nested more than 16"],
 ])("%s is rejected", (field, message) => {
   expect(

@@ -1,0 +1,121 @@
+import { inputSourcesOf } from "../../core/config/input-sources.ts";
+import {
+  type DataObjectId,
+  dataOf,
+  isSameDataObject,
+} from "../../core/manifests/inputs/data-objects.ts";
+import type { HelmSettings } from "../../core/manifests/render/settings.ts";
+import type { ObjectRef } from "../../core/model/object/object-id.ts";
+import type { ClusterPort, ResourceWatch } from "../../ports/cluster-port.ts";
+import { namedSelection } from "../runtime/selections.ts";
+import {
+  type InputSettings,
+  type ResolvedInputs,
+  resolveInputs,
+  type SourceState,
+} from "./resolved-inputs.ts";
+
+/** The ConfigMaps and Secrets that a stack must read from the cluster, because Git does not have them. */
+export function clusterSourcesOf(config: InputSettings): readonly DataObjectId[] {
+  const { dataObjects = [] } = config.parent ?? {};
+  return inputSourcesOf(config).filter(
+    (id, index, all) =>
+      ![...dataObjects, ...all.slice(0, index)].some((each) => isSameDataObject(each, id)),
+  );
+}
+
+/** The inputs that are known without a cluster. */
+export function resolveOffline(config: InputSettings): ResolvedInputs {
+  return resolveInputs(config, () => ({ state: "unknown" }));
+}
+
+interface Cached {
+  readonly versions: string;
+  readonly helm: HelmSettings;
+  readonly inputs: ResolvedInputs;
+}
+
+/** Reads the variables and values of a stack, and reads them again only after a watch showed a change. */
+export class InputSources {
+  readonly #config: InputSettings;
+  readonly #cluster: ClusterPort;
+  readonly #onChange: (() => void) | undefined;
+  readonly #sources: readonly DataObjectId[];
+  #watches: readonly ResourceWatch[] | undefined;
+  #cached: Cached | undefined;
+
+  /** @param onChange If omitted, nothing is watched, and every `read` sends requests. */
+  constructor(config: InputSettings, cluster: ClusterPort, onChange?: () => void) {
+    this.#config = config;
+    this.#cluster = cluster;
+    this.#onChange = onChange;
+    this.#sources = clusterSourcesOf(config);
+  }
+
+  /** @param helm The configured settings, with the version of a published chart chosen. @throws {ClusterError} */
+  async read(helm: HelmSettings = this.#config.helm): Promise<ResolvedInputs> {
+    const onChange = this.#onChange;
+    if (onChange === undefined) return this.#resolve(helm);
+    this.#watches ??= this.#sources.map((id) =>
+      this.#cluster.watch(namedSelection(refOf(id)), onChange),
+    );
+    const states = this.#watches.map((watch) => watch.state());
+    const versions = states.map(({ version }) => version).join();
+    const isWatched = states.every(({ kind }) => kind === "synced");
+    const cached = this.#cached;
+    if (
+      isWatched &&
+      cached?.versions === versions &&
+      cached.helm === helm &&
+      cached.inputs.variables.ok
+    ) {
+      return cached.inputs;
+    }
+    const inputs = await this.#resolve(helm);
+    this.#cached = { versions, helm, inputs };
+    return inputs;
+  }
+
+  /**
+   * Reads the inputs of settings that a pull request declares, with placeholders for secret values.
+   *
+   * @param trusted The ConfigMaps that the running stack takes values from. Others count as Secrets.
+   */
+  async readUnmerged(
+    helm: HelmSettings,
+    trusted: readonly DataObjectId[],
+  ): Promise<ResolvedInputs> {
+    return this.#resolve(helm, trusted);
+  }
+
+  close(): void {
+    for (const watch of this.#watches ?? []) watch.stop();
+  }
+
+  async #resolve(helm: HelmSettings, trusted?: readonly DataObjectId[]): Promise<ResolvedInputs> {
+    const states: SourceState[] = [];
+    for (const id of this.#sources) states.push(await this.#readSource(id));
+    return resolveInputs(
+      { ...this.#config, helm },
+      (id) =>
+        states[this.#sources.findIndex((each) => isSameDataObject(each, id))] ?? {
+          state: "absent",
+        },
+      trusted && { trusted },
+    );
+  }
+
+  async #readSource(id: DataObjectId): Promise<SourceState> {
+    const observation = await this.#cluster.read(refOf(id));
+    if (observation.kind === "present") {
+      return { state: "present", data: dataOf(observation.object, id.kind) };
+    }
+    return observation.kind === "unreadable"
+      ? { state: "unreadable", reason: observation.reason }
+      : { state: "absent" };
+  }
+}
+
+function refOf(id: DataObjectId): ObjectRef {
+  return { id: { group: "", ...id }, apiVersion: "v1" };
+}

@@ -1,0 +1,196 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import {
+  type DataObject,
+  type DataObjectId,
+  isSameDataObject,
+} from "../../core/manifests/inputs/data-objects.ts";
+import { hideSecrets, hideValue, isPlaceholder } from "../../core/manifests/inputs/placeholders.ts";
+import { holdsSecret } from "../../core/manifests/inputs/secret-fields.ts";
+import {
+  mergeReferencedValues,
+  type ReferencedText,
+} from "../../core/manifests/inputs/values/merge.ts";
+import { VARIABLE_NAME } from "../../core/manifests/inputs/variables/expansion.ts";
+import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
+import type { HelmSettings, ValuesReference } from "../../core/manifests/render/settings.ts";
+import type { Parsed, Problem } from "../../core/model/base/problem.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+
+export type InputSettings = Pick<
+  StackConfig,
+  "helm" | "namespace" | "parent" | "serviceAccount" | "substitute"
+>;
+
+/** What is known of a ConfigMap or Secret. It is `unknown` without a cluster. */
+export type SourceState =
+  | ({ readonly state: "present" } & Pick<DataObject, "data" | "secrets">)
+  | { readonly state: "absent" | "unknown" }
+  | { readonly state: "unreadable"; readonly reason: string };
+
+/** The inputs of a render that depend on ConfigMaps and Secrets. */
+export interface ResolvedInputs {
+  /** With `valuesFrom` merged into the values. */
+  readonly helm: HelmSettings;
+  /** `undefined` when substitution is off. It also holds the errors of `valuesFrom`. */
+  readonly variables: Parsed<Variables | undefined>;
+  /** The secret values in the stack's settings. */
+  readonly secrets: readonly string[] | undefined;
+}
+
+/** Set for a pull request's settings. */
+interface Unmerged {
+  /** The ConfigMaps in the cluster whose values may be shown. */
+  readonly trusted: readonly DataObjectId[];
+}
+
+type Reference = Pick<ValuesReference, "kind" | "name" | "namespace" | "optional">;
+
+interface Source {
+  readonly id: DataObjectId;
+  readonly where: string;
+  readonly found: SourceState;
+  readonly isInGit: boolean;
+}
+
+/** @param stateOf Looks up an object that no ancestor has in Git. */
+export function resolveInputs(
+  config: InputSettings,
+  stateOf: (id: DataObjectId) => SourceState,
+  unmerged?: Unmerged,
+): ResolvedInputs {
+  const { helm, parent, substitute } = config;
+  function locate<Entry extends Reference>(entry: Entry): Entry & Source {
+    const { kind, name, namespace = config.namespace } = entry;
+    const id = { kind, namespace, name };
+    const inGit = parent?.dataObjects?.find((each) => isSameDataObject(each, id));
+    const found: SourceState = inGit ? { state: "present", ...inGit } : stateOf(id);
+    return {
+      ...entry,
+      id,
+      where: objectKey({ group: "", ...id }),
+      found,
+      isInGit: inGit !== undefined,
+    };
+  }
+  const variableSources = (substitute?.from ?? []).map(locate);
+  const valueSources = (helm.valuesFrom ?? []).map(locate);
+  const secrets = new Set(parent?.secrets);
+  const problems = [
+    ...variableSources.flatMap((each) => checkSource(each, "substitute.from", config)),
+    ...valueSources.flatMap((each) => [
+      ...checkSource(each, "helm.valuesFrom", config),
+      ...checkKey(each),
+    ]),
+  ];
+  const texts = valueSources.flatMap((each) => readText(each, secrets, unmerged) ?? []);
+  const merged: Parsed<HelmSettings> =
+    helm.valuesFrom === undefined ? { ok: true, value: helm } : mergeReferencedValues(helm, texts);
+  if (!merged.ok) problems.push(...merged.problems);
+  secrets.delete("");
+  return {
+    helm: merged.ok && problems.length === 0 ? merged.value : helm,
+    variables:
+      problems.length > 0
+        ? { ok: false, problems }
+        : { ok: true, value: collectVariables(config, variableSources) },
+    secrets: secrets.size === 0 ? undefined : [...secrets],
+  };
+}
+
+function checkSource(
+  { where, found, optional }: Reference & Source,
+  key: "substitute.from" | "helm.valuesFrom",
+  { serviceAccount }: InputSettings,
+): readonly Problem[] {
+  const subject = `this source of ${key === "substitute.from" ? "variables" : "values"}`;
+  if (found.state === "unreadable") {
+    const expected = `permission to get, list and watch it; run ${serviceAccount === undefined ? "lockstep install and apply its output" : "lockstep check and grant what it lists"}`;
+    return [{ where, what: `${subject} cannot be read: ${found.reason}`, expected }];
+  }
+  if (found.state !== "absent" || optional === true) return [];
+  const expected = `the object in the cluster, or optional: true in ${key}`;
+  return [{ where, what: `${subject} does not exist`, expected }];
+}
+
+const DEFAULT_KEY = "values.yaml";
+
+function checkKey(source: ValuesReference & Source): readonly Problem[] {
+  const { where, found, optional, valuesKey = DEFAULT_KEY } = source;
+  if (found.state !== "present" || optional === true || Object.hasOwn(found.data, valuesKey)) {
+    return [];
+  }
+  const expected = "the key, another valuesKey, or optional: true in helm.valuesFrom";
+  return [{ where, what: `this source of values has no key ${valuesKey}`, expected }];
+}
+
+/** @param secrets Is given the text's secret values, at the latest while the text is merged. */
+function readText(
+  source: ValuesReference & Source,
+  secrets: Set<string>,
+  unmerged: Unmerged | undefined,
+): ReferencedText | undefined {
+  const { where, found, targetPath, literal, valuesKey = DEFAULT_KEY } = source;
+  const reference = { where, targetPath, literal };
+  // Without a cluster, a value that the chart requires must still be set.
+  if (found.state === "unknown" && targetPath !== undefined) {
+    return { ...reference, text: "placeholder" };
+  }
+  if (found.state !== "present" || !Object.hasOwn(found.data, valuesKey)) return undefined;
+  const { data, secrets: contained = [] } = found;
+  const text = data[valuesKey] ?? "";
+  // The whole text is encrypted, and may not be decrypted here.
+  if (isPlaceholder(text) && targetPath === undefined) return undefined;
+  function onValue(value: string | number): string | number {
+    const used = unmerged === undefined ? value : hideValue(value);
+    secrets.add(String(used));
+    return used;
+  }
+  if (isSecretSource(source, unmerged)) return { ...reference, text, onValue };
+  for (const secret of contained) onValue(secret);
+  return { ...reference, text: unmerged === undefined ? text : hideSecrets(text, contained) };
+}
+
+/** The author of a pull request could otherwise print any ConfigMap. */
+function isSecretSource({ id, isInGit }: Source, unmerged: Unmerged | undefined): boolean {
+  if (id.kind === "Secret") return true;
+  return (
+    unmerged !== undefined &&
+    !isInGit &&
+    !unmerged.trusted.some((each) => isSameDataObject(each, id))
+  );
+}
+
+function collectVariables(
+  { substitute, parent }: InputSettings,
+  sources: readonly Source[],
+): Variables | undefined {
+  if (substitute === undefined) return undefined;
+  const byName = new Map<string, { readonly value: string; readonly isSecret: boolean }>();
+  function add(data: DataObject["data"], secrets: readonly string[] | "all" = []): void {
+    for (const [name, value] of Object.entries(data)) {
+      const isSecret = secrets === "all" || secrets.some((each) => holdsSecret(value, each));
+      if (VARIABLE_NAME.test(name)) byName.set(name, { value, isSecret });
+    }
+  }
+  for (const { id, found } of sources) {
+    if (found.state === "present") add(found.data, id.kind === "Secret" ? "all" : found.secrets);
+  }
+  add(substitute.vars, parent?.secrets);
+  const isIncomplete = sources.some(({ found }) => found.state === "unknown");
+  // Without a single variable, Flux leaves even `${NAME:=default}` and `$$` as they are.
+  const isSkipped = parent?.tool?.name === "flux" && substitute.always !== true;
+  if (isSkipped && byName.size === 0 && !isIncomplete) return undefined;
+  const entries = [...byName];
+  const multilineNames = entries.flatMap(([name, { value }]) =>
+    value.trim().includes("\n") ? [name] : [],
+  );
+  return {
+    // Flux removes line breaks, so that a value from a file has no trailing newline.
+    values: Object.fromEntries(
+      entries.map(([name, { value }]) => [name, value.replaceAll("\n", "")]),
+    ),
+    ...(multilineNames.length > 0 && { multilineNames }),
+    secretNames: entries.flatMap(([name, { isSecret }]) => (isSecret ? [name] : [])),
+    ...(isIncomplete && { isIncomplete }),
+  };
+}

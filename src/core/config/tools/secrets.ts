@@ -1,0 +1,102 @@
+import { findSecretFields, secretsIn } from "../../manifests/inputs/secret-fields.ts";
+import { SecretValues } from "../../manifests/inputs/secret-values.ts";
+import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
+import type { Step } from "../../model/object/json.ts";
+import type { FieldTable } from "./fields.ts";
+import type { Mapping, MappingContext, Tool, ToolObject } from "./tool.ts";
+
+const ARGO_CD_INPUTS = [
+  "helm.values",
+  "helm.valuesObject",
+  "helm.parameters",
+  "kustomize.commonAnnotations",
+  "kustomize.commonLabels",
+  "kustomize.images",
+  "kustomize.patches",
+];
+
+/**
+ * By kind, the fields that become inputs of a render. Inputs are stored in a Secret and masked. All
+ * other settings are shown, and stored in a ConfigMap.
+ */
+const INPUT_FIELDS: ReadonlyMap<string, readonly string[]> = new Map([
+  ["HelmRelease", ["values", "postRenderers", "commonMetadata"]],
+  ["Kustomization", ["postBuild.substitute", "patches", "images", "commonMetadata"]],
+  ["Application", ARGO_CD_INPUTS.flatMap((each) => [`source.${each}`, `sources.${each}`])],
+]);
+
+/** Finds the secrets in an object's inputs, and refuses secrets and placeholders in its other settings. */
+export function checkSecrets(
+  manifest: ParsedManifest,
+  table: FieldTable,
+): Partial<Pick<ToolObject, "secrets" | "problems" | "findings">> {
+  const { id, location, rendering } = manifest;
+  const where = formatLocation(location);
+  const inputs = (INPUT_FIELDS.get(id.kind) ?? []).map((each) => `spec.${each}`);
+  function isInput(path: readonly Step[]): boolean {
+    return prefixesOf(path).some((each) => inputs.includes(each));
+  }
+  /** The setting that a field belongs to. It comes from the table, because a key may be secret too. */
+  function settingOf(path: readonly Step[]): readonly string[] {
+    if (path[0] !== "spec" || isInput(path)) return [];
+    const field = prefixesOf(path).findLast((each) => Object.hasOwn(table, each)) ?? "spec";
+    const status = table[field]?.status;
+    return status === "no-effect" || status === "warns" ? [] : [field];
+  }
+  const fields = findSecretFields(manifest);
+  const refused = fields.flatMap((each) => (each.mayBeCoincidence ? [] : settingOf(each.path)));
+  const unknown = (rendering?.placeholderFields ?? []).flatMap(settingOf);
+  const problems = [
+    ...Array.from(new Set(refused), (field) => ({
+      where,
+      what: `${field} of ${id.kind} ${id.name} contains a secret value`,
+      expected: ["a value that may be shown", ...inputs.slice(0, 1)].join(", or the secret in "),
+    })),
+    ...Array.from(new Set(unknown), (field) => ({
+      where,
+      what: `${field} of ${id.kind} ${id.name} has a variable that only the cluster knows`,
+      expected: "lockstep plan, which reads it, or the variable in Git",
+    })),
+  ];
+  // A variable that counts as secret by coincidence would hold the objects that it is filled into.
+  const hasVariables = id.kind === "Kustomization";
+  const secrets = secretsIn(
+    fields.filter(
+      ({ path, mayBeCoincidence }) => isInput(path) && !(hasVariables && mayBeCoincidence),
+    ),
+  );
+  // A finding names a key, which may be the secret.
+  return {
+    ...(secrets.length > 0 && { secrets }),
+    ...(problems.length > 0 && { problems, findings: [] }),
+  };
+}
+
+/** Makes a tool's mappings hold a child whose objects `checkSecrets` refuses, and mask their messages. */
+export function withSecretGuard(tool: Tool): Tool {
+  function map(object: ToolObject, name: string, context: MappingContext): Mapping {
+    const used = new Set([object]);
+    const mapping = tool.map(object, name, {
+      ...context,
+      find(id) {
+        const found = context.find(id);
+        if (found !== undefined) used.add(found);
+        return found;
+      },
+    });
+    // The mapping is dropped, because it may quote the very value that is refused.
+    const problems = [...used].flatMap((each) => each.problems ?? []);
+    if (problems.length > 0) return { type: "invalid", problems };
+    if (object.secrets === undefined) return mapping;
+    const values = new SecretValues(object.secrets);
+    if (mapping.type !== "stack") return values.maskMessages(mapping);
+    return { ...mapping, warnings: values.maskEach(mapping.warnings ?? []) };
+  }
+  return { ...tool, map };
+}
+
+/** The dotted paths that lead to a field, shortest first and without list indexes. */
+function prefixesOf(path: readonly Step[]): readonly string[] {
+  const keys = path.filter((step) => typeof step === "string");
+  return keys.map((_, index) => keys.slice(0, index + 1).join("."));
+}

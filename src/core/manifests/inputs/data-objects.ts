@@ -1,0 +1,76 @@
+import { decodeUtf8 } from "../../model/base/encoding.ts";
+import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { annotationOf } from "../../model/object/live-object.ts";
+import type { ParsedManifest } from "../manifest.ts";
+import { isPlaceholder } from "./placeholders.ts";
+import { findSecretFields, secretsIn } from "./secret-fields.ts";
+
+/** A ConfigMap or Secret that a stack takes variables or values from. */
+export interface DataObjectId {
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+export interface DataObject extends DataObjectId {
+  readonly data: Readonly<Record<string, string>>;
+  /** For a ConfigMap from Git: the secret values that went into it. */
+  readonly secrets?: readonly string[];
+}
+
+/** With any value but `override`, Flux leaves the content to others. */
+const APPLY_POLICY = "kustomize.toolkit.fluxcd.io/ssa";
+
+export function isSameDataObject(a: DataObjectId, b: DataObjectId): boolean {
+  return a.kind === b.kind && a.namespace === b.namespace && a.name === b.name;
+}
+
+/** The decoded content of a ConfigMap or Secret. */
+export function dataOf(object: JsonObject, kind: string): DataObject["data"] {
+  const entries = textEntriesOf(object, "data");
+  if (kind !== "Secret") return Object.fromEntries(entries);
+  return Object.fromEntries([
+    ...entries.map(([key, value]) => [key, decodeBase64(value)] as const),
+    ...textEntriesOf(object, "stringData"),
+  ]);
+}
+
+/**
+ * `undefined` unless the manifest is a ConfigMap or Secret whose content Git decides. A controller
+ * fills an empty one, and a generated value is that of the cluster.
+ */
+export function readDataObject(
+  manifest: ParsedManifest,
+  defaultNamespace: string,
+): DataObject | undefined {
+  const { id, body, rendering } = manifest;
+  const isOwnedByGit =
+    (annotationOf(body, APPLY_POLICY) ?? "override").toLowerCase() === "override" &&
+    (rendering?.generated.length ?? 0) === 0;
+  if (!isDataObject(manifest) || !isOwnedByGit) return undefined;
+  const data = dataOf(body, id.kind);
+  if (Object.values(data).every((each) => each === "")) return undefined;
+  const fields = id.kind === "Secret" ? [] : findSecretFields(manifest);
+  const secrets = secretsIn(
+    fields.filter((each) => each.path[0] === "data" && !each.mayBeCoincidence),
+  );
+  const namespace = id.namespace || defaultNamespace;
+  return { kind: id.kind, namespace, name: id.name, data, ...(secrets.length > 0 && { secrets }) };
+}
+
+function isDataObject({ id }: ParsedManifest): boolean {
+  return id.group === "" && (id.kind === "ConfigMap" || id.kind === "Secret");
+}
+
+function textEntriesOf(object: JsonObject, field: string): readonly (readonly [string, string])[] {
+  return Object.entries(objectAt(object, field) ?? {}).map(([key, value]) => [
+    key,
+    typeof value === "string" ? value : "",
+  ]);
+}
+
+/** A placeholder stays as it is, so that it is still recognized. */
+function decodeBase64(encoded: string): string {
+  if (isPlaceholder(encoded)) return encoded;
+  return decodeUtf8(encoded.replaceAll(/\s/g, "")) ?? encoded;
+}

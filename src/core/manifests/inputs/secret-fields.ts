@@ -1,0 +1,51 @@
+import { isJsonObject, type Json, type Step } from "../../model/object/json.ts";
+import type { ParsedManifest, SecretField } from "../manifest.ts";
+import { scalarStringsOf } from "./secret-values.ts";
+import { parseValues } from "./values/merge.ts";
+
+/** The shortest decrypted value that is searched for inside a longer text. */
+const SUBSTRING_LENGTH_MIN = 4;
+
+/**
+ * The fields that hold a variable from a Secret, or a decrypted value. Unlike `SecretValues`, it
+ * counts no fragments and no checksums, so that the result can be a reason to refuse an object.
+ */
+export function findSecretFields({ body, rendering }: ParsedManifest): readonly SecretField[] {
+  if (rendering?.isSensitive !== true) return [];
+  const { secrets = [], openSecrets = [] } = rendering.decrypted ?? {};
+  const hidden = secrets.filter((each) => !openSecrets.includes(each));
+  function visit(value: Json, path: readonly Step[]): readonly SecretField[] {
+    if (value === null || typeof value === "boolean") return [];
+    if (typeof value === "object") {
+      return isJsonObject(value)
+        ? Object.entries(value).flatMap(([key, member]) => visit(member, [...path, key]))
+        : value.flatMap((item, index) => visit(item, [...path, index]));
+    }
+    const text = String(value);
+    const found = hidden.filter((each) => holdsSecret(text, each));
+    if (found.length > 0) return [{ path, secrets: found }];
+    return openSecrets.includes(text) ? [{ path, secrets: [text], mayBeCoincidence: true }] : [];
+  }
+  return [...(rendering.secretFields ?? []), ...visit(body, [])];
+}
+
+/** The secrets of the fields. A secret that is a YAML text may be taken apart, so its values count too. */
+export function secretsIn(fields: readonly SecretField[]): readonly string[] {
+  const texts = fields.flatMap(({ secrets }) => secrets);
+  const parts = texts.flatMap((text) =>
+    text.includes(":") ? scalarStringsOf(parseValues(text)) : [],
+  );
+  return [...new Set([...texts, ...parts])].filter((each) => each !== "");
+}
+
+export function holdsSecret(text: string, secret: string): boolean {
+  return secret.length < SUBSTRING_LENGTH_MIN ? text === secret : text.includes(secret);
+}
+
+/** The secrets that one of the stored files shows unencrypted. */
+export function findOpenSecrets(
+  secrets: readonly string[],
+  files: readonly { includes(text: string): boolean }[],
+): readonly string[] {
+  return secrets.filter((secret) => files.some((file) => file.includes(secret)));
+}

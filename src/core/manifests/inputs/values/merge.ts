@@ -1,0 +1,137 @@
+// Merges `helm.valuesFrom` as Flux does, in `ChartValuesFromReferences`.
+// See https://github.com/fluxcd/pkg/blob/main/chartutil/values.go
+
+import type { Parsed, Problem } from "../../../model/base/problem.ts";
+import { isJsonObject, type Json, type JsonObject, type Step } from "../../../model/object/json.ts";
+import type { HelmSettings, ValuesReference } from "../../render/settings.ts";
+import { parseYaml } from "../../yaml/parser.ts";
+import { type Assignment, formatSetPath, parseAssignments } from "./set-syntax.ts";
+
+/** The text that an entry of `helm.valuesFrom` refers to. */
+export interface ReferencedText extends Pick<ValuesReference, "targetPath" | "literal"> {
+  readonly where: string;
+  readonly text: string;
+  /** Is given each string and number of the text, and may replace it. */
+  readonly onValue?: ((value: string | number) => string | number) | undefined;
+}
+
+/** Mutable, because the result depends on which mappings Flux shares between its merges. */
+type Node = string | number | bigint | boolean | null | Node[] | Mapping;
+type Mapping = Map<string, Node>;
+
+/** The settings with the texts merged into `values`. Errors quote nothing, because a text may be secret. */
+export function mergeReferencedValues(
+  settings: HelmSettings,
+  texts: readonly ReferencedText[],
+): Parsed<HelmSettings> {
+  const { valuesFrom: _, ...helm } = settings;
+  const inline = toMapping(helm.values);
+  let result: Mapping = new Map();
+  for (const referenced of texts) {
+    const { where, text, targetPath, onValue } = referenced;
+    if (targetPath === undefined) {
+      const values = parseValues(text);
+      if (values === undefined) return invalid(where, "is not valid", "a YAML mapping");
+      result = merge(result, toMapping(values, onValue));
+      continue;
+    }
+    result = merge(result, inline);
+    if (!assignAll(result, targetPath, referenced)) {
+      const expected = "literal: true, or the syntax of helm --set and a path through mappings";
+      return invalid(where, `cannot be set at ${targetPath}`, expected);
+    }
+  }
+  const integers: { readonly name: string; readonly value: string }[] = [];
+  const values = toObject(merge(result, inline), [], (path, integer) => {
+    integers.push({ name: formatSetPath(path), value: String(integer) });
+  });
+  const parameters = [...integers, ...(helm.parameters ?? [])];
+  return { ok: true, value: { ...helm, values, ...(integers.length > 0 && { parameters }) } };
+}
+
+/** `undefined` unless the text is a mapping, or empty. Like Flux, it reads only the first document. */
+export function parseValues(text: string): JsonObject | undefined {
+  const [document] = parseYaml(text);
+  const isValid = (document?.problems ?? []).every(
+    ({ isHarmless, repeatedKey }) => isHarmless === true || repeatedKey !== undefined,
+  );
+  const value = document?.value ?? {};
+  return isValid && isJsonObject(value) ? value : undefined;
+}
+
+function invalid(where: string, what: string, expected: string): Parsed<never> {
+  const problem: Problem = { where, what: `the text for helm.valuesFrom ${what}`, expected };
+  return { ok: false, problems: [problem] };
+}
+
+function merge(base: Mapping, top: Mapping): Mapping {
+  const merged = new Map(base);
+  for (const [key, value] of top) {
+    const below = merged.get(key);
+    merged.set(key, value instanceof Map && below instanceof Map ? merge(below, value) : value);
+  }
+  return merged;
+}
+
+function assignAll(root: Mapping, path: string, referenced: ReferencedText): boolean {
+  const { text, literal = false, onValue = (value) => value } = referenced;
+  const isQuoted = /^(["']).*\1$|^["']$/s.test(text);
+  const bare = isQuoted ? text.replaceAll(/^["']+|["']+$/g, "") : text;
+  function read(value: Assignment["value"]): Node {
+    if (typeof value === "string") return onValue(value);
+    if (typeof value === "bigint") {
+      const replaced = onValue(String(value));
+      return replaced === String(value) ? value : replaced;
+    }
+    return typeof value === "object" && value !== null ? value.map(read) : value;
+  }
+  const assignments = literal
+    ? parseAssignments(`${path}=`, true)?.map((each) => ({ ...each, value: text }))
+    : parseAssignments(`${path}=${bare}`, isQuoted);
+  return assignments?.every((each) => assign(root, each.path, read(each.value))) ?? false;
+}
+
+/** Returns false where Helm fails, because the path leads through a value of another type. */
+function assign(parent: Mapping | Node[], [step, ...rest]: readonly Step[], value: Node): boolean {
+  const [next] = rest;
+  const empty = typeof next === "number" ? [] : new Map<string, Node>();
+  let child: Node | undefined;
+  if (parent instanceof Map) {
+    const key = String(step);
+    child = parent.has(key) ? parent.get(key) : empty;
+    parent.set(key, next === undefined ? value : (child ?? null));
+  } else {
+    const index = Number(step);
+    while (parent.length <= index) parent.push(null);
+    child = parent[index] ?? empty;
+    if (typeof next === "string" && !(child instanceof Map)) child = empty;
+    parent[index] = next === undefined ? value : child;
+  }
+  if (typeof next === "number") return Array.isArray(child) && assign(child, rest, value);
+  return next === undefined || (child instanceof Map && assign(child, rest, value));
+}
+
+function toMapping(values: JsonObject, onValue?: ReferencedText["onValue"]): Mapping {
+  function toNode(value: Json): Node {
+    if (isJsonObject(value)) return toMapping(value, onValue);
+    if (value === null || typeof value === "boolean") return value;
+    return typeof value === "object" ? value.map(toNode) : (onValue?.(value) ?? value);
+  }
+  return new Map(Object.entries(values).map(([key, value]) => [key, toNode(value)]));
+}
+
+/** Helm reads each number of a values file as a float, so integers must also be passed with `--set`. */
+function toObject(
+  mapping: Mapping,
+  at: readonly Step[],
+  onInteger: (path: readonly Step[], integer: bigint) => void,
+): JsonObject {
+  function toJson(node: Node, path: readonly Step[]): Json {
+    if (node instanceof Map) return toObject(node, path, onInteger);
+    if (Array.isArray(node)) return node.map((item, index) => toJson(item, [...path, index]));
+    if (typeof node !== "bigint") return node;
+    onInteger(path, node);
+    return Number(node);
+  }
+  return Object.fromEntries([...mapping].map(([key, node]) => [key, toJson(node, [...at, key])]));
+}

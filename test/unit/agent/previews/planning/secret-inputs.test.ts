@@ -1,0 +1,67 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: variable expressions are the subject
+import { expect, test } from "vitest";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
+import {
+  dataObject,
+  FLUX_PARENT,
+  FLUX_SOURCES,
+  helmRelease,
+} from "../../../../support/agent/flux-inputs.ts";
+import { runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
+import { findLeaks, needlesOf } from "../../../../support/cli/leaks.ts";
+
+const SECRET = "k7Qw2mZx9pLr4vTn";
+
+function valuesFile(x: string): string {
+  return JSON.stringify(dataObject("ConfigMap", "values", { "values.yaml": `x: ${x}` }));
+}
+
+function readerOf(kind: string, name: string): JsonObject {
+  return { valuesFrom: [{ kind, name, valuesKey: "TOKEN", targetPath: "x" }] };
+}
+
+async function preview(changes: Record<string, string>, secret = SECRET) {
+  const manager = runFakeManager();
+  manager.cluster.put(dataObject("Secret", "vars", { TOKEN: secret }));
+  manager.cluster.put(dataObject("ConfigMap", "private", { TOKEN: secret }));
+  const files = {
+    ...FLUX_SOURCES,
+    "clusters/prod/db.yaml": helmRelease("db", { values: { x: "a-${TOKEN}" } }),
+    "clusters/prod/api.yaml": helmRelease("api", readerOf("Secret", "vars")),
+    "clusters/prod/web.yaml": helmRelease("web", {
+      valuesFrom: [{ kind: "ConfigMap", name: "values" }],
+    }),
+    "clusters/prod/values.yaml": valuesFile("old"),
+  };
+  const agent = await runPreviewedParent(files, {}, { manager, settings: FLUX_PARENT });
+  const comment = await agent.preview(changes);
+  expect(findLeaks(needlesOf("secret", secret), { comment })).toEqual([]);
+  return { comment, children: new Set(agent.rendered.filter((each) => each !== "prod")) };
+}
+
+test("an edit of values in Git previews only the release that reads them", async () => {
+  const { comment, children } = await preview({ "clusters/prod/values.yaml": valuesFile("new") });
+  expect(children).toEqual(new Set(["shop-web-helm"]));
+  expect(comment).toContain("| `shop-web-helm` | changed | 1 to change |");
+});
+
+test.each([
+  ["db", { values: { x: "a-${TOKEN}", y: 1 } }],
+  ["api", { ...readerOf("Secret", "vars"), values: { y: 1 } }],
+])("a new value of %s does not make its secret look changed", async (name, spec) => {
+  const { comment } = await preview({ [`clusters/prod/${name}.yaml`]: helmRelease(name, spec) });
+  expect(comment).toContain("Its settings change: `helm.values`.");
+  expect(comment).not.toContain("to change");
+});
+
+test.each([
+  ["a variable", { values: { x: "b-${TOKEN^^}" } }],
+  ["a Secret", readerOf("Secret", "vars")],
+  ["a ConfigMap that only the pull request names", readerOf("ConfigMap", "private")],
+])("the comment and its fingerprint do not depend on %s", async (_, spec) => {
+  const changes = { "clusters/prod/db.yaml": helmRelease("db", spec) };
+  const { comment } = await preview(changes);
+  expect(comment).toContain("shop-db-helm");
+  expect((await preview(changes, "Hs8dYc3uJe6bNa1f")).comment).toBe(comment);
+});

@@ -1,0 +1,59 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: variable expressions are the subject
+import { expect, test } from "vitest";
+import { parseRendered } from "../../../../../src/agent/source/render/parsing.ts";
+import { openSourceCache } from "../../../../../src/agent/source/render/source-cache.ts";
+import { readToolObject, TOOLS } from "../../../../../src/core/config/children/tools.ts";
+import type { Variables } from "../../../../../src/core/manifests/inputs/variables/substitution.ts";
+import type { RenderedFile } from "../../../../../src/core/manifests/render/rendered-file.ts";
+import { helmRelease, kustomization } from "../../../../support/agent/flux-inputs.ts";
+
+async function read(file: Omit<RenderedFile, "path">, variables?: Variables) {
+  const parsed = await parseRendered({ ...file, path: "a.yaml" }, openSourceCache(), variables);
+  const [manifest] = parsed.ok ? parsed.value.manifests : [];
+  const { secrets = [], problems = [] } = (manifest &&
+    readToolObject(manifest, [TOOLS.flux], "shop")) ?? { secrets: ["unread"] };
+  return { secrets, fields: problems.map(({ what }) => what.replace(/ .*/, "")) };
+}
+
+const VARIABLES = {
+  values: { DOMAIN: "a.example", LIST: "[x, y1]", NAME: "db" },
+  secretNames: ["DOMAIN", "LIST"],
+};
+
+test.each([
+  [
+    { values: { host: "${NAME}.${DOMAIN}", tls: "${DOMAIN/./-}-tls" } },
+    ["a.example", "a-example"],
+    [],
+  ],
+  [{ values: { list: "${LIST}" } }, ["[x, y1]", "x", "y1"], []],
+  [{ values: { "${DOMAIN}": 1 }, releaseName: "${NAME}" }, ["a.example"], []],
+  [{ interval: "${DOMAIN}", releaseName: "a.example" }, [], []],
+  [{ targetNamespace: "${DOMAIN/./-}" }, [], ["spec.targetNamespace"]],
+  [{ "${DOMAIN}": 1 }, [], ["spec"]],
+])("the variables in %j give the secrets %j and refuse %j", async (spec, secrets, fields) => {
+  expect(await read({ text: helmRelease("db", spec) }, VARIABLES)).toEqual({ secrets, fields });
+});
+
+test.each([
+  [{ values: { a: "${UNKNOWN}" }, releaseName: "${UNKNOWN:=db}" }, []],
+  [{ releaseName: "${UNKNOWN}" }, ["spec.releaseName"]],
+])("without a cluster, %j refuses %j", async (spec, fields) => {
+  const variables = { ...VARIABLES, isIncomplete: true };
+  expect(await read({ text: helmRelease("db", spec) }, variables)).toEqual({ secrets: [], fields });
+});
+
+test.each([
+  ["a value", helmRelease("db", { values: { a: "hunter2" } }), ["hunter2"], []],
+  ["a path", kustomization("db", { path: "x/hunter2" }), [], ["spec.path"]],
+  ["no field", helmRelease("db", { releaseName: "f".repeat(40) }), [], []],
+  [
+    "a name that Git shows too",
+    kustomization("postgres", { postBuild: { substitute: { A: "postgres" } } }),
+    [],
+    [],
+  ],
+])("a build that decrypts %s", async (_, text, secrets, fields) => {
+  const file = { text, isBuilt: true, secrets: ["hunter2", "postgres"], openSecrets: ["postgres"] };
+  expect(await read(file)).toEqual({ secrets, fields });
+});
