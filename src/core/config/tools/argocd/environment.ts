@@ -21,8 +21,9 @@ export function buildExpand(values: Readonly<Record<string, string>>, remarks: R
       const name = braced ?? special ?? plain ?? "";
       if (!VARIABLE.test(name)) return name === "$" ? "$" : "";
       const value = values[name];
-      if (value === undefined)
+      if (value === undefined) {
         remarks.fail(`uses $${name}, which is not supported`, "a fixed value");
+      }
       return value ?? "";
     });
 }
