@@ -22,7 +22,7 @@ const manifestSchema = z.object({
   layers: z.array(z.object({ mediaType: z.string(), digest: z.string().regex(DIGEST) })),
 });
 
-export type Layer = z.output<typeof manifestSchema>["layers"][number];
+type Layer = z.output<typeof manifestSchema>["layers"][number];
 
 /**
  * Reads one repository of an OCI registry by digest, which `helm pull` cannot do for other content
