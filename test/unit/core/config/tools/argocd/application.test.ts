@@ -20,6 +20,26 @@ function withOptions(...syncOptions: readonly string[]) {
   return { syncPolicy: { ...AUTOMATED, syncOptions } };
 }
 
+function webWithLabel(level: string): string {
+  const managedNamespaceMetadata = { labels: { level } };
+  const syncPolicy = {
+    ...withOptions("CreateNamespace=true").syncPolicy,
+    managedNamespaceMetadata,
+  };
+  return application("web", { syncPolicy });
+}
+
+function inWave(name: string, wave: string, spec = {}) {
+  return {
+    [`clusters/prod/${name}.yaml`]: application(name, spec, annotated("sync-wave", wave)),
+  };
+}
+
+function labelled(kind: string, name: string, labels = {}): string {
+  const metadata = { name, labels: { "app.kubernetes.io/part-of": "argocd", ...labels } };
+  return JSON.stringify({ apiVersion: "v1", kind, metadata });
+}
+
 test("an app of apps runs to any depth, and no Application is applied", async () => {
   const agent = await runArgoParent({
     "clusters/prod/team.yaml": application("team"),
@@ -115,19 +135,11 @@ describe("sync options", () => {
   });
 
   test("managedNamespaceMetadata keeps a namespace's labels in sync, and never deletes it", async () => {
-    function web(level: string): string {
-      const managedNamespaceMetadata = { labels: { level } };
-      const syncPolicy = {
-        ...withOptions("CreateNamespace=true").syncPolicy,
-        managedNamespaceMetadata,
-      };
-      return application("web", { syncPolicy });
-    }
     const agent = await runArgoParent(
-      { "clusters/prod/web.yaml": web("a"), ...WEB },
+      { "clusters/prod/web.yaml": webWithLabel("a"), ...WEB },
       { prune: { allowKinds: ["Namespace"] } },
     );
-    await agent.push({ "clusters/prod/web.yaml": web("b") });
+    await agent.push({ "clusters/prod/web.yaml": webWithLabel("b") });
     expect(live(agent, "Namespace/shop")).toMatchObject({ metadata: { labels: { level: "b" } } });
     await agent.push({ "clusters/prod/web.yaml": application("web") });
     await agent.clock.advance(120_000);
@@ -202,11 +214,6 @@ describe("ignoreDifferences", () => {
 });
 
 test("an Application depends on the previous wave of those that roll out here", async () => {
-  function inWave(name: string, wave: string, spec = {}) {
-    return {
-      [`clusters/prod/${name}.yaml`]: application(name, spec, annotated("sync-wave", wave)),
-    };
-  }
   const { configOf } = await runArgoParent({
     ...inWave("first", "-1"),
     "clusters/prod/second.yaml": application("second"),
@@ -225,10 +232,6 @@ test("an Application depends on the previous wave of those that roll out here", 
 });
 
 test("Argo CD's installation is left out, but not what is kept beside it", async () => {
-  function labelled(kind: string, name: string, labels = {}): string {
-    const metadata = { name, labels: { "app.kubernetes.io/part-of": "argocd", ...labels } };
-    return JSON.stringify({ apiVersion: "v1", kind, metadata });
-  }
   const documents = [
     labelled("ConfigMap", "argocd-cm"),
     labelled("Service", "cd-argocd-server", { "app.kubernetes.io/name": "argocd-server" }),
