@@ -7,6 +7,7 @@ import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import { describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import { configMapManifest } from "../../support/manifests/kube-manifests.ts";
 import { startChartRepository } from "../../support/network/chart-repository.ts";
+import { pathWith } from "../../support/real/programs.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { fluxObject, kustomization } from "../../support/stack/flux-objects.ts";
 
@@ -52,7 +53,7 @@ async function openRepository(chartSource = {}) {
   });
   await writeKubeconfig(join(folder, "kubeconfig"), { ...realCluster(), namespace });
   async function run(commandLine, env = { KUBECONFIG: "kubeconfig" }) {
-    return lockstep(commandLine.split(" "), { folder, env });
+    return lockstep(commandLine.split(" "), { folder, env: { ...env, PATH: pathWith("helm") } });
   }
   return { run, namespace, host: new URL(charts.url).host, charts };
 }
