@@ -218,13 +218,15 @@ function findMovesFromPreviousTool(
   entries: readonly ManagerEntry[],
   { rules }: Snapshot,
 ): readonly Move[] {
+  // Once Helm's annotations have moved, no rule allows its label any more. So that moves too.
+  const target = { id, git: wanted.body, isSetByGit: rules.tools?.helmRelease !== undefined };
   return entries.filter(isDeployTool).map((entry) => ({
     entry,
     paths: filterSet(
       entry.fields,
       (path) =>
         setsPath(wanted.body, path) &&
-        !isAllowed(entry, { id, path: formatPath(path), git: wanted.body }, rules),
+        !isAllowed(entry, { ...target, path: formatPath(path) }, rules),
     ),
   }));
 }

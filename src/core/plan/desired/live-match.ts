@@ -9,22 +9,28 @@ import {
   objectAt,
   valueAt,
 } from "../../model/object/json.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { parseQuantity } from "../../model/object/quantity.ts";
 import type { ObjectState } from "./object-state.ts";
 
 /**
  * Whether a live object has every value that its manifest sets, regardless of ownership. A value
- * that the API server normalises counts as different.
+ * that the API server normalises counts as different, unless `allowsNormalized`.
  */
-export function matchesManifest(live: JsonObject, manifest: JsonObject): boolean {
+export function matchesManifest(
+  live: JsonObject,
+  manifest: JsonObject,
+  allowsNormalized = false,
+): boolean {
   const { metadata, ...content } = manifest;
+  const isEqual = allowsNormalized ? equalityOf(live) : isJsonEqual;
   const metadataValues = ["labels", "annotations"].flatMap((field) =>
     Object.entries(objectAt(metadata, field) ?? {})
       .filter(([key]) => !CONTROL_KEY_NAMES.has(key))
       .map(([key, value]) => ({ value, liveValue: valueAt(live, "metadata", field, key) })),
   );
   return (
-    contains(live, content) &&
+    contains(live, content, isEqual) &&
     metadataValues.every(({ value, liveValue }) => isJsonEqual(value, liveValue))
   );
 }
@@ -32,16 +38,44 @@ export function matchesManifest(live: JsonObject, manifest: JsonObject): boolean
 /** Lockstep's control keys are left out of the comparison. */
 const CONTROL_KEY_NAMES: ReadonlySet<string> = new Set(Object.values(CONTROL_KEYS));
 
-function contains(live: Json | undefined, wanted: Json): boolean {
-  if (isJsonList(wanted)) {
+type Equality = (live: Json | undefined, wanted: Json, path: string) => boolean;
+
+function contains(live: Json | undefined, wanted: Json, isEqual: Equality, path = ""): boolean {
+  if (isJsonList(wanted) && isJsonList(live)) {
     return (
-      isJsonList(live) &&
       live.length === wanted.length &&
-      wanted.every((item, index) => contains(live[index], item))
+      wanted.every((item, index) => contains(live[index], item, isEqual, path))
     );
   }
-  if (!isJsonObject(wanted)) return isJsonEqual(live, wanted);
-  return Object.entries(wanted).every(([key, value]) => contains(valueAt(live, key), value));
+  if (!isJsonObject(wanted)) return isEqual(live, wanted, path);
+  return Object.entries(wanted).every(([key, value]) =>
+    contains(valueAt(live, key), value, isEqual, `${path}/${key}`),
+  );
+}
+
+const QUANTITY_PATH = /\/(?:(?:requests|limits|hard|capacity)\/.+|sizeLimit|divisor)$/;
+
+/** Fields of built-in kinds that are not stored when they are `false` or 0. Most others are. */
+const OMITTED_WHEN_ZERO =
+  /\/(?:host(?:Network|PID|IPC|Port)|readOnly|stdin|stdinOnce|tty|paused|publishNotReadyAddresses|minReadySeconds|initialDelaySeconds|nodePort)$/;
+
+/** Here an empty string is stored, and differs from none. */
+const KEPT_WHEN_EMPTY =
+  /\/(?:(?:data|labels|annotations|matchLabels|selector|nodeSelector)\/.+|storageClassName)$/;
+
+/** Compares with what the API server stores for a value. It keeps those of a custom resource. */
+function equalityOf(object: JsonObject): Equality {
+  const isBuiltIn = isBuiltInKind(object);
+  return (live, wanted, path) => {
+    if (isJsonEqual(live, wanted) || (live === undefined && wanted === null)) return true;
+    if (!isBuiltIn) return false;
+    if (QUANTITY_PATH.test(path)) {
+      return (parseQuantity(wanted) ?? Number.NaN) === parseQuantity(live);
+    }
+    if (live !== undefined) return false;
+    if (wanted === false || wanted === 0) return OMITTED_WHEN_ZERO.test(path);
+    return wanted === "" ? !KEPT_WHEN_EMPTY.test(path) : isJsonEqual(wanted, []);
+  };
 }
 
 /** Whether a value is what the API server stores for a rendered one, with defaults added. */
@@ -84,7 +118,7 @@ export function isDesiredApplied({
  */
 export function isSyncedExternally(item: ObjectState | undefined, memos: Memos): boolean {
   if (item?.live === undefined || !isObservedOrSkipped(item)) return false;
-  return memos.call(matchesManifest, item.live, item.wanted.expected);
+  return memos.call(matchesManifest, item.live, item.wanted.expected, item.isSharedWithTool);
 }
 
 export function isObservedOrSkipped({ mode, skipStatus }: ObjectState): boolean {

@@ -83,6 +83,8 @@ export interface ObjectState {
   readonly isMember: boolean;
   /** Another stack owns it, and Git has no unused take-over annotation for it. */
   readonly isOwnedByOther: boolean;
+  /** Flux or Argo CD may apply the same manifest. */
+  readonly isSharedWithTool?: boolean;
   readonly takeOver: TakeOver;
   /** Set for a chart's CRD that someone else installed or changed. */
   readonly sharedCrd: SharedCrd | undefined;
@@ -205,6 +207,7 @@ export function buildObjectState(
     isMember: live !== undefined && snapshot.memos.call(isMember, live, snapshot.rules),
     isOwnedByOther:
       owner.kind === "other" && takeOver.kind !== "wanted" && manifest.isImplicit !== true,
+    isSharedWithTool: snapshot.rules.tools !== undefined,
     takeOver,
     sharedCrd,
     wanted,

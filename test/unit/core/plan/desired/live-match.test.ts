@@ -23,3 +23,24 @@ test.each([
 ])("the manifest %j matches the live object: %s", (manifest, isMatch) => {
   expect(matchesManifest(yaml(LIVE), yaml(manifest))).toBe(isMatch);
 });
+
+const STORED = `
+apiVersion: v1
+kind: Pod
+spec: { priority: 5, containers: [{ name: web, resources: { requests: { cpu: 100m } }, env: [{ name: A }] }] }
+`;
+
+test.each([
+  ["containers: [{ resources: { requests: { cpu: 0.1 } } }]", true],
+  ["containers: [{ resources: { requests: { cpu: 0.2 } } }]", false],
+  ["containers: [{ env: [{ name: A, value: '' }] }]", true],
+  ["containers: [{ name: '' }]", false],
+  ["hostNetwork: false, tolerations: [], affinity: null", true],
+  ["automountServiceAccountToken: false", false],
+  ["terminationGracePeriodSeconds: 0", false],
+  ["nodeSelector: { edge: '' }", false],
+  ["priority: null", false],
+  ["containers: []", false],
+])("the spec { %s } matches what the API server stores: %s", (spec, isMatch) => {
+  expect(matchesManifest(yaml(STORED), yaml(`spec: { ${spec} }`), true)).toBe(isMatch);
+});
