@@ -1,0 +1,225 @@
+import { readFile } from "node:fs/promises";
+import { expect, test } from "vitest";
+import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import { openSwitchOver } from "../../support/cli/switch-over.ts";
+import { targetOf } from "../../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
+import {
+  configMapManifest,
+  deployment,
+  withMetadata,
+} from "../../support/manifests/kube-manifests.ts";
+import { startRegistry } from "../../support/network/registry.ts";
+import { LOGIN } from "../../support/network/secrets.ts";
+import { installCrd } from "../../support/rollout/operator-kinds.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+import { chart, configMap } from "../../support/stack/render-stack.ts";
+
+const KUSTOMIZATION = "Kustomization.kustomize.toolkit.fluxcd.io";
+const HELM_RELEASE = "HelmRelease.helm.toolkit.fluxcd.io";
+
+/** The API server stores these values in another form. */
+const POD = {
+  hostNetwork: false,
+  containers: [{ name: "web", image: "web:1.0.0", resources: { requests: { cpu: 0.1 } } }],
+};
+
+function documents(...objects: readonly JsonObject[]): string {
+  return objects.map((each) => JSON.stringify(each)).join("\n---\n");
+}
+
+/** Creates a tool's object, at the version that `installCrd` serves. */
+async function createLive(object: JsonObject): Promise<void> {
+  const apiVersion = textAt(object, "apiVersion")?.replace(/\/.*/, "/v1alpha1") ?? "";
+  await admin().create({ ...object, apiVersion });
+}
+
+async function metadataOf(object: JsonObject): Promise<JsonObject | undefined> {
+  return objectAt(await admin().get(targetOf(object)), "metadata");
+}
+
+function isOnlyObserved(status: StackStatus): void {
+  expect(status).toMatchObject({ inSync: true, otherAgent: { state: "running" } });
+  expect([status.writes, status.drift, status.refusals]).toEqual([0, [], []]);
+}
+
+function isEnforced({ drift, inSync, objects, otherAgent, refusals }: StackStatus): void {
+  expect([inSync, otherAgent, drift, refusals]).toEqual([true, undefined, [], []]);
+  expect(objects.flatMap(({ conditions }) => conditions)).toEqual([]);
+}
+
+describeReal("switching over", () => {
+  test("from Flux restarts no pod, deletes nothing and leaves the way back open", async () => {
+    const [registry] = await Promise.all([
+      startRegistry(),
+      ...[KUSTOMIZATION, HELM_RELEASE].map(async (kind) => installCrd(kind, { type: "object" })),
+    ]);
+    const rig = await openSwitchOver("flux", [registry.host]);
+    const { namespace, workspace } = rig;
+    function object(apiVersion: string, kind: string, name: string, spec: JsonObject): JsonObject {
+      const [group, version] = apiVersion.split("/");
+      const metadata = { name, namespace };
+      return { apiVersion: `${group}.toolkit.fluxcd.io/${version}`, kind, metadata, spec };
+    }
+    function kustomization(name: string, spec: JsonObject = {}): JsonObject {
+      const sourceRef = { kind: "GitRepository", name: "own" };
+      const keys = { path: `./${name}`, prune: true, sourceRef, ...spec };
+      return object("kustomize/v1", "Kustomization", name, keys);
+    }
+    function release(name: string, greeting: string): JsonObject {
+      const sourceRef = { kind: "HelmRepository", name: "charts" };
+      const spec = { chart: { spec: { chart: "db", version: "1.0.0", sourceRef } } };
+      return object("helm/v2", "HelmRelease", name, { ...spec, values: { greeting } });
+    }
+    const login = { name: "login" };
+    const root = kustomization("cluster");
+    const apps = kustomization("apps", { postBuild: { substitute: { GREETING: "hi" } } });
+    const web = deployment("web", { metadata: { namespace }, pod: POD });
+    await workspace.commit({
+      "cluster/all.yaml": documents(
+        object("source/v1", "GitRepository", "own", { url: rig.url, ref: { branch: "main" } }),
+        object("source/v1", "HelmRepository", "charts", {
+          type: "oci",
+          url: `oci://${registry.host}/team`,
+          secretRef: login,
+          certSecretRef: login,
+        }),
+        root,
+        apps,
+      ),
+      "apps/web.yaml": documents(web),
+      "apps/releases.yaml": documents(release("main", `\${GREETING}`)),
+    });
+
+    // What kustomize-controller and helm-controller leave in the cluster.
+    const stringData = { ...LOGIN, "ca.crt": await readFile(registry.caFile, "utf8") };
+    const secret = { apiVersion: "v1", kind: "Secret" };
+    await admin().create({ ...secret, metadata: { ...login, namespace }, stringData });
+    const labels = { owner: "helm", name: "main", status: "deployed", version: "3" };
+    const record = { name: "sh.helm.release.v1.main.v3", namespace, labels };
+    await admin().create({ ...secret, metadata: record });
+    function originOf(group: string, name: string): JsonObject {
+      const prefix = `${group}.toolkit.fluxcd.io`;
+      return { [`${prefix}/name`]: name, [`${prefix}/namespace`]: namespace };
+    }
+    function helmMarks(name: string, origin: JsonObject = {}) {
+      return {
+        labels: { "app.kubernetes.io/managed-by": "Helm", ...origin },
+        annotations: {
+          "meta.helm.sh/release-name": name,
+          "meta.helm.sh/release-namespace": namespace,
+        },
+      };
+    }
+    const webMarks = { labels: originOf("kustomize", "apps") };
+    const mapMarks = helmMarks("main", originOf("helm", "main"));
+    const map = configMapManifest("main-db", { value: "hi" }, { namespace, ...mapMarks });
+    await admin().apply(withMetadata(web, webMarks), { as: "kustomize-controller" });
+    await admin().apply(map, { as: "helm-controller" });
+    for (const each of [root, apps, release("main", "hi")]) await createLive(each);
+    await rig.addControllers("kustomize-controller", "helm-controller");
+
+    await rig.start();
+    await rig.untilAll(3, isOnlyObserved);
+    const before = await rig.readUids("Pod", "Secret", "ConfigMap");
+
+    await rig.scale(0);
+    await rig.untilAll(3, isEnforced);
+    await workspace.commit({
+      "apps/releases.yaml": documents(release("main", "new"), release("added", "new")),
+    });
+    await rig.untilAll(4, isEnforced);
+    expect(await admin().get(targetOf(map))).toMatchObject({
+      metadata: mapMarks,
+      data: { value: "new" },
+    });
+    expect(await metadataOf(web)).toMatchObject(webMarks);
+    expect(await metadataOf(web)).toHaveProperty(["labels", "lockstep.dev/stack"]);
+    const added = configMapManifest("added-db", {}, { namespace });
+    expect(await metadataOf(added)).toMatchObject(helmMarks("added"));
+    expect(await rig.readUids("Pod", "Secret", "ConfigMap")).toMatchObject(before);
+
+    // Removing a HelmRelease deletes its objects, but not Helm's record.
+    await workspace.commit({ "apps/releases.yaml": documents(release("added", "new")) });
+    await rig.untilAll(3, isEnforced);
+    expect(await admin().find(targetOf(map))).toBeUndefined();
+    expect(await rig.readUids("Secret")).toHaveProperty([record.name]);
+
+    await rig.scale(1);
+    await rig.untilAll(3, ({ otherAgent }) => expect(otherAgent?.state).toBe("running"));
+  }, 120_000);
+
+  test("from Argo CD reverts an edit only once its controller has stopped, and keeps its marks", async () => {
+    await installCrd("Application.argoproj.io", { type: "object" });
+    const rig = await openSwitchOver("argocd");
+    const { namespace, workspace } = rig;
+    function application(path: string, source: JsonObject = {}): JsonObject {
+      return {
+        apiVersion: "argoproj.io/v1alpha1",
+        kind: "Application",
+        metadata: { name: path, namespace },
+        spec: {
+          project: "default",
+          source: { repoURL: rig.url, targetRevision: "HEAD", path, ...source },
+          destination: { server: "https://kubernetes.default.svc", namespace },
+          syncPolicy: { automated: { prune: true, selfHeal: true } },
+        },
+      };
+    }
+    const web = deployment("web", { metadata: { namespace }, pod: POD });
+    const applications = [
+      application("web"),
+      application("words", { helm: { valuesObject: { greeting: "hi" } } }),
+    ];
+    await workspace.commit({
+      "cluster/all.yaml": documents(...applications),
+      "web/web.yaml": documents(web),
+      ...chart("words", "db"),
+    });
+
+    // What Argo CD's client-side apply leaves in the cluster, with both ways of tracking.
+    function marksOf(name: string, object: JsonObject) {
+      const { kind, name: objectName } = targetOf(object);
+      const group = kind === "Deployment" ? "apps" : "";
+      return {
+        labels: { "app.kubernetes.io/instance": name },
+        annotations: {
+          "argocd.argoproj.io/tracking-id": `${name}:${group}/${kind}:${namespace}/${objectName}`,
+          "kubectl.kubernetes.io/last-applied-configuration": JSON.stringify(object),
+        },
+      };
+    }
+    const map = configMapManifest("words-db", { value: "hi" }, { namespace });
+    const [webMarks, mapMarks] = [marksOf("web", web), marksOf("words", map)];
+    await admin().create(withMetadata(web, webMarks), { as: "argocd-controller" });
+    await admin().create(withMetadata(map, mapMarks), { as: "argocd-controller" });
+    for (const each of [application("cluster"), ...applications]) await createLive(each);
+    await rig.addControllers("argocd-application-controller");
+
+    await rig.start();
+    await rig.untilAll(3, isOnlyObserved);
+    const before = await rig.readUids("Pod", "ConfigMap");
+    async function untilValueIs(value: string): Promise<void> {
+      await eventually(`the value is ${value}`, async () => {
+        return textAt(await admin().get(targetOf(map)), "data", "value") === value;
+      });
+    }
+    const edit = { merge: { data: { value: "edited" } } };
+    await admin().patch(targetOf(map), edit, { as: "kubectl-edit" });
+    await rig.untilAll(3, ({ drift, name }) => {
+      const expected = { path: "/data/value", manager: "kubectl-edit", action: "observed" };
+      expect(drift).toMatchObject(name === "words" ? [expected] : []);
+    });
+
+    await rig.scale(0);
+    await untilValueIs("hi");
+    await workspace.commit({ "words/templates/map.yaml": configMap("words-db", "new") });
+    await untilValueIs("new");
+    await rig.untilAll(3, (status) => isEnforced({ ...status, drift: [] }));
+    expect(await metadataOf(map)).toMatchObject(mapMarks);
+    expect(await metadataOf(web)).toMatchObject(webMarks);
+    expect(await metadataOf(web)).toHaveProperty(["labels", "lockstep.dev/stack"]);
+    expect(await rig.readUids("Pod", "ConfigMap")).toEqual(before);
+  }, 120_000);
+});

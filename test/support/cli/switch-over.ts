@@ -1,0 +1,94 @@
+import { join } from "node:path";
+import { expect, onTestFinished } from "vitest";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { idOf, uidOf } from "../../../src/core/model/object/live-object.ts";
+import {
+  type StackStatus,
+  statusDocumentSchema,
+} from "../../../src/core/report/documents/status-document.ts";
+import { targetOf } from "../cluster/kube-client.ts";
+import { admin, realCluster } from "../cluster/real-cluster.ts";
+import { startGitServer } from "../git/git-server.ts";
+import { kubectl } from "../kubectl/kubectl.ts";
+import { deployment } from "../manifests/kube-manifests.ts";
+import { pathWith } from "../real/programs.ts";
+import { writeKubeconfig } from "../real/write-kubeconfig.ts";
+import { eventually } from "../runner/eventually.ts";
+import { lockstep, startLockstep } from "./run-lockstep.ts";
+import { openWorkspace } from "./workspace.ts";
+
+const TOKEN = "git-t0ken-of-the-test";
+
+/** The stack `shop`, which reads a tool's folder `cluster` in `enforce` mode, under generated roles. */
+export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readonly string[] = []) {
+  const workspace = await openWorkspace();
+  const { agentNamespace, folder, namespace } = workspace;
+  const server = await startGitServer({ root: folder, token: TOKEN });
+  const controllers: JsonObject[] = [];
+  onTestFinished(async () => {
+    // Other tests share the cluster, and must not find a running controller.
+    await Promise.all(controllers.map(async (each) => admin().delete(targetOf(each))));
+    await server.close();
+    await workspace.close();
+  });
+  const url = `${server.url}/repository.git`;
+  await workspace.configure({
+    source: { url, tokenEnv: "GIT_TOKEN", path: "cluster", allowHosts },
+    stack: { schedule: "* * * * * *", children: { from: [tool] } },
+  });
+  const PATH = pathWith("helm", "kustomize");
+  const options = { folder, env: { GIT_TOKEN: TOKEN, NODE_EXTRA_CA_CERTS: server.caFile, PATH } };
+
+  async function scale(replicas: number): Promise<void> {
+    for (const each of controllers) {
+      await admin().patch(targetOf(each), { merge: { spec: { replicas } } });
+    }
+  }
+
+  async function addControllers(...names: readonly string[]): Promise<void> {
+    const metadata = { namespace, labels: { "app.kubernetes.io/part-of": tool } };
+    for (const name of names) {
+      controllers.push(await admin().create(deployment(name, { metadata })));
+    }
+  }
+
+  async function start(): Promise<void> {
+    const install = await lockstep(["install", "--image", "registry.example/lockstep:1"], options);
+    expect(install).toMatchObject({ code: 0 });
+    expect(await kubectl(["apply", "-f", "-"], { input: install.stdout })).toMatchObject({
+      code: 0,
+    });
+    const { stdout } = await kubectl(["-n", agentNamespace, "create", "token", "lockstep"]);
+    const kubeconfig = join(folder, "agent.kubeconfig");
+    await writeKubeconfig(kubeconfig, { ...realCluster(), token: stdout.trim() });
+    startLockstep(["run", "--kubeconfig", kubeconfig], options);
+  }
+
+  /** Waits until there are this many stacks, and each passes the check. */
+  async function untilAll(
+    count: number,
+    check: (status: StackStatus) => void,
+  ): Promise<readonly StackStatus[]> {
+    return eventually("the stacks have the expected status", async () => {
+      const response = await fetch(`${workspace.pageUrl}/status.json`);
+      const { stacks } = statusDocumentSchema.parse(await response.json());
+      expect(stacks).toHaveLength(count);
+      for (const each of stacks) check(each);
+      return stacks;
+    });
+  }
+
+  /** The uids of the namespace's objects of these kinds, without the controllers' pods. */
+  async function readUids(...kinds: readonly string[]): Promise<Record<string, string>> {
+    const lists = kinds.map(async (kind) => admin().list({ apiVersion: "v1", kind, namespace }));
+    return Object.fromEntries(
+      (await Promise.all(lists))
+        .flat()
+        .filter((each) => !idOf(each).name.includes("-controller-"))
+        .map((each) => [idOf(each).name, uidOf(each)]),
+    );
+  }
+
+  const steps = { scale, addControllers, start, untilAll, readUids };
+  return { workspace, namespace, url, ...steps };
+}
