@@ -16,6 +16,7 @@ import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
+import type { FileToRender } from "./outputs.ts";
 
 interface Options {
   readonly source: Pick<SourcePort, "readBytes">;
@@ -55,7 +56,7 @@ export async function selectDirectory(
     selection: {
       ...selection,
       plain: selection.plain.filter((each) => !selection.overrides.includes(each)),
-      builds: selection.builds.map((each) => ({ ...each, helm: settings.helm })),
+      builds: selection.builds.map((each): FileToRender => ({ ...each, helm: settings.helm })),
       overrides: [],
     },
     kustomize: settings.kustomize,

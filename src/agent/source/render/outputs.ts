@@ -39,6 +39,11 @@ export interface Outputs {
   readonly retryAtMs: number | undefined;
 }
 
+export interface FileToRender extends SelectedFile {
+  /** Set if an override file of Argo CD changes the stack's `helm` settings. */
+  readonly helm?: RenderContext["helm"];
+}
+
 interface PreparedJob {
   readonly path: string;
   readonly job: RenderJob | RenderError;
@@ -46,7 +51,7 @@ interface PreparedJob {
 
 async function prepareJobs(
   commit: string,
-  selectedFiles: readonly SelectedFile[],
+  selectedFiles: readonly FileToRender[],
   options: RenderOptions,
 ): Promise<readonly PreparedJob[]> {
   const { source, helm, cache, renderers, now } = options;
@@ -78,7 +83,7 @@ async function prepareJobs(
 /** Identifies everything that a render of these files would read, without rendering. */
 export async function readInputKeys(
   commit: string,
-  selectedFiles: readonly SelectedFile[],
+  selectedFiles: readonly FileToRender[],
   options: RenderOptions,
 ): Promise<readonly string[]> {
   return (await prepareJobs(commit, selectedFiles, options)).map(({ job }) =>
@@ -89,7 +94,7 @@ export async function readInputKeys(
 /** Renders the selected files of a commit. Unchanged inputs return the same `RenderedFile` objects as before. */
 export async function renderFiles(
   commit: string,
-  selectedFiles: readonly SelectedFile[],
+  selectedFiles: readonly FileToRender[],
   options: RenderOptions,
 ): Promise<Outputs> {
   const { cache } = options;

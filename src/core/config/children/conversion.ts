@@ -1,6 +1,7 @@
 import { dequal } from "dequal";
 import type { Warning } from "../../manifests/manifest.ts";
 import { mergeRepeatedWarnings } from "../../manifests/repeated-warnings.ts";
+import type { Memos } from "../../model/base/memoize.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
@@ -10,7 +11,12 @@ import { locateSource } from "../tools/repositories.ts";
 import { describeToolObject, type Mapping, type ToolObject } from "../tools/tool.ts";
 import { type Declaration, type Declarations } from "./declarations.ts";
 import { rootNameOf } from "./names.ts";
-import { declaresConfiguredStack, findOwnDifferences } from "./own-declaration.ts";
+import {
+  declaresConfiguredStack,
+  type OwnDeclaration,
+  readOwnDeclaration,
+  withOwnLimits,
+} from "./own-declaration.ts";
 import type { ToolObjects } from "./references.ts";
 import { TOOLS } from "./tools.ts";
 
@@ -35,8 +41,8 @@ export interface ConvertedDeclarations extends Declarations {
 interface Conversion {
   readonly declaration?: Declaration;
   readonly leftOut?: LeftOutObject;
-  /** Errors that concern all of the parent's declarations. */
-  readonly problems?: readonly Problem[];
+  /** Set for the object that declares the parent itself. */
+  readonly own?: OwnDeclaration;
   readonly warnings: readonly Warning[];
 }
 
@@ -53,31 +59,33 @@ export function listWarnings({
   ];
 }
 
-/** The last conversion of each declaration. An equal one keeps its identity, which later memos rely on. */
-const conversions = new WeakMap<Declaration, Conversion>();
+/** Holds the last conversion of a declaration. An equal one keeps its identity, which later memos rely on. */
+function slotOf(_: Declaration): { last?: Conversion } {
+  return {};
+}
 
 export function convertDeclarations(
   declarations: Declarations,
   parent: StackConfig,
   objects: ToolObjects,
+  memos: Memos,
 ): ConvertedDeclarations {
   const { toolObjects: siblings = [] } = declarations;
   if (siblings.length === 0) return declarations;
   const results = declarations.children.map((declaration): Conversion => {
     const { object } = declaration;
     if (object === undefined) return { declaration, warnings: [] };
-    const result = convert(declaration, object, { parent, siblings, objects });
-    const last = conversions.get(declaration);
-    if (last !== undefined && dequal(last, result)) return last;
-    conversions.set(declaration, result);
-    return result;
+    const result = convert(declaration, object, { parent, siblings, objects, memos });
+    const slot = memos.call(slotOf, declaration);
+    if (slot.last === undefined || !dequal(slot.last, result)) slot.last = result;
+    return slot.last;
   });
-  const problems = results.flatMap((each) => each.problems ?? []);
+  const own = results.find((each) => each.own !== undefined)?.own;
   const children = results.flatMap(({ declaration }) => declaration ?? []);
   return {
     ...declarations,
-    children: problems.length === 0 ? children : children.map((each) => ({ ...each, problems })),
-    problems: [...(declarations.problems ?? []), ...problems],
+    children: own === undefined ? children : children.map((each) => withOwnLimits(each, own)),
+    problems: [...(declarations.problems ?? []), ...(own?.problems ?? [])],
     leftOut: results.flatMap(({ leftOut }) => leftOut ?? []),
     warnings: results.flatMap(({ warnings }) => warnings),
   };
@@ -87,6 +95,7 @@ interface Surroundings {
   readonly parent: StackConfig;
   readonly siblings: readonly ToolObject[];
   readonly objects: ToolObjects;
+  readonly memos: Memos;
 }
 
 function convert(
@@ -109,10 +118,11 @@ function convert(
   }
   if (mapping.type === "stack" && declaresConfiguredStack(mapping.spec, parent)) {
     const reason = `it is stack ${rootNameOf(parent)} itself`;
-    const leftOut = { id, where, reason, isOwn: true, ownSpec: mapping.spec } as const;
-    const problems =
-      parent.parent === undefined ? findOwnDifferences(object, mapping.spec, parent) : [];
-    return { leftOut, problems, warnings: [] };
+    // `init` copies the settings into a file.
+    const ownSpec = object.secrets === undefined ? mapping.spec : {};
+    const leftOut = { id, where, reason, isOwn: true, ownSpec } as const;
+    if (parent.parent !== undefined) return { leftOut, warnings: [] };
+    return { leftOut, own: readOwnDeclaration(object, mapping.spec, parent), warnings: [] };
   }
   const isWaiting = mapping.type === "invalid" && result.hasMissed && !objects.isComplete;
   const flagged = isWaiting ? { ...declaration, isWaiting } : declaration;
@@ -166,7 +176,7 @@ interface MappingResult {
 function mapObject(
   name: string,
   object: ToolObject,
-  { parent, siblings, objects }: Surroundings,
+  { parent, siblings, objects, memos }: Surroundings,
 ): MappingResult {
   const used = new Set([object]);
   const conflicts: Problem[] = [];
@@ -186,6 +196,7 @@ function mapObject(
   const mapping = TOOLS[object.tool].map(object, name, {
     parent,
     siblings,
+    memos,
     find,
     peek: (id) => objects.find(id, parent)[0],
     locate: (source) => locateSource(source, parent),

@@ -5,6 +5,7 @@ import { type JsonObject, textAt, valueAt } from "../../model/object/json.ts";
 import { defaultsOf, type StackConfig } from "../agent-config.ts";
 import { hasSameCommits } from "../tools/repositories.ts";
 import { describeToolObject, type ToolObject } from "../tools/tool.ts";
+import type { Declaration } from "./declarations.ts";
 import { parseSpec } from "./spec.ts";
 
 /** The keys that change how the stack's own folder is rendered. */
@@ -31,11 +32,44 @@ export function declaresConfiguredStack(spec: JsonObject, parent: StackConfig): 
   );
 }
 
+/** What that object means for the others in the folder, which the tool applies through it. */
+export interface OwnDeclaration {
+  readonly problems: readonly Problem[];
+  readonly isSuspended: boolean;
+  readonly prunes: boolean;
+}
+
+export function readOwnDeclaration(
+  object: ToolObject,
+  spec: JsonObject,
+  stack: StackConfig,
+): OwnDeclaration {
+  return {
+    problems: findOwnDifferences(object, spec, stack),
+    isSuspended: spec["mode"] === "observe",
+    prunes: valueAt(spec, "prune", "enabled") !== false,
+  };
+}
+
+export function withOwnLimits(
+  declaration: Declaration,
+  { problems, isSuspended, prunes }: OwnDeclaration,
+): Declaration {
+  const { spec, tool } = declaration;
+  if (tool === undefined || (problems.length === 0 && !isSuspended && prunes)) return declaration;
+  return {
+    ...declaration,
+    spec: isSuspended ? { ...spec, mode: "observe" } : spec,
+    problems: [...declaration.problems, ...problems],
+    tool: { ...tool, prunesOnRemoval: tool.prunesOnRemoval && prunes },
+  };
+}
+
 /**
  * The settings of that object which the configured stack lacks. Without them, the stack would not
  * render what the tool renders.
  */
-export function findOwnDifferences(
+function findOwnDifferences(
   object: ToolObject,
   spec: JsonObject,
   stack: StackConfig,

@@ -194,7 +194,8 @@ class TreeBuilder {
     if (parent.parent?.isRemoved === true) return NO_DECLARATIONS;
     const { declarationsOf, memos } = this.#input;
     const found = declarationsOf(parent);
-    const converted = found && memos.call(convertDeclarations, found, parent, this.#toolObjects);
+    const converted =
+      found && memos.call(convertDeclarations, found, parent, this.#toolObjects, memos);
     return converted && holdEmptiedSet(converted, parent, this.#recordsOf(parent).length);
   }
 

@@ -1,5 +1,6 @@
 import { groupBy } from "../../model/base/group-by.ts";
 import { invariant } from "../../model/base/invariant.ts";
+import { Memos } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
 import { type JsonObject, objectAt, textAt, textsAt } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
@@ -123,7 +124,14 @@ function convert(object: ToolObject, { tool, objects, parent }: Surroundings): C
     const { namespace } = object.id;
     return { ...object, id: { ...id, namespace }, body: { spec: OPEN_PROJECT }, findings: [] };
   }
-  const context = { parent, siblings: [object], find, peek, locate: (keys: JsonObject) => keys };
+  const context = {
+    parent,
+    siblings: [object],
+    memos: new Memos(),
+    find,
+    peek,
+    locate: (keys: JsonObject) => keys,
+  };
   const mapping = tool.map(object, name, context);
   if (mapping.type === "left-out") return mapping.reason;
   if (mapping.type === "invalid") {

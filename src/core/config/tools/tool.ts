@@ -1,5 +1,6 @@
 import type { Conventions } from "../../manifests/files/conventions.ts";
 import type { ParsedManifest, Warning } from "../../manifests/manifest.ts";
+import type { Memos } from "../../model/base/memoize.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
@@ -47,6 +48,7 @@ export interface MappingContext {
   readonly parent: StackConfig;
   /** The tool's objects in that stack. */
   readonly siblings: readonly ToolObject[];
+  readonly memos: Memos;
   /**
    * Finds an object in any stack of the same configured stack. Its findings then count as the
    * caller's own. A namespace of `*` matches any.

@@ -2,7 +2,6 @@ import ignore from "ignore";
 import type { Problem } from "../../model/base/problem.ts";
 import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
-import type { HelmSettings } from "../render/settings.ts";
 import { parseYaml } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
 import type { Conventions } from "./conventions.ts";
@@ -86,8 +85,6 @@ export interface SelectedFile {
   };
   /** Set on the kustomization that the stack's `kustomize` settings go into. */
   readonly overlay?: StackOverlay;
-  /** Set if an override file of Argo CD changes the stack's `helm` settings. */
-  readonly helm?: HelmSettings;
 }
 
 interface WalkedEntry {

@@ -154,3 +154,14 @@ test.each([
     ]);
   },
 );
+
+test.each([[{ prune: false }], [{ suspend: true }]])(
+  "with %j in the stack's own Kustomization, removing a child deletes nothing",
+  async (spec) => {
+    const own = kustomization("flux-system", { path: "./clusters/prod", ...spec });
+    const agent = await runParent(REPOSITORY, SETTINGS);
+    await agent.push({ "clusters/prod/sync.yaml": yaml(own) });
+    await agent.push({ "clusters/prod/web.yaml": null });
+    expect(agent.has("ConfigMap/shop/first")).toBe(true);
+  },
+);

@@ -1,6 +1,5 @@
 import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
-import { memoize } from "../../../model/base/memoize.ts";
 import { textAt } from "../../../model/object/json.ts";
 import type { StackConfig } from "../../agent-config.ts";
 import { locateSource } from "../repositories.ts";
@@ -12,16 +11,19 @@ import { annotationOf, syncsAutomatically } from "./sync-policy.ts";
 /** The stacks of the nearest earlier sync wave among an Application's siblings. */
 export function findPreviousWave(
   application: ToolObject,
-  { parent, siblings }: MappingContext,
+  { parent, siblings, memos }: MappingContext,
 ): readonly string[] {
   // Waves order a sync, and an ApplicationSet does not sync its Applications.
   if (parent.parent?.tool?.id.kind === "ApplicationSet") return [];
   const own = waveOf(application);
-  return wavesOf(siblings, parent).findLast(({ wave }) => wave < own)?.names ?? [];
+  return memos.call(wavesOf, siblings, parent).findLast(({ wave }) => wave < own)?.names ?? [];
 }
 
 /** In ascending order. An Application that does not roll out on its own would hold the later waves forever. */
-const wavesOf = memoize((siblings: readonly ToolObject[], parent: StackConfig) => {
+function wavesOf(
+  siblings: readonly ToolObject[],
+  parent: StackConfig,
+): readonly { readonly wave: number; readonly names: readonly string[] }[] {
   const applications = siblings.filter(
     (each) =>
       each.id.kind === "Application" &&
@@ -33,7 +35,7 @@ const wavesOf = memoize((siblings: readonly ToolObject[], parent: StackConfig) =
     wave,
     names: members.flatMap((each) => partsOf(each).map(({ name }) => name)).toSorted(),
   })).toSorted((a, b) => a.wave - b.wave);
-});
+}
 
 function waveOf({ body }: ToolObject): number {
   const text = annotationOf(body, "sync-wave");

@@ -43,6 +43,7 @@ describe("a declaration cannot set", () => {
     "ignore",
     "secretRef",
     "certSecretRef",
+    "directory",
   ];
   const sourceKeys = Object.keys(configFileSchema.shape.stacks.element.shape.source.shape);
 
