@@ -237,26 +237,15 @@ function createCommandContext(
     sha256: sha256Base64Url,
     isInPod: process.env["KUBERNETES_SERVICE_HOST"] !== undefined,
     version,
-    openRenderers: (config, stack, onDeniedHost) =>
-      openRenderers(
-        stack,
-        { ...sourceOptionsOf(config, stack, configFolder), onDeniedHost },
-        process.env,
-      ),
+    openRenderers(config, stack, onDeniedHost) {
+      const options = { ...sourceOptionsOf(config, stack, configFolder), onDeniedHost };
+      return openRenderers(stack, options, process.env);
+    },
     renders: new Map(),
     openFolder,
     openWorkTree: async (stacks, argument) =>
       chooseWorkTree(stacks, argument, configFolder, process.cwd()),
-    seedExample: async (config, stack) => {
-      const example = await seedExample(config, stack, configFolder);
-      const { url } = stack.source;
-      if (example === "created") {
-        log.info(`created the example repository ${url} from manifests-example`);
-      }
-      return example === "not-example"
-        ? undefined
-        : displayPath(resolve(configFolder, url), process.cwd());
-    },
+    seedExample: async (config, stack) => createExample(config, stack, configFolder),
     openEmbedded: async (config) => {
       const { kubeconfig, isStartedHere } = await startEmbedded(config, configFolder);
       return { kubeconfig: displayPath(kubeconfig, process.cwd()), isStartedHere };
@@ -288,6 +277,21 @@ function createCommandContext(
     signal: shutdown.signal,
   };
   return context;
+}
+
+async function createExample(
+  config: AgentConfig,
+  stack: StackConfig,
+  configFolder: string,
+): Promise<string | undefined> {
+  const example = await seedExample(config, stack, configFolder);
+  const { url } = stack.source;
+  if (example === "created") {
+    log.info(`created the example repository ${url} from manifests-example`);
+  }
+  return example === "not-example"
+    ? undefined
+    : displayPath(resolve(configFolder, url), process.cwd());
 }
 
 async function temporaryFolder(prefix = "lockstep-"): Promise<string> {

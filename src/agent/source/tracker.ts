@@ -396,12 +396,7 @@ export class SourceTracker {
     if (hasNewInputs && this.#rejectedTip !== undefined) {
       this.#rejectedTip = { ...this.#rejectedTip, commit: "", retryAtMs: undefined };
     }
-    if (await this.#isUnknownKindServed()) {
-      const lastGoodInputs = await inputs.readLastGood();
-      if (this.desired !== undefined) {
-        await this.#tryActivateApplied(this.desired.revision, lastGoodInputs);
-      }
-    }
+    if (await this.#isUnknownKindServed()) await this.#reactivate();
     const { problems, isWaiting } = this.#setup.config.parent?.invalid ?? {};
     if (problems === undefined && this.#isTipActive()) {
       // The branch may have been reset from a rejected commit.
@@ -418,6 +413,11 @@ export class SourceTracker {
       // There is no drift to revert meanwhile.
       await this.#finishTipRender(this.#tipRender);
     }
+  }
+
+  async #reactivate(): Promise<void> {
+    const inputs = await this.inputs.readLastGood();
+    if (this.desired !== undefined) await this.#tryActivateApplied(this.desired.revision, inputs);
   }
 
   /** Whether the active revision is the tip with the current inputs, and need not be checked again. */

@@ -38,13 +38,12 @@ export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFa
 function planSearch(stack: StackConfig, reader: StackReader): LoadFailure["search"] {
   const parent = reader.parentOf(stack);
   if (stack.parent === undefined || parent === undefined) return undefined;
-  const { invalid, isChartOnly, sharesCommit, tool } = stack.parent;
+  const { invalid, isChartOnly, sharesCommit } = stack.parent;
   const [reading, parentReading] = [reader.read(stack), reader.read(parent)];
   const declared = searchInputOf(
     parentReading.checkout?.declarations?.children.filter(({ name }) => name === stack.name) ?? [],
   );
-  const hasPath =
-    isChartOnly !== true && invalid?.hasLastGood !== false && tool?.id.kind !== "ApplicationSet";
+  const hasPath = isChartOnly !== true && invalid?.hasLastGood !== false && !stack.applicationSet;
   const isInParent = sharesCommit || invalid !== undefined;
   const namespaces = reading.checkout?.desired.manifests.map(({ id }) => id.namespace) ?? [];
   const input = {

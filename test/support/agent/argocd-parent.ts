@@ -40,7 +40,7 @@ export function application(
 }
 
 /** Stands for Helm and kustomize. It renders the ConfigMap `built`, whose value lists its inputs. */
-export const BUILD_RENDERER: Renderer = {
+const BUILD_RENDERER: Renderer = {
   markers: ["Chart.yaml", "kustomization.yaml"],
   async prepare({ path, overlay }, { helm }) {
     const inputs = [

@@ -21,7 +21,7 @@ import type { ToolObjects } from "./references.ts";
 import { TOOLS } from "./tools.ts";
 
 /** An object of a tool that becomes no stack. */
-export interface LeftOutObject {
+interface LeftOutObject {
   readonly id: ObjectId;
   readonly where: string;
   /** Continues the sentence "it is left out, because". */
@@ -59,9 +59,9 @@ export function listWarnings({
   ];
 }
 
-/** Holds the last conversion of a declaration. An equal one keeps its identity, which later memos rely on. */
-function slotOf(_: Declaration): { last?: Conversion } {
-  return {};
+/** The last conversion of a declaration. An equal one keeps its identity, which later memos rely on. */
+function slotOf(declaration: Declaration): { last: Conversion } {
+  return { last: { declaration, warnings: [] } };
 }
 
 export function convertDeclarations(
@@ -77,7 +77,7 @@ export function convertDeclarations(
     if (object === undefined) return { declaration, warnings: [] };
     const result = convert(declaration, object, { parent, siblings, objects, memos });
     const slot = memos.call(slotOf, declaration);
-    if (slot.last === undefined || !dequal(slot.last, result)) slot.last = result;
+    if (!dequal(slot.last, result)) slot.last = result;
     return slot.last;
   });
   const own = results.find((each) => each.own !== undefined)?.own;

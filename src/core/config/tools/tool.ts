@@ -65,7 +65,7 @@ export interface MappingContext {
 
 export type Mapping = MappedStack | LeftOut | Unmapped;
 
-export interface MappedStack {
+interface MappedStack {
   readonly type: "stack";
   /** The keys of a stack, as in a Stack document. */
   readonly spec: JsonObject;

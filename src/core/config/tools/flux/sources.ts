@@ -137,7 +137,7 @@ export function secretsOf({ object, spec }: Source): JsonObject {
   });
 }
 
-export function idOfSource({ user, reference }: Omit<SourceRequest, "context">): ObjectId {
+function idOfSource({ user, reference }: Omit<SourceRequest, "context">): ObjectId {
   const { kind, name, namespace = user.id.namespace } = reference;
   return { group: GROUPS.source, kind, namespace, name };
 }

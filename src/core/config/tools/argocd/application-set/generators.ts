@@ -65,7 +65,7 @@ const LOCAL_CLUSTER = {
 };
 
 /** The kinds of generator in an entry of `generators`, such as `git`. */
-export function kindsOf(entry: JsonObject): readonly string[] {
+function kindsOf(entry: JsonObject): readonly string[] {
   return Object.keys(entry).filter((key) => key !== "selector" && entry[key] !== null);
 }
 
