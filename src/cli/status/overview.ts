@@ -63,6 +63,7 @@ function renderOverview(stacks: readonly StackStatus[], view: View): string {
       [{ text: describeSize(stacks), tone: "strong" }, ...totals],
       ...listStale(stacks, "unwatched"),
       ...listStale(stacks, "unknown"),
+      ...listOtherAgent(stacks),
     ],
     ...groups
       .filter((group) => GROUPS[group].rowsMax > 0)
@@ -92,6 +93,14 @@ function listStale(
       ? `no agent holds the Lease of ${subject}: the status may be stale, and drift is not being reverted; start one with lockstep run`
       : `cannot read the Lease of ${subject}, so the status may be stale; check your access to Leases`;
   return [findingLine("unwatched", text, "wait")];
+}
+
+/** Says that Flux or Argo CD still runs, because a stack that is only observed may count as in sync. */
+function listOtherAgent(stacks: readonly StackStatus[]): readonly Line[] {
+  const messages = stacks.flatMap(({ otherAgent }) => otherAgent?.message ?? []);
+  if (messages.length === 0) return [];
+  const text = `${countText(messages.length, "stack")}; for example, ${messages[0]}`;
+  return [findingLine("only observed", text, "wait")];
 }
 
 function listGroup(
