@@ -35,7 +35,7 @@ import type { SourcePort } from "../../ports/source-port.ts";
 import { ScopedCluster } from "./access/scoped-cluster.ts";
 import { ConfiguredStacks } from "./configured-stacks.ts";
 import { LazyHealthRules } from "./health-rules.ts";
-import { compileToolRules } from "./tool-rules.ts";
+import { allowInstallers, compileToolRules } from "./tool-rules.ts";
 
 export interface StackPorts {
   /**
@@ -235,7 +235,7 @@ function compileRules(
     progressDeadlineMs: stack.gates.progressDeadlineMs,
     startsPostHooksAtOnce: stack.gates.startsPostHooksAtOnce,
     unknownVersion: stack.gates.unknownVersion,
-    allow: stack.ownership.allow.map(compileAllowRule),
+    allow: [...stack.ownership.allow.map(compileAllowRule), ...allowInstallers(stack)],
     isStrict: stack.ownership.isStrict === true,
     // Further field manager names that count as people.
     people: stack.reports.people.map(compilePattern),

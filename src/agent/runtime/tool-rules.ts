@@ -1,10 +1,24 @@
 import { AGENTS, HELM_RELEASE } from "../../core/catalogue/delivery/agents.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { belongsToTool, toolsOf } from "../../core/config/children/tools.ts";
+import type { AllowRule } from "../../core/drift/ownership/rules/allow-rules.ts";
 import { textAt } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
 import { kindKey } from "../../core/model/object/object-id.ts";
 import type { StackRules } from "../../core/plan/model/snapshot.ts";
+
+/** Lets a tool's command go on sharing the fields of the Namespace that it has installed. */
+export function allowInstallers(stack: StackConfig): readonly AllowRule[] {
+  return toolsOf(stack)
+    .flatMap(({ name }) => AGENTS[name].installer ?? [])
+    .map((text) => ({
+      manager: { kind: "exact", text },
+      operation: "Apply",
+      kinds: ["Namespace"],
+      paths: [],
+      addsOnly: true,
+    }));
+}
 
 /** The rules that keep the way back to Flux or Argo CD open. Empty for a stack that reads neither. */
 export function compileToolRules(stack: StackConfig): Pick<StackRules, "tools"> {

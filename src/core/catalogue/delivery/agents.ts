@@ -9,6 +9,8 @@ interface AgentFacts {
   readonly controllers: readonly Controller[];
   /** The labels and annotations that it adds to what it applies, as path patterns. */
   readonly marks: readonly string[];
+  /** The field manager of its command, which also applies the tool's Namespace. */
+  readonly installer?: string;
 }
 
 export interface Controller {
@@ -30,6 +32,7 @@ export const AGENTS: Readonly<Record<Conventions, AgentFacts>> = {
   flux: {
     title: "Flux",
     partOf: "flux",
+    installer: "flux",
     workloadKinds: ["Deployment"],
     controllers: [
       {

@@ -13,6 +13,7 @@ import { explainCause } from "../../report/messages/blockers.ts";
 import { explainSkip } from "../../report/messages/outcomes.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import type { VersionStatus } from "../../rollout/versions/running.ts";
+import { hasChange } from "../desired/hook-runs.ts";
 import { isDesiredApplied } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { findReverted, isRevertRequested, revertScopeOf } from "../drift/revert.ts";
@@ -42,7 +43,7 @@ export function describeConditions(
     ...skipConditions(item, snapshot.rules),
     ...revertRequestConditions(item, decision),
     ...invalidKeyConditions(item),
-    ...otherAgentConditions(item, snapshot.rules),
+    ...otherAgentConditions(item, snapshot),
     ...unmarkedConditions(item, decision),
     ...unprotectedConditions(item, decision),
     ...describeRestart(item, decision, snapshot),
@@ -83,11 +84,12 @@ function skipConditions(item: ObjectState, rules: StackRules): readonly Conditio
  * Warns that another GitOps tool manages the object, because the two would overwrite each other.
  */
 function otherAgentConditions(
-  { isPending, live, manifest, mode, owner }: ObjectState,
-  { observesBecause, tools }: StackRules,
+  item: ObjectState,
+  { memos, rules: { observesBecause, tools } }: Snapshot,
 ): readonly Condition[] {
+  const { live, manifest, mode, owner } = item;
   if (mode.mode === "off") return [];
-  if (observesBecause !== undefined && isPending) {
+  if (observesBecause !== undefined && hasChange(item, memos)) {
     return [{ type: "OtherAgent", message: observesBecause }];
   }
   const agent = live && findOtherAgent(live, manifest.body, tools?.names);

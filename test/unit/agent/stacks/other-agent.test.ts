@@ -10,6 +10,7 @@ import {
 } from "../../../support/agent/other-agents.ts";
 import { applyObject, editObject } from "../../../support/agent/server-side-apply.ts";
 import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
+import { withMetadata } from "../../../support/manifests/kube-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const ROOT = kustomization("flux-system", { path: "./clusters/prod" });
@@ -326,3 +327,18 @@ test.each([
     expect(await stack.sync()).toContain("+jobs/migrate");
   },
 );
+
+test("Flux's Namespace has no drift after the take-over, and is never pruned", async () => {
+  const labels = { "app.kubernetes.io/part-of": "flux" };
+  const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: "gitops", labels } };
+  const marked = withMetadata(namespace, { labels: FLUX_LABELS });
+  const { has, push, statusOf } = await runBeside(
+    [applyObject(applyObject(undefined, namespace, "flux"), marked, "kustomize-controller")],
+    { prune: { allowKinds: ["Namespace"] } },
+    { ...filesWith(settings("a")), "clusters/prod/namespace.yaml": JSON.stringify(namespace) },
+  );
+  expect(statusOf("prod")).toMatchObject({ inSync: true, drift: [] });
+  await push({ "clusters/prod/namespace.yaml": null });
+  expect(has("Namespace/gitops")).toBe(true);
+  expect(statusOf("prod")?.orphans).toMatchObject([{ action: "keep" }]);
+});

@@ -62,3 +62,9 @@ test("a stack that is named is shown in full, above the overview of the others",
   const text = renderClusterStatus({ stacks }, VIEW, stacks[0].name);
   expect(text).toContain(`${renderStatus({ stacks: stacks.slice(0, 1) }, VIEW)}\n8 stacks, `);
 });
+
+test("the overview says that stacks are only observed, although they are in sync", () => {
+  const otherAgent = { state: "running", message: "Flux still reconciles it" } as const;
+  const stacks = statuses(9).map((each) => ({ ...each, ...(each.inSync && { otherAgent }) }));
+  expect(lines(stacks)[1]).toBe("  only observed: 8 stacks; for example, Flux still reconciles it");
+});
