@@ -1,25 +1,26 @@
-import { posix } from "node:path";
 import { parse } from "yaml";
+import { valuesPath } from "../../../src/agent/source/render/published-chart.ts";
 import { folderOf } from "../../../src/core/manifests/files/source-tree.ts";
 import type { Renderer } from "../../../src/ports/renderer.ts";
 import { configMapText } from "./fake-stack.ts";
 
 /**
  * Stands for Helm with a published chart. The chart renders a ConfigMap with the release's name, and
- * the value `x`.
+ * the value `x`, in which `{{version}}` and `{{repository}}` stand for those of the chart.
  */
 export const CHART_RENDERER: Renderer = {
   markers: ["Chart.yaml"],
   async prepare({ path, published }, { entries, helm, source }) {
     const { addedTemplate, valuesFolder = "." } = published ?? {};
-    const paths = helm.valuesFiles.map((each) => posix.join(valuesFolder, each));
+    const paths = helm.valuesFiles.map((each) => valuesPath(valuesFolder, each));
     const values = { x: "default" };
     for (const { oid } of (await entries()).filter((each) => paths.includes(each.path))) {
       Object.assign(values, parse(Buffer.from(await source.readBytes(oid)).toString()));
     }
     Object.assign(values, helm.values);
+    const x = values.x.replace(/^\{\{(\w+)\}\}$/, (_, key) => helm.chart?.[key]);
     const templates = [
-      { path: "templates/a.yaml", text: configMapText(helm.releaseName, values.x) },
+      { path: "templates/a.yaml", text: configMapText(helm.releaseName, x) },
       ...(addedTemplate
         ? [{ ...addedTemplate, text: `values: ${btoa(JSON.stringify(values))}` }]
         : []),

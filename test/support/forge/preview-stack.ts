@@ -9,7 +9,11 @@ import { type GiteaFixture } from "./forge-fixture.ts";
 /**
  * Sets up the built agent with previews enabled, and a new Gitea repository that sends it webhooks.
  */
-export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObject = {}) {
+export async function openPreviewedStack(
+  fixture: GiteaFixture,
+  stack: JsonObject = {},
+  source: JsonObject = {},
+) {
   const { gitea, token } = fixture;
   const admin = gitea.admin;
   const repository = await fixture.makeRepository();
@@ -23,6 +27,7 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
       path: "shop",
       tokenEnv: "TOKEN",
       username: admin.user,
+      ...source,
     },
     stack: { previews: { enabled: true, forge: "gitea" }, ...stack },
   });

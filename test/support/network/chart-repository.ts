@@ -8,16 +8,19 @@ import { type Files, folderWith, runTool } from "../stack/render-stack.ts";
 /** An HTTP chart repository whose archives and index the real Helm writes. */
 export interface ChartRepository {
   readonly url: string;
-  /** Packages the chart in the folder `chart` of these files. */
+  /** Packages the charts in the top folders of these files. */
   publish(files: Files, version: string): Promise<void>;
   /** Requests whose path matches get no response. */
   hangs: RegExp | undefined;
   isDown: boolean;
+  /** The path of each request. */
+  readonly requests: string[];
 }
 
 export async function startChartRepository(): Promise<ChartRepository> {
   const folder = await folderWith({});
   const server = createServer(({ url = "" }, response) => {
+    repository.requests.push(url);
     if (repository.isDown) response.writeHead(503).end();
     else if (repository.hangs?.test(url) !== true) {
       readFile(join(folder, basename(url))).then(
@@ -33,9 +36,17 @@ export async function startChartRepository(): Promise<ChartRepository> {
     url: `http://127.0.0.1:${typeof address === "string" ? 0 : address?.port}`,
     hangs: undefined,
     isDown: false,
+    requests: [],
     async publish(files, version) {
       const source = await folderWith(files);
-      await runTool("helm", `package chart --version ${version} --destination ${folder}`, source);
+      const charts = Object.keys(files).flatMap(
+        (path) => /^([^/]+)\/Chart.yaml$/.exec(path)?.[1] ?? [],
+      );
+      await runTool(
+        "helm",
+        `package ${charts.join(" ")} --version ${version} --destination ${folder}`,
+        source,
+      );
       await runTool("helm", `repo index ${folder}`, source);
     },
   };
