@@ -44,15 +44,18 @@ export class ProposalExchange {
       found.set(name, parsed.get(text) ?? []);
     }
     this.#parsed = parsed;
-    const { children } = this.#localStacks.children.tree;
+    const { tree, states } = this.#localStacks.children;
     const isComplete = family.every(
-      (each) => !declaresChildren(each) || children.get(each.name)?.isComplete === true,
+      (each) => !declaresChildren(each) || tree.children.get(each.name)?.isComplete === true,
     );
     const { current } = this.#setup.stacks;
+    const areStatesListed = states?.has(this.#setup.config.name) === true;
+    // A broken parent may declare any child, but one without state has no proposals.
     return copyChildProposals(
       proposals,
       found,
-      (name) => !isComplete || current.get(name) !== undefined,
+      (name) =>
+        current.get(name) !== undefined || (!isComplete && (!areStatesListed || states.has(name))),
     );
   }
 
