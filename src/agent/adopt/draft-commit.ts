@@ -2,6 +2,7 @@ import { parseSourceText, type SourceText } from "../../core/drift/adopt/built/s
 import type { SelectedFile } from "../../core/manifests/files/selection.ts";
 import type { TreeEntry } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
+import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { CheckOutOptions } from "../source/checkout.ts";
@@ -17,7 +18,7 @@ interface FileText {
 /** A commit with edits in memory, which can be rendered like the commit itself. */
 export class DraftCommit {
   readonly entries: ReadonlyMap<string, TreeEntry>;
-  readonly #options: CheckOutOptions;
+  #options: CheckOutOptions;
   readonly #editedFiles = new Map<string, string>();
   readonly #openedFiles = new Map<string, SourceText | undefined>();
   #hadTransientError = false;
@@ -55,16 +56,32 @@ export class DraftCommit {
     this.#openedFiles.set(path, parseSourceText(path, text));
   }
 
+  /** Renders with other Helm settings from now on. */
+  acceptHelm(helm: HelmSettings): void {
+    this.#options = { ...this.#options, helm };
+  }
+
+  get helm(): HelmSettings {
+    return this.#options.helm;
+  }
+
   /**
-   * Renders and parses the builds, with the `trial` edit applied to this render only. Returns
-   * `undefined` if a build fails.
+   * Renders and parses the builds, with the `trial` edit and `settings` applied to this render only.
+   * Returns `undefined` if a build fails.
    */
   async render(
     builds: readonly SelectedFile[],
     trial?: FileText,
+    settings?: Partial<CheckOutOptions>,
   ): Promise<readonly ParsedManifest[] | undefined> {
-    const { variables } = this.#options;
-    const { files, problems } = await this.renderRaw(builds, trial);
+    return this.parse(await this.renderRaw(builds, trial, settings), settings);
+  }
+
+  async parse(
+    { files, problems }: Outputs,
+    settings?: Partial<CheckOutOptions>,
+  ): Promise<readonly ParsedManifest[] | undefined> {
+    const { variables } = { ...this.#options, ...settings };
     if (problems.length > 0 || variables?.ok === false) return undefined;
     const cache = openSourceCache();
     const parsedFiles = await Promise.all(
@@ -75,7 +92,11 @@ export class DraftCommit {
       : undefined;
   }
 
-  async renderRaw(builds: readonly SelectedFile[], trial?: FileText): Promise<Outputs> {
+  async renderRaw(
+    builds: readonly SelectedFile[],
+    trial?: FileText,
+    settings?: Partial<CheckOutOptions>,
+  ): Promise<Outputs> {
     const texts = new Map(this.#editedFiles);
     if (trial !== undefined) texts.set(trial.path, trial.text);
     const entries = new Map(this.entries);
@@ -85,8 +106,14 @@ export class DraftCommit {
       entries.set(path, { path, kind: "file", oid });
       blobs.set(oid, Buffer.from(text));
     }
-    const outputs = await renderFiles("draft", builds, {
+    // A plain file is read through its own entry.
+    const files = builds.map((each) => {
+      const entry = texts.has(each.path) ? entries.get(each.path) : undefined;
+      return entry === undefined ? each : { ...each, entry };
+    });
+    const outputs = await renderFiles("draft", files, {
       ...this.#options,
+      ...settings,
       // Use a separate cache: draft blob ids are not content hashes, and trial renders must not
       // evict the stack's own.
       cache: openSourceCache(),

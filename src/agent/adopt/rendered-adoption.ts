@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import type { ToolName } from "../../core/config/tools/tool.ts";
 import type {
   AdoptableDrift,
   AdoptedDrift,
@@ -6,7 +7,11 @@ import type {
   UnadoptedDrift,
   UnadoptedReason,
 } from "../../core/drift/adopt/adoption.ts";
-import { type ChartValues, valuesEdits } from "../../core/drift/adopt/built/helm-values.ts";
+import {
+  type ChartValues,
+  valuesChanges,
+  valuesEdits,
+} from "../../core/drift/adopt/built/helm-values.ts";
 import { localFilesOf, manifestEdits, overlayEdits } from "../../core/drift/adopt/built/overlay.ts";
 import {
   compareRenders,
@@ -20,10 +25,13 @@ import {
   type SourceText,
 } from "../../core/drift/adopt/built/source-edit.ts";
 import { findUnadoptableReason, type LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
+import type { TextChange } from "../../core/drift/adopt/text/text-change.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/files/selection.ts";
 import { folderOf, isWithin } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
+import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
+import { invariant } from "../../core/model/base/invariant.ts";
 import { isJsonEqual, parseStrictJson, valueAt } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -32,6 +40,7 @@ import type { InputOptions } from "../source/inputs.ts";
 import { selectSource } from "../source/render/files.ts";
 import { valuesPath } from "../source/render/published-chart.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
+import { Declaration } from "./declaration.ts";
 import { DraftCommit } from "./draft-commit.ts";
 import { SharedFiles } from "./shared-files.ts";
 
@@ -61,7 +70,7 @@ export interface RenderedAdoption<D extends AdoptableDrift> extends Adoption<D> 
 
 /**
  * Adopts drift of objects that kustomize or Helm builds. It tries candidate edits, and keeps one
- * only if the build then renders the live value and changes nothing else. @throws {SourceError}
+ * only if the build then renders the live value and changes nothing else. @throws {AgentError}
  */
 export async function adoptRenderedDrift<D extends AdoptableDrift>(
   request: RenderedAdoptionRequest<D>,
@@ -80,8 +89,12 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
   const draft = new DraftCommit(entries, options);
   const sharedFiles = await SharedFiles.read(entries, source, setup.stacksOnBranch(), setup.config);
   const deadlineMs = options.now() + SEARCH_MS_MAX;
+  const hasChart = drifts.some(({ file }) => !KUSTOMIZATION_FILE.test(file));
+  const declaration = hasChart ? await Declaration.open(request, draft) : undefined;
+  // A working tree may declare other values than the running stack has.
+  if (declaration !== undefined) draft.acceptHelm(await declaration.helmWith(options.helm));
   const search = new EditSearch<D>(
-    { draft, sharedFiles, valuesFiles: options.helm.valuesFiles },
+    { draft, sharedFiles, declaration, tool: setup.config.parent?.tool?.name },
     () => options.now() > deadlineMs || request.isCancelled?.() === true,
   );
   for (const [unit, unitDrifts] of groupBy(drifts, ({ file }) => renderUnitOf(file))) {
@@ -116,11 +129,13 @@ function locate(
   { config: { helm, parent } }: StackSetup,
 ): { readonly reason: UnadoptedReason; readonly file: string } {
   if (reason === "stack-setting") return { reason: "kustomize", file: parent?.file ?? file };
+  if (parent === undefined) return { reason, file };
+  if (reason === "declaration") return { reason, file: parent.file };
   const isInline =
-    ["no-value", "no-values-file"].includes(reason) && Object.keys(helm.values).length > 0;
-  return isInline && parent !== undefined
-    ? { reason: "inline-values", file: parent.file }
-    : { reason, file };
+    parent.tool === undefined &&
+    ["no-value", "no-values-file"].includes(reason) &&
+    Object.keys(helm.values).length > 0;
+  return isInline ? { reason: "inline-values", file: parent.file } : { reason, file };
 }
 
 /**
@@ -169,17 +184,49 @@ class EditSearch<D extends AdoptableDrift> {
     const build = unit.builds.find(({ path }) => isWithin(file, folderOf(path))) ?? unit.builds[0];
     if (build === undefined) return "no-file";
     if (await isSetByStack(field, drift, build, this.#context.draft)) return "stack-setting";
-    const isOverlay = KUSTOMIZATION_FILE.test(file);
-    const candidates = await (isOverlay ? findOverlayEdits : findValuesEdits)(
-      field,
-      build,
-      this.#context,
-    );
+    if (!KUSTOMIZATION_FILE.test(file)) return this.#adoptInValues(drift, field, build, unit);
+    const candidates = await findOverlayEdits(field, build, this.#context);
     if (typeof candidates === "string") return candidates;
-    return (
-      // The fallback reasons mean that no overlay edit, or no Helm value, affects the field.
-      (await this.#tryEdits(drift, candidates, unit)) ?? (isOverlay ? "kustomize" : "no-value")
-    );
+    return (await this.#tryEdits(drift, candidates, unit)) ?? "kustomize";
+  }
+
+  /** Tries the stack's values file, and then the values in its HelmRelease or Application. */
+  async #adoptInValues(
+    drift: D,
+    field: RenderedField,
+    chartFile: SelectedFile,
+    unit: RenderUnit<D>,
+  ): Promise<SourceEdit | SearchFailure> {
+    const { draft, declaration, tool } = this.#context;
+    // A HelmRelease's values files belong to its chart.
+    const file = tool === "flux" ? undefined : await findValuesFile(chartFile, this.#context);
+    if ((file ?? declaration) === undefined) return tool ? "declaration" : "no-values-file";
+    const values = await readValues(chartFile, draft);
+    if (values === undefined) return "render-failed";
+    const outcome = file && (await this.#tryEdits(drift, valuesEdits(field, file, values), unit));
+    if (outcome !== undefined) return outcome;
+    if (declaration === undefined) {
+      return tool && Object.keys(draft.helm.values).length > 0 ? "declaration" : "no-value";
+    }
+    const changes = valuesChanges(field, declaration.values, values);
+    return (await this.#tryEdits(drift, changes, unit)) ?? "no-value";
+  }
+
+  async #openTrial(candidate: SourceEdit | TextChange): Promise<Trial> {
+    const { draft, declaration } = this.#context;
+    if ("text" in candidate) {
+      return {
+        edit: candidate,
+        helm: draft.helm,
+        accept: async () => {
+          draft.acceptEdit(candidate);
+          return candidate;
+        },
+      };
+    }
+    invariant(declaration !== undefined, "only a declaration has changes of inline values");
+    const helm = await declaration.helmWith(draft.helm, candidate);
+    return { helm, accept: async () => declaration.edit(candidate) };
   }
 
   /**
@@ -188,29 +235,33 @@ class EditSearch<D extends AdoptableDrift> {
    */
   async #tryEdits(
     drift: D,
-    candidates: Iterable<SourceEdit>,
+    candidates: Iterable<SourceEdit | TextChange>,
     unit: RenderUnit<D>,
   ): Promise<SourceEdit | UnadoptedReason | undefined> {
     const { draft } = this.#context;
     const triedTexts = new Set<string>();
     let reason: UnadoptedReason | undefined;
-    for (const edit of candidates) {
+    for (const candidate of candidates) {
       if (triedTexts.size === TRIALS_PER_FIELD_MAX) break;
       if (this.#shouldStop()) return "search-limit";
-      if (triedTexts.has(edit.text)) continue;
-      triedTexts.add(edit.text);
-      const renderedObjects = await draft.render(unit.builds, edit);
+      const text = textOf(candidate);
+      if (triedTexts.has(text)) continue;
+      triedTexts.add(text);
+      const { edit, helm, accept } = await this.#openTrial(candidate);
+      const renderedObjects = await draft.render(unit.builds, edit, { helm });
       if (renderedObjects === undefined) continue;
       const { adopted, isExact } = compareRenders(unit.objects, renderedObjects, unit.drifts);
       if (adopted.includes(drift) && isExact) {
-        draft.acceptEdit(edit);
+        const accepted = await accept();
+        if (typeof accepted === "string") return accepted;
+        draft.acceptHelm(helm);
         unit.objects = renderedObjects;
-        for (const each of adopted) this.outcomes.set(each, edit);
-        return edit;
+        for (const each of adopted) this.outcomes.set(each, accepted);
+        return accepted;
       }
       if (
         adopted.includes(drift) ||
-        (KUSTOMIZATION_FILE.test(edit.path) && isObjectLost(renderedObjects, drift))
+        (KUSTOMIZATION_FILE.test(edit?.path ?? "") && isObjectLost(renderedObjects, drift))
       ) {
         reason = "side-effects";
       }
@@ -219,13 +270,27 @@ class EditSearch<D extends AdoptableDrift> {
   }
 }
 
+function textOf(candidate: SourceEdit | TextChange): string {
+  return "text" in candidate ? candidate.text : JSON.stringify(candidate);
+}
+
+/** A candidate as the stack renders it: with an edited file, or with other inline values. */
+interface Trial {
+  readonly edit?: SourceEdit;
+  readonly helm: HelmSettings;
+  /** Puts it into the draft, or returns why there is no file for it. */
+  readonly accept: () => Promise<SourceEdit | UnadoptedReason>;
+}
+
 /** The edits to try for a field, or why the build has no file that may be edited. */
 type CandidateEdits = Generator<SourceEdit> | UnadoptedReason;
 
 interface EditContext {
   readonly draft: DraftCommit;
   readonly sharedFiles: SharedFiles;
-  readonly valuesFiles: readonly string[];
+  readonly declaration: Declaration | undefined;
+  /** Set if an object of this tool declares the stack. */
+  readonly tool: ToolName | undefined;
 }
 
 /**
@@ -271,25 +336,15 @@ async function findOverlayEdits(
   return overlay === undefined ? manifestEdits(field, files) : overlayEdits(field, overlay, files);
 }
 
-async function findValuesEdits(
-  field: RenderedField,
-  chartFile: SelectedFile,
-  context: EditContext,
-): Promise<CandidateEdits> {
-  const file = await findValuesFile(chartFile, context);
-  if (file === undefined) return "no-values-file";
-  const values = await readValues(chartFile, context.draft);
-  return values === undefined ? "render-failed" : valuesEdits(field, file, values);
-}
-
 /**
  * Returns the last values file that is neither shared nor encrypted. The chart's own values.yaml
  * qualifies only if no other stack or environment uses it.
  */
 async function findValuesFile(
   { path: chartFile, published }: SelectedFile,
-  { draft, sharedFiles, valuesFiles }: EditContext,
+  { draft, sharedFiles }: EditContext,
 ): Promise<SourceText | undefined> {
+  const { valuesFiles } = draft.helm;
   const folder = published?.valuesFolder ?? folderOf(chartFile);
   const defaultsPaths = published === undefined ? [posix.join(folder, "values.yaml")] : [];
   const configuredPaths = valuesFiles.map((configuredPath) => valuesPath(folder, configuredPath));
@@ -321,11 +376,15 @@ async function readValues(
 ): Promise<ChartValues | undefined> {
   const path = posix.join(folderOf(chartFile.path), VALUES_TEMPLATE.path);
   const { published } = chartFile;
+  // The printed values are no object, which a post-renderer would reject.
+  const settings = { helm: { ...draft.helm, postRenderers: [] } };
   const { files } = await (published === undefined
-    ? draft.renderRaw([chartFile], { ...VALUES_TEMPLATE, path })
-    : draft.renderRaw([
-        { ...chartFile, published: { ...published, addedTemplate: VALUES_TEMPLATE } },
-      ]));
+    ? draft.renderRaw([chartFile], { ...VALUES_TEMPLATE, path }, settings)
+    : draft.renderRaw(
+        [{ ...chartFile, published: { ...published, addedTemplate: VALUES_TEMPLATE } }],
+        undefined,
+        settings,
+      ));
   const output = files.find((each) => each.path === path);
   const [, encoded = ""] = /^values: (\S+)/m.exec(output?.text ?? "") ?? [];
   const parsed = parseStrictJson(Buffer.from(encoded, "base64").toString());

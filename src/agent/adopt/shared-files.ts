@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { hasPlaceholderSettings } from "../../core/config/children/record.ts";
 import { KUSTOMIZATION_FILE } from "../../core/manifests/files/selection.ts";
 import {
   ancestorsOf,
@@ -25,6 +26,7 @@ export class SharedFiles {
   readonly #otherStacks: readonly StackConfig[];
   /** The paths in which other stacks build whatever they find. */
   readonly #otherPaths: readonly string[];
+  readonly #kustomizationFolders = new Set<string>();
 
   /** @param otherStacks The other stacks that follow the same branch as `stack`. */
   static async read(
@@ -35,6 +37,9 @@ export class SharedFiles {
   ): Promise<SharedFiles> {
     const sharedFiles = new SharedFiles(otherStacks, stack);
     for (const entry of entries.filter(mayReferToFiles)) {
+      if (KUSTOMIZATION_FILE.test(entry.path)) {
+        sharedFiles.#kustomizationFolders.add(folderOf(entry.path));
+      }
       const text = (await readEditable(source, entry.oid)) ?? "";
       for (const reference of entry.kind === "symlink" ? [text] : referencesIn(entry.path, text)) {
         const path = normalizeFolder(posix.join(folderOf(entry.path), reference));
@@ -49,8 +54,10 @@ export class SharedFiles {
 
   private constructor(otherStacks: readonly StackConfig[], stack: StackConfig | undefined) {
     this.#otherStacks = otherStacks;
-    this.#otherPaths = otherStacks.flatMap(({ name, parent, source, applicationSet }) => {
-      if (applicationSet !== undefined) return [];
+    this.#otherPaths = otherStacks.flatMap((other) => {
+      const { name, parent, source, applicationSet } = other;
+      // Neither reads the files in its path.
+      if (applicationSet !== undefined || hasPlaceholderSettings(other)) return [];
       const path = normalizeFolder(source.path);
       // A parent leaves out the folders of its children.
       const isLeftOut =
@@ -65,9 +72,7 @@ export class SharedFiles {
     return (
       this.#isUsedOutside(folderOf(buildFile), buildFile) ||
       this.#isUsedOutside(buildFile, buildFile) ||
-      ancestorsOf(buildFile).some((folder) =>
-        [...(this.#referrers.get(folder) ?? [])].some(({ kind }) => kind === "symlink"),
-      ) ||
+      this.#isInLinkedFolder(buildFile) ||
       this.#otherPaths.some((path) => isWithin(buildFile, path))
     );
   }
@@ -85,6 +90,46 @@ export class SharedFiles {
         const base = isSameChart ? folderOf(buildFile) : folder;
         return helm.valuesFiles.some((reference) => valuesPath(base, reference) === path);
       })
+    );
+  }
+
+  /**
+   * Whether another build or stack reads a file of a build, directly or through the kustomizations
+   * that lead to it.
+   *
+   * @param inputs All files that the build reads.
+   */
+  isInputShared(path: string, inputs: readonly string[]): boolean {
+    const readers = new Set([path]);
+    for (const file of readers) {
+      if (!inputs.includes(file) || this.#isInLinkedFolder(file) || this.#isSelected(file)) {
+        return true;
+      }
+      for (const name of KUSTOMIZATION_FILE.test(file) ? [file, folderOf(file)] : [file]) {
+        for (const referrer of this.#referrers.get(name) ?? []) readers.add(referrer.path);
+      }
+    }
+    return false;
+  }
+
+  /** Whether another stack starts from this file. A kustomization hides the files below it. */
+  #isSelected(file: string): boolean {
+    const hidingFolders = ancestorsOf(file).filter(
+      (folder) =>
+        this.#kustomizationFolders.has(folder) &&
+        !(KUSTOMIZATION_FILE.test(file) && folder === folderOf(file)),
+    );
+    const components = this.#otherStacks.flatMap(({ source, kustomize }) =>
+      (kustomize?.components ?? []).map((each) => normalizeFolder(posix.join(source.path, each))),
+    );
+    return [...this.#otherPaths, ...components].some(
+      (path) => isWithin(file, path) && !hidingFolders.some((folder) => isWithin(folder, path)),
+    );
+  }
+
+  #isInLinkedFolder(path: string): boolean {
+    return ancestorsOf(path).some((folder) =>
+      [...(this.#referrers.get(folder) ?? [])].some(({ kind }) => kind === "symlink"),
     );
   }
 

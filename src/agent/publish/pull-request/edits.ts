@@ -57,6 +57,7 @@ export interface PullRequestState {
     {
       readonly drifts: readonly LocatedDrift<ProposedDrift>[];
       readonly adoption: Adoption<ProposedDrift>;
+      readonly revision: string;
     }
   >;
 }
@@ -245,7 +246,9 @@ async function planRenderedEdits(
     compareText(driftIdentity(a.drift), driftIdentity(b.drift)),
   );
   const cache = pullRequestState.renderedEditsCache.get(desired);
-  if (cache !== undefined && isDeepStrictEqual(cache.drifts, drifts)) {
+  // A HelmRelease or Application is in its parent's files, which change while `desired` does not.
+  const hasSameFiles = setup.config.parent?.tool === undefined || cache?.revision === revision;
+  if (cache !== undefined && hasSameFiles && isDeepStrictEqual(cache.drifts, drifts)) {
     // Callers look drifts up by identity, and a pass may have replaced them with equal objects.
     const currentDrifts = new Map(
       cache.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]),
@@ -273,7 +276,7 @@ async function planRenderedEdits(
   });
   if (drifts.length > 0) assertLeader(elector);
   if (!adoption.hadTransientError) {
-    pullRequestState.renderedEditsCache.set(desired, { drifts, adoption });
+    pullRequestState.renderedEditsCache.set(desired, { drifts, adoption, revision });
   }
   return adoption;
 }

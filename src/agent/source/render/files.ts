@@ -45,7 +45,7 @@ import type { SourceCache } from "./source-cache.ts";
 const READS_MAX = 16;
 
 interface SourceOptions {
-  readonly source: SourcePort;
+  readonly source: Pick<SourcePort, "readTree" | "readRepositoryTree" | "findFile" | "readBytes">;
   readonly cache: SourceCache;
   readonly path: string;
   readonly reportsPath: string;
@@ -208,7 +208,7 @@ async function isSkippedBuild(
 
 async function readTexts(
   entries: readonly TreeEntry[],
-  source: SourcePort,
+  source: SourceOptions["source"],
 ): Promise<ReadonlyMap<string, string>> {
   return new Map(
     await pLimit(READS_MAX).map(
@@ -218,7 +218,7 @@ async function readTexts(
   );
 }
 
-async function readText({ oid }: TreeEntry, source: SourcePort): Promise<string> {
+async function readText({ oid }: TreeEntry, source: SourceOptions["source"]): Promise<string> {
   return decodeText(await source.readBytes(oid)).text;
 }
 

@@ -89,6 +89,8 @@ export const UNADOPTED_REASONS = [
   "values-off",
   /** No values file sets the field, and the child stack has Helm values in its declaration. */
   "inline-values",
+  /** The HelmRelease or Application that holds the values is generated, encrypted or shared. */
+  "declaration",
 ] as const;
 
 export type UnadoptedReason = (typeof UNADOPTED_REASONS)[number];

@@ -26,6 +26,8 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
     "the stack has no unencrypted values file of its own: add one at the end of helm.valuesFiles",
   "inline-values":
     "no values file can set this field, and the values in a stack's declaration are never edited: change spec.helm.values by hand, or move them to a file in spec.helm.valuesFiles",
+  declaration:
+    "the HelmRelease or Application is generated, encrypted or shared with other stacks or clusters: change its values by hand",
   "shared-base":
     "other overlays or stacks build on this kustomization: give the stack an overlay of its own",
   "side-effects":

@@ -55,8 +55,8 @@ export function referencesOf(
   sources: readonly JsonObject[],
 ): readonly JsonObject[] {
   const files = listAt(helm, "fileParameters").flatMap((each) => textAt(each, "path") ?? []);
-  return [...textsAt(helm, "valueFiles"), ...files].flatMap(
-    (path) => [findReferenced(path, sources)].filter((each) => each !== undefined),
+  return [...textsAt(helm, "valueFiles"), ...files].flatMap((path) =>
+    [findReferenced(path, sources)].filter((each) => each !== undefined),
   );
 }
 
@@ -64,7 +64,7 @@ export function referencesOf(
  * Divides an Application into stacks, at least one. The first has the Application's name. The others
  * are named after their source, so that reordering them renames none.
  */
-export function partsOf({ id, body }: ToolObject): readonly Part[] {
+export function partsOf({ id, body }: Pick<ToolObject, "id" | "body">): readonly Part[] {
   const sources = sourcesOf(body);
   const rendered = sources.filter(
     (each) =>

@@ -28,16 +28,26 @@ interface ValueNode {
   readonly value: Json;
 }
 
-/**
- * Candidate edits of a Helm values file that would render the live value, the most likely first.
- * Each changes one value. A value scores 2 for each word that its path shares with the drifted
- * field, and -1 for each other word.
- */
+/** Candidate edits of a Helm values file that would render the live value, the most likely first. */
 export function* valuesEdits(
   driftedField: RenderedField,
   file: SourceText,
   values: ChartValues,
 ): Generator<SourceEdit> {
+  for (const change of valuesChanges(driftedField, file.documents[0]?.value ?? null, values)) {
+    yield* editSource(file, change);
+  }
+}
+
+/**
+ * Candidate changes of `overrides`, each of one value. A value scores 2 for each word that its path
+ * shares with the drifted field, and -1 for each other word.
+ */
+export function* valuesChanges(
+  driftedField: RenderedField,
+  overrides: Json,
+  values: ChartValues,
+): Generator<TextChange> {
   const { id } = driftedField.object;
   const words = new Set(wordsOf(`${id.kind} ${id.name} ${formatPath(driftedField.path)}`));
   const candidates = [...nodesOf(values.merged, [])].flatMap((node) => {
@@ -51,11 +61,8 @@ export function* valuesEdits(
       ...blockChanges(driftedField, node, values.merged).map((change) => ({ change, score })),
     ];
   });
-  const fileValues = file.documents[0]?.value ?? null;
   for (const { change } of candidates.toSorted((a, b) => b.score - a.score)) {
-    for (const override of overridesOf(change, fileValues, values)) {
-      yield* editSource(file, override);
-    }
+    yield* overridesOf(change, overrides, values);
   }
 }
 
@@ -164,7 +171,7 @@ function isSameShape(one: Json, other: Json): boolean {
  * Translates a change of the merged values into candidate changes of the values file. Helm merges
  * maps, replaces lists as a whole, and drops a default that is overridden with null.
  */
-function overridesOf(
+export function overridesOf(
   change: TextChange,
   fileValues: Json,
   { merged, hasSecrets }: ChartValues,

@@ -136,7 +136,7 @@ function isReplicaCount({ change, live }: RenderedField): boolean {
 }
 
 /** Candidate edits of the overlay's inline patches, patch files and local resources. */
-function* patchEdits(
+export function* patchEdits(
   overlay: SourceText,
   localFiles: readonly SourceText[],
   changesOf: (document: Json) => readonly TextChange[],
@@ -226,6 +226,12 @@ function baseNameOf({ object: { id } }: RenderedField, root: Json): string {
  */
 function mayReferTo({ object }: RenderedField, name: string | undefined): boolean {
   return name !== undefined && object.id.name.includes(name);
+}
+
+/** The edit that adds a patch to an overlay. */
+export function appendPatch(overlay: SourceText, target: Json, patch: Json): readonly SourceEdit[] {
+  const entry = { target, patch: inlinePatch(renderYaml(patch)) };
+  return editSource(overlay, appendChange(rootOf(overlay), "patches", entry));
 }
 
 function appendChange(root: Json, field: string, entry: Json): TextChange {

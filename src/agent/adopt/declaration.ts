@@ -1,0 +1,226 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { findDefinitions } from "../../core/config/tools/definitions.ts";
+import type { UnadoptedReason } from "../../core/drift/adopt/adoption.ts";
+import {
+  findInlineValues,
+  type InlineValues,
+  inlineValuesEdits,
+  overlapsVariable,
+} from "../../core/drift/adopt/built/declared-values.ts";
+import { compareRenders } from "../../core/drift/adopt/built/render-comparison.ts";
+import type { SourceEdit, SourceText } from "../../core/drift/adopt/built/source-edit.ts";
+import { type TextChange, withChange } from "../../core/drift/adopt/text/text-change.ts";
+import {
+  isManifest,
+  KUSTOMIZATION_FILE,
+  type SelectedFile,
+} from "../../core/manifests/files/selection.ts";
+import { folderOf, isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
+import type { ParsedManifest } from "../../core/manifests/manifest.ts";
+import type { HelmSettings } from "../../core/manifests/render/settings.ts";
+import {
+  isJsonEqual,
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  textAt,
+  valueAt,
+} from "../../core/model/object/json.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { buildCheckOutOptions, type CheckOutOptions } from "../source/checkout.ts";
+import { InputSources } from "../source/input-sources.ts";
+import { selectSource } from "../source/render/files.ts";
+import { openSourceCache } from "../source/render/source-cache.ts";
+import { type DraftCommit, readEditable } from "./draft-commit.ts";
+import { SharedFiles } from "./shared-files.ts";
+
+/** The most renders of the declaring stack for one change of a value. */
+const TRIALS_MAX = 8;
+/** The most files that are searched for the declarations of other clusters. */
+const FILES_MAX = 5_000;
+
+interface Request {
+  readonly setup: StackSetup;
+  readonly source: SourcePort;
+  readonly revision: string;
+}
+
+/** The file or kustomization that yields the object, in the stack that declares it. */
+interface Build {
+  readonly setup: StackSetup;
+  readonly options: CheckOutOptions;
+  readonly file: SelectedFile;
+  /** The files that it reads, nearest first. */
+  readonly paths: readonly string[];
+}
+
+interface Rendered extends InlineValues {
+  readonly objects: readonly ParsedManifest[];
+}
+
+/** The HelmRelease or Application that declares a stack, as a place for edits of its Helm values. */
+export class Declaration {
+  readonly #request: Request;
+  readonly #draft: DraftCommit;
+  readonly #build: Build;
+  #rendered: Rendered;
+
+  /**
+   * `undefined` unless the object is a manifest in the stack's commit, or comes from a kustomization
+   * there. The output of an ApplicationSet or a chart has no text of its own.
+   *
+   * @throws {AgentError}
+   */
+  static async open(request: Request, draft: DraftCommit): Promise<Declaration | undefined> {
+    const found = await findBuild(request);
+    if (found === undefined) return undefined;
+    const outputs = await draft.renderRaw([found.file], undefined, found.options);
+    const rendered = describe(await draft.parse(outputs, found.options), request.setup.config);
+    if (rendered === undefined) return undefined;
+    const folder = folderOf(found.file.path);
+    const paths = [...new Set([found.file.path, ...outputs.accessedPaths])].toSorted(
+      (a, b) => Number(isWithin(b, folder)) - Number(isWithin(a, folder)),
+    );
+    return new Declaration(request, draft, { ...found, paths }, rendered);
+  }
+
+  private constructor(request: Request, draft: DraftCommit, build: Build, rendered: Rendered) {
+    this.#request = request;
+    this.#draft = draft;
+    this.#build = build;
+    this.#rendered = rendered;
+  }
+
+  /** The values, with the accepted edits. */
+  get values(): JsonObject {
+    return this.#rendered.values;
+  }
+
+  /** The settings to render the chart with, after a change of the values. @throws {ClusterError} */
+  async helmWith(applied: HelmSettings, change?: TextChange): Promise<HelmSettings> {
+    const { config, ports } = this.#request.setup;
+    const changed = change === undefined ? this.values : withChange(this.values, change);
+    const values = isJsonObject(changed) ? changed : {};
+    const helm = { ...config.helm, chart: applied.chart, values };
+    return (await new InputSources(config, ports.cluster).read(helm)).helm;
+  }
+
+  /** Finds the edit with which the declaring stack renders this change and no other, and accepts it. */
+  async edit(change: TextChange): Promise<SourceEdit | UnadoptedReason> {
+    const before = this.#rendered;
+    if (overlapsVariable(before, change)) return "rendered";
+    const { file, options } = this.#build;
+    const files = await this.#openOwnFiles();
+    const overlay = files.find(({ path }) => path === file.path && KUSTOMIZATION_FILE.test(path));
+    const triedTexts = new Set<string>();
+    for (const edit of inlineValuesEdits(before, change, files, overlay)) {
+      if (triedTexts.size === TRIALS_MAX) break;
+      if (triedTexts.has(edit.text)) continue;
+      triedTexts.add(edit.text);
+      const objects = await this.#draft.render([file], edit, options);
+      const after = describe(objects, this.#request.setup.config);
+      if (after === undefined || !isExact(before, after, change)) continue;
+      this.#draft.acceptEdit(edit);
+      this.#rendered = after;
+      return edit;
+    }
+    return "declaration";
+  }
+
+  /** The build's files that are neither encrypted, nor read by any other stack. */
+  async #openOwnFiles(): Promise<readonly SourceText[]> {
+    const { setup, paths } = this.#build;
+    const { source } = this.#request;
+    if (await this.#isDeclaredTwice()) return [];
+    const entries = [...this.#draft.entries.values()];
+    const shared = await SharedFiles.read(entries, source, setup.stacksOnBranch(), setup.config);
+    const { kind } = this.#rendered.object.id;
+    const files: SourceText[] = [];
+    for (const path of paths.filter((each) => !shared.isInputShared(each, paths))) {
+      const isWanted = KUSTOMIZATION_FILE.test(path) || (await this.#read(path)).includes(kind);
+      const file = isWanted ? await this.#draft.open(path) : undefined;
+      if (file !== undefined) files.push(file);
+    }
+    return files;
+  }
+
+  /** Whether a second Kustomization or Application, such as another cluster's, names the declaring stack's folder. */
+  async #isDeclaredTwice(): Promise<boolean> {
+    const { source, parent } = this.#build.setup.config;
+    if (parent?.tool === undefined) return false;
+    const folder = normalizeFolder(source.path);
+    let count = 0;
+    for (const { path } of [...this.#draft.entries.values()]
+      .filter(isManifest)
+      .slice(0, FILES_MAX)) {
+      const text = await this.#read(path);
+      if (!text.includes(folder)) continue;
+      count += findDefinitions({ path, text }, [parent.tool.id.kind]).filter(({ document }) => {
+        const spec = valueAt(document.value, "spec");
+        return [spec, valueAt(spec, "source"), ...listAt(spec, "sources")]
+          .flatMap((each) => textAt(each, "path") ?? [])
+          .some((each) => normalizeFolder(each) === folder);
+      }).length;
+    }
+    return count > 1;
+  }
+
+  async #read(path: string): Promise<string> {
+    const entry = this.#draft.entries.get(path);
+    if (entry?.kind !== "file") return "";
+    return (await readEditable(this.#request.source, entry.oid)) ?? "";
+  }
+}
+
+async function findBuild({
+  setup: child,
+  source,
+  revision,
+}: Request): Promise<Omit<Build, "paths"> | undefined> {
+  const { parent } = child.config;
+  const config = child.stacks.current.get(parent?.name ?? "");
+  if (parent?.tool === undefined || !parent.sharesCommit) return undefined;
+  if (config === undefined || config.applicationSet !== undefined) return undefined;
+  const setup = child.readOnlySetupOf(config, { openOtherSource: () => source });
+  const options = {
+    ...buildCheckOutOptions(setup, { ...setup.ports, source, cache: openSourceCache() }),
+    ...(await new InputSources(config, setup.ports.cluster).read()),
+    release: undefined,
+  };
+  const { plain, builds } = await selectSource(revision, {
+    ...options,
+    markers: setup.renderers.flatMap((each) => each.markers),
+    source: {
+      // The child's source lists only the child's folder.
+      readTree: async (commit) => source.readRepositoryTree(commit),
+      readRepositoryTree: async (commit) => source.readRepositoryTree(commit),
+      findFile: async (commit, path) => source.findFile(commit, path),
+      readBytes: async (oid) => source.readBytes(oid),
+    },
+  });
+  const file = [...plain, ...builds].find(({ path }) => path === parent.file);
+  return file && { setup, options, file };
+}
+
+function describe(
+  objects: readonly ParsedManifest[] | undefined,
+  { name, parent }: StackConfig,
+): Rendered | undefined {
+  if (objects === undefined || parent?.tool === undefined) return undefined;
+  const inline = findInlineValues(objects, parent.tool.id, name);
+  return inline && { ...inline, objects };
+}
+
+function isExact(before: Rendered, after: Rendered, change: TextChange): boolean {
+  function withoutValues({ objects, object, steps }: Rendered): readonly ParsedManifest[] {
+    const body = withChange(object.body, { kind: "set", steps, value: null });
+    return objects.map((each) =>
+      each === object && isJsonObject(body) ? { ...each, body } : each,
+    );
+  }
+  return (
+    isJsonEqual(withChange(before.values, change), after.values) &&
+    compareRenders(withoutValues(before), withoutValues(after), []).isExact
+  );
+}

@@ -1,0 +1,142 @@
+import { partsOf, sourcesOf } from "../../../config/tools/argocd/sources.ts";
+import { parseValues } from "../../../manifests/inputs/values/merge.ts";
+import type { ParsedManifest } from "../../../manifests/manifest.ts";
+import {
+  isJsonEqual,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  type Step,
+  textAt,
+  valueAt,
+} from "../../../model/object/json.ts";
+import type { ObjectId } from "../../../model/object/object-id.ts";
+import { type TextChange, withChange } from "../text/text-change.ts";
+import { overridesOf } from "./helm-values.ts";
+import { appendPatch, patchEdits } from "./overlay.ts";
+import { editSource, parseSourceText, type SourceEdit, type SourceText } from "./source-edit.ts";
+
+/** The Helm values in a rendered HelmRelease or Application. */
+export interface InlineValues {
+  readonly object: ParsedManifest;
+  /** The path of the values in the object: a mapping, or the text of one. */
+  readonly steps: readonly Step[];
+  readonly values: JsonObject;
+}
+
+/** @param stack The name of the stack. An Application with several sources declares several. */
+export function findInlineValues(
+  objects: readonly ParsedManifest[],
+  id: ObjectId,
+  stack: string,
+): InlineValues | undefined {
+  const object = objects.find(
+    ({ id: each }) =>
+      each.group === id.group &&
+      each.kind === id.kind &&
+      each.name === id.name &&
+      [id.namespace, ""].includes(each.namespace),
+  );
+  if (object === undefined) return undefined;
+  const steps = id.kind === "HelmRelease" ? ["spec", "values"] : locateInApplication(object, stack);
+  const written = valueAt(object.body, ...steps) ?? {};
+  const values = typeof written === "string" ? parseValues(written) : written;
+  return isJsonObject(values) ? { object, steps, values } : undefined;
+}
+
+function locateInApplication({ id, body }: ParsedManifest, stack: string): readonly Step[] {
+  const part = partsOf({ id, body }).find(({ name }) => name === stack);
+  const index = sourcesOf(body).indexOf(part?.source ?? {});
+  const hasSeveral = listAt(body, "spec", "sources").length > 0;
+  const helm = ["spec", ...(hasSeveral ? ["sources", index] : ["source"]), "helm"];
+  const isText =
+    objectAt(body, ...helm, "valuesObject") === undefined &&
+    textAt(body, ...helm, "values") !== undefined;
+  return [...helm, isText ? "values" : "valuesObject"];
+}
+
+/** Whether a change of the values would replace the value of a variable, or copy it. */
+export function overlapsVariable({ object, steps }: InlineValues, change: TextChange): boolean {
+  const path = [...steps, ...change.steps];
+  return (
+    change.kind !== "insert" &&
+    (object.rendering?.substituted ?? []).some((field) =>
+      field.slice(0, path.length).every((step, depth) => step === path[depth]),
+    )
+  );
+}
+
+/**
+ * Candidate edits that make a change to the values: in the documents and inline patches that set the
+ * value, then in the object's others, and then as a new patch of `overlay`.
+ */
+export function* inlineValuesEdits(
+  inline: InlineValues,
+  change: TextChange,
+  files: readonly SourceText[],
+  overlay: SourceText | undefined,
+): Generator<SourceEdit> {
+  const { object, steps } = inline;
+  for (const hasValue of [true, false]) {
+    for (const file of files) {
+      yield* patchEdits(file, [file], (document) =>
+        mayDefine(document, object.id) &&
+        hasValue === (valueAt(document, ...steps, ...change.steps) !== undefined)
+          ? documentChanges(inline, change, document)
+          : [],
+      );
+    }
+  }
+  if (overlay === undefined) return;
+  const { kind, name } = object.id;
+  const empty = { apiVersion: object.apiVersion, kind, metadata: { name } };
+  for (const each of documentChanges(inline, change, empty)) {
+    yield* appendPatch(overlay, { kind, name }, withChange(empty, each));
+  }
+}
+
+/** A build may extend the name or fill in its variables. */
+function mayDefine(document: Json, { kind, name }: ObjectId): boolean {
+  const parts = textAt(document, "metadata", "name")?.split(/\$\{[^}]*\}/);
+  return textAt(document, "kind") === kind && parts?.every((part) => name.includes(part)) === true;
+}
+
+function documentChanges(
+  inline: InlineValues,
+  change: TextChange,
+  document: Json,
+): readonly TextChange[] {
+  const { object, steps, values } = inline;
+  const listDepth = steps.findIndex((step) => typeof step === "number");
+  if (listDepth >= 0 && valueAt(document, ...steps.slice(0, listDepth + 1)) === undefined) {
+    return [];
+  }
+  const written = valueAt(document, ...steps);
+  if (typeof valueAt(object.body, ...steps) === "string") {
+    const text = typeof written === "string" ? parseSourceText("", written) : undefined;
+    const own = text?.documents[0]?.value ?? {};
+    const edits = text && isJsonEqual(own, values) ? editSource(text, change) : [];
+    return edits.map((edit) => ({ kind: "set", steps, value: edit.text }));
+  }
+  const hasSecrets = object.rendering?.isSensitive === true;
+  // A patch replaces a list as a whole, as a values file does.
+  const changes = hasSameLists(written, values, change.steps)
+    ? [change]
+    : overridesOf(change, written ?? null, { merged: values, hasSecrets });
+  return changes
+    .filter((each) => !overlapsVariable(inline, each))
+    .map((each) => ({ ...each, steps: [...steps, ...each.steps] }));
+}
+
+/** Whether a path has list indexes, and all mean the same in both values. Their items may differ by variables. */
+function hasSameLists(written: Json | undefined, values: Json, steps: readonly Step[]): boolean {
+  const lists = steps.flatMap((step, depth) =>
+    typeof step === "number" ? [steps.slice(0, depth)] : [],
+  );
+  return (
+    lists.length > 0 &&
+    lists.every((list) => listAt(written, ...list).length === listAt(values, ...list).length)
+  );
+}
