@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { appendFile, chmod, readdir, stat, truncate } from "node:fs/promises";
+import { appendFile, chmod, readdir, rm, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
@@ -159,6 +159,19 @@ describe("a source over HTTPS", () => {
     expect(await readFileAt(source, commit, "a.yaml")).toBe("1");
     expect(await source.findTip()).toBe(commit);
     const next = await commitFiles(folder, { files: { "a.yaml": "2" } });
+    expect(await source.findTip()).toBe(next);
+  });
+
+  test("a fetch into a clone that another process is removing fails with unreachable, and the next one succeeds", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
+    const workDir = join(fixture.root, `replaced-${commit.slice(0, 8)}`);
+    const source = fixture.openSource(url, { workDir });
+    await source.findTip();
+    const [clone = ""] = await readdir(join(workDir, "git"));
+    await rm(join(workDir, "git", clone, "config"));
+    const next = await commitFiles(folder, { files: { "a.yaml": "2" } });
+    await expect(source.findTip()).rejects.toMatchObject({ code: "unreachable" });
     expect(await source.findTip()).toBe(next);
   });
 

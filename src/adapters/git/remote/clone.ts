@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { mkdir, rename, rm } from "node:fs/promises";
-import { addRemote, init } from "isomorphic-git";
+import { addRemote, Errors, init } from "isomorphic-git";
 import pLimit from "p-limit";
 import { followsBranch, type SourceRef } from "../../../core/config/git/ref.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
@@ -408,6 +408,11 @@ export class RemoteClone {
       singleBranch: true,
       tags: false,
       ...(depth === undefined ? {} : { depth }),
+    }).catch(async (error: unknown) => {
+      if (!(error instanceof Errors.NoRefspecError)) throw error;
+      // Another process with the same work folder may have removed the clone, to replace it.
+      await this.#initialize(gitdir);
+      throw new SourceError("unreachable", `${url}: the clone was replaced during a fetch`, error);
     });
     const oid = fetched?.fetchHead ?? undefined;
     return oid === undefined ? undefined : { ref: remoteRef, oid };
