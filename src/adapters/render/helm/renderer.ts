@@ -164,7 +164,11 @@ async function render(
   const lookups = settings.apiVersions === undefined ? release.lookups : undefined;
   const seen = settings.templateOnly === true ? { revision: 1 } : { ...release, lookups };
   const files = await new TemplateRun({ ...build, args }, seen, tools).render();
+  const crdRules = {
+    ...(crdPolicy && { crdPolicy }),
+    ...(settings.crds?.skipOtherKinds === true && { skipsOtherKinds: true }),
+  };
   return (await tools.postRender(files, settings, tools.builder)).map((file) =>
-    crdPolicy !== undefined && file.isChartCrd === true ? { ...file, crdPolicy } : file,
+    file.isChartCrd === true ? { ...file, ...crdRules } : file,
   );
 }

@@ -4,6 +4,7 @@ import type { Variables } from "../../../core/manifests/inputs/variables/substit
 import type { ParsedFile } from "../../../core/manifests/manifest.ts";
 import { parseFileInSteps } from "../../../core/manifests/parsing/file.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
+import { isCrd } from "../../../core/model/object/kind-family.ts";
 import type { SourceCache } from "./source-cache.ts";
 
 /** The longest text that is parsed without yielding. It takes a few hundredths of a second. */
@@ -25,7 +26,8 @@ export async function parseRendered(
       ? firstParse
       : await parseFileAsync({ ...file, text: secondText }, variables);
   const parsed = withRenderingInfo(file, firstParse, secondParse);
-  const result = file.isBuilt === true ? withoutEmptyOutput(parsed) : parsed;
+  const wanted = file.skipsOtherKinds === true ? withOnlyCrds(parsed) : parsed;
+  const result = file.isBuilt === true ? withoutEmptyOutput(wanted) : wanted;
   cache.parsed.set(file, { variables, result });
   return result;
 }
@@ -65,6 +67,12 @@ export async function parseFileAsync(
 
 export function mayUseVariables(text: string): boolean {
   return /\$[${]/.test(text);
+}
+
+function withOnlyCrds(parsed: ParsedFile): ParsedFile {
+  if (!parsed.ok) return parsed;
+  const manifests = parsed.value.manifests.filter(({ id }) => isCrd(id));
+  return { ok: true, value: { ...parsed.value, manifests } };
 }
 
 /**

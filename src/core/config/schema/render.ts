@@ -34,7 +34,11 @@ export const helmRenderKeys = {
   ).optional(),
   /** Whether hooks are post-rendered with the other objects (the default), apart, or not at all. */
   postRenderStrategy: z.enum(["combined", "separate", "nohooks"]).optional(),
-  crds: section({ install: crdPolicy.optional(), upgrade: crdPolicy.optional() }).optional(),
+  crds: section({
+    install: crdPolicy.optional(),
+    upgrade: crdPolicy.optional(),
+    skipOtherKinds: z.boolean().optional(),
+  }).optional(),
   /** Renders like plain `helm template`, as Argo CD does: always an install, and without `lookup`. */
   templateOnly: z.boolean().optional(),
   skipHooks: z.boolean().optional(),

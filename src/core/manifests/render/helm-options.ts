@@ -21,7 +21,11 @@ export interface HelmOptions {
   readonly postRenderers?: readonly PostRenderer[] | undefined;
   readonly postRenderStrategy?: "combined" | "separate" | "nohooks" | undefined;
   readonly crds?:
-    | Readonly<Partial<Record<"install" | "upgrade", CrdPolicy | undefined>>>
+    | {
+        readonly install?: CrdPolicy | undefined;
+        readonly upgrade?: CrdPolicy | undefined;
+        readonly skipOtherKinds?: boolean | undefined;
+      }
     | undefined;
   readonly templateOnly?: boolean | undefined;
   readonly skipHooks?: boolean | undefined;

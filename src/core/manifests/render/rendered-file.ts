@@ -20,6 +20,8 @@ export interface RenderedFile extends SourceFile {
   readonly isChartCrd?: boolean;
   /** For such a file: the entry of `helm.crds` for this revision, if there is one. */
   readonly crdPolicy?: CrdPolicy;
+  /** For such a file: whether its objects other than CRDs are left out. */
+  readonly skipsOtherKinds?: boolean;
   /** The decrypted and looked-up secret values that went into the render, if there are any. */
   readonly secrets?: readonly string[];
   /** Those of `secrets` that also occur unencrypted in the files. */

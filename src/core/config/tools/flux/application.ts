@@ -1,10 +1,11 @@
 // What Kustomizations and HelmReleases have in common.
 
 import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import type { Warning } from "../../../manifests/manifest.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import type { ObjectId } from "../../../model/object/object-id.ts";
 import { defaultsOf } from "../../agent-config.ts";
-import type { MappingContext, ToolObject } from "../tool.ts";
+import { describeToolObject, type MappingContext, type ToolObject } from "../tool.ts";
 import { withoutUnset } from "./keys.ts";
 import { findLeftOutReason } from "./left-out.ts";
 import { FLUX_SYSTEM, GROUPS, stackNameOf } from "./names.ts";
@@ -26,7 +27,7 @@ export interface Application<Spec extends ApplicationSpec = ApplicationSpec> {
 export function commonKeysOf(application: Application, isSourceSuspended: boolean): JsonObject {
   const { object, spec, context } = application;
   const { id } = object;
-  const isPaused = spec.suspend === true || isSourceSuspended || isNotApplied(object);
+  const isPaused = findPauseCause(application, isSourceSuspended) !== undefined;
   const dependencies = spec.dependsOn.flatMap(
     ({ name, namespace = id.namespace }) => findStack({ ...id, namespace, name }, context) ?? [],
   );
@@ -40,6 +41,27 @@ export function commonKeysOf(application: Application, isSourceSuspended: boolea
       cel: withoutUnset(cel),
     })),
   });
+}
+
+/** The stack's status says only `mode: observe`, which the agent's configuration does not explain. */
+export function warnOfPause(
+  application: Application,
+  isSourceSuspended: boolean,
+): readonly Warning[] {
+  const cause = findPauseCause(application, isSourceSuspended);
+  if (cause === undefined) return [];
+  const { id, where } = application.object;
+  const what = `${describeToolObject(id)} is suspended by ${cause}, so stack ${stackNameOf(id)} and any below it are only observed`;
+  return [{ where, what }];
+}
+
+function findPauseCause(
+  { object, spec }: Application,
+  isSourceSuspended: boolean,
+): string | undefined {
+  if (spec.suspend === true) return "spec.suspend";
+  if (isSourceSuspended) return "spec.suspend of its source";
+  return findIgnoreMark(object);
 }
 
 /**
@@ -89,12 +111,13 @@ export function isRemovable({ object, spec }: Application): boolean {
   const isKept =
     hasMark(object, "prune", "disabled") ||
     textAt(object.body, "metadata", "annotations", "helm.sh/resource-policy") === "keep";
-  return spec.suspend !== true && !isKept && !isNotApplied(object);
+  return spec.suspend !== true && !isKept && findIgnoreMark(object) === undefined;
 }
 
 /** Flux ignores such an object in Git, so the one in the cluster may differ. */
-function isNotApplied(object: ToolObject): boolean {
-  return hasMark(object, "reconcile", "disabled") || hasMark(object, "ssa", "ignore");
+function findIgnoreMark(object: ToolObject): string | undefined {
+  if (hasMark(object, "reconcile", "disabled")) return `${GROUPS.kustomize}/reconcile: disabled`;
+  return hasMark(object, "ssa", "ignore") ? `${GROUPS.kustomize}/ssa: ignore` : undefined;
 }
 
 function hasMark({ body }: ToolObject, name: string, value: string): boolean {

@@ -1,7 +1,8 @@
 // Source: api/v2/helmrelease_types.go and internal/action in github.com/fluxcd/helm-controller.
 
+import type { Warning } from "../../../manifests/manifest.ts";
 import type { JsonObject } from "../../../model/object/json.ts";
-import type { Mapping, MappingContext, ToolObject } from "../tool.ts";
+import { describeToolObject, type Mapping, type MappingContext, type ToolObject } from "../tool.ts";
 import {
   type Application,
   commonKeysOf,
@@ -10,6 +11,7 @@ import {
   overlayKeysOf,
   secondsOf,
   toProgressDeadline,
+  warnOfPause,
 } from "./application.ts";
 import { locateChart } from "./charts.ts";
 import { ifAny, withoutUnset } from "./keys.ts";
@@ -38,7 +40,20 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
     ignore: ignoreKeysOf(driftDetection.ignore).map((rule) => ({ ...rule, driftOnly: true })),
   });
   const prunesOnRemoval = isRemovable(release) && spec.uninstall.deletionPropagation !== "orphan";
-  return { type: "stack", spec: keys, prunesOnRemoval };
+  const warnings = [
+    ...warnOfPause(release, chart.value.isSuspended),
+    ...("valuesFiles" in chart.value.helm ? [warnOfGeneration(object)] : []),
+  ];
+  return { type: "stack", spec: keys, prunesOnRemoval, warnings };
+}
+
+/** Source: `VersionMetadata` in helmchart_controller.go of github.com/fluxcd/source-controller. */
+function warnOfGeneration({ id, where }: ToolObject): Warning {
+  return {
+    where,
+    what: `${describeToolObject(id)} has valuesFiles, so Flux appends a counter to the chart's version and Lockstep does not: pods with the version in a label restart on switching`,
+    topic: "HelmRelease.spec.chart.spec.valuesFiles",
+  };
 }
 
 function helmKeysOf({ object: { id }, spec }: Application<HelmReleaseSpec>): JsonObject {
@@ -72,5 +87,6 @@ function crdPoliciesOf({ install, upgrade }: HelmReleaseSpec): JsonObject {
   return withoutUnset({
     install: install.crds === "Create" && installApplies ? undefined : CRD_POLICIES[install.crds],
     upgrade: upgrade.crds === "Create" && upgradeApplies ? undefined : CRD_POLICIES[upgrade.crds],
+    skipOtherKinds: true,
   });
 }

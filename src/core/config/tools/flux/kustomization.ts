@@ -12,6 +12,7 @@ import {
   overlayKeysOf,
   secondsOf,
   toProgressDeadline,
+  warnOfPause,
 } from "./application.ts";
 import { ifAny, withoutUnset } from "./keys.ts";
 import { isFluxGroup } from "./names.ts";
@@ -50,6 +51,7 @@ export function mapKustomization(object: ToolObject, context: MappingContext): M
     type: "stack",
     spec: { ...keys, ...variablesOf(kustomization), ...decryptionOf(kustomization) },
     prunesOnRemoval: deletes === true && isRemovable(kustomization),
+    warnings: warnOfPause(kustomization, folder.value.isSuspended),
   };
 }
 

@@ -1,4 +1,5 @@
 import { isWithin, normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import { splitDigest } from "../../../manifests/render/published-chart.ts";
 import type { Parsed } from "../../../model/base/problem.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import type { ObjectId } from "../../../model/object/object-id.ts";
@@ -125,7 +126,10 @@ function locateInArtifact(request: SourceRequest, path: string): Parsed<Folder> 
 export function ociRefOf({ ref }: SourceSpec): SourceSpec["ref"] {
   const { digest, semver, tag = "latest" } = ref;
   if (digest !== undefined) return { digest };
-  return semver === undefined ? { tag } : { semver };
+  if (semver !== undefined) return { semver };
+  // Renovate pins a tag in this form.
+  const pinned = splitDigest(tag);
+  return pinned.digest === undefined ? { tag } : { digest: pinned.digest };
 }
 
 /** The Secrets of a source, which are in its own namespace. */

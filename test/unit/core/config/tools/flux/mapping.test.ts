@@ -216,6 +216,7 @@ describe("a source of manifests", () => {
     [{}, { tag: "latest" }],
     [{ tag: "v1", semver: "1.x" }, { semver: "1.x" }],
     [{ semver: "1.x", digest: DIGEST }, { digest: DIGEST }],
+    [{ tag: `v1@${DIGEST}` }, { digest: DIGEST }],
   ])("in a registry with the ref %j follows %j", (ref, expected) => {
     const url = "oci://registry.example/web";
     const repository = fluxObject("OCIRepository", "origin", {
@@ -238,6 +239,23 @@ describe("a source of manifests", () => {
   ])("of the kind %s with %j is one error", (kind, spec, error) => {
     const repository = fluxObject("GitRepository", "origin", { url: OTHER_URL, ...spec });
     expect(map(from(kind), repository).errors).toEqual([expect.stringContaining(error)]);
+  });
+});
+
+test.each<[string, JsonObject, JsonObject, JsonObject]>([
+  ["spec.suspend,", { suspend: true }, {}, {}],
+  ["spec.suspend of its source", {}, {}, { suspend: true }],
+  [
+    "reconcile: disabled",
+    {},
+    { labels: { "kustomize.toolkit.fluxcd.io/reconcile": "disabled" } },
+    {},
+  ],
+])("a warning names %s as the reason for observing", (cause, spec, metadata, source) => {
+  const repository = fluxObject("GitRepository", "flux-system", { url: OTHER_URL, ...source });
+  expect(map(kustomization("web", spec, metadata), repository)).toMatchObject({
+    spec: { mode: "observe" },
+    warnings: [{ what: expect.stringContaining(cause) }],
   });
 });
 
@@ -302,7 +320,7 @@ describe("a HelmRelease", () => {
 
   test("has Flux's defaults", () => {
     const result = map(release({ install: { createNamespace: true } }), repository);
-    expect(result).toMatchObject({ name: "team-web-helm", prunesOnRemoval: true });
+    expect(result).toMatchObject({ name: "team-web-helm", prunesOnRemoval: true, warnings: [] });
     expect(result.spec).toEqual({
       namespace: "team",
       helm: {
@@ -313,6 +331,7 @@ describe("a HelmRelease", () => {
           secretRef: { name: "login", namespace: "flux-system" },
         },
         releaseName: "web",
+        crds: { skipOtherKinds: true },
       },
       gates: { progressDeadline: "300s" },
     });
@@ -333,6 +352,7 @@ describe("a HelmRelease", () => {
     expect(map(release(spec, { valuesFiles: ["./prod.yaml"] }), repository)).toMatchObject({
       findings: [],
       prunesOnRemoval: false,
+      warnings: [{ what: expect.stringContaining("appends a counter to the chart's version") }],
       spec: {
         namespace: "shop",
         createNamespace: true,
@@ -378,6 +398,11 @@ describe("a HelmRelease", () => {
     [{}, { version: "latest" }],
     [{ tag: "1.0.0", semver: "2.x" }, { version: "2.x" }],
     [{ digest: DIGEST }, { digest: DIGEST }],
+    [
+      { tag: "1.0.0", digest: DIGEST },
+      { version: "1.0.0", digest: DIGEST },
+    ],
+    [{ tag: `1.0.0@${DIGEST}` }, { digest: DIGEST }],
   ])("takes the chart of an OCIRepository at %j", (ref, expected) => {
     expect(mapChartRef("web", ref).spec["helm"]).toMatchObject({
       chart: { repository: "oci://registry.example/charts", name: "web", ...expected },
