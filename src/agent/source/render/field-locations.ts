@@ -8,12 +8,12 @@ import type { SourcePort } from "../../../ports/source-port.ts";
 /** A build that reads more files keeps its own location for the objects in the others. */
 const FILES_MAX = 2_000;
 
-/** Finds where the fields that Lockstep does not honour are written in Git. */
+/** Finds where a tool's objects, and the fields that Lockstep does not honour, are written in Git. */
 export class FieldLocations {
   readonly #located = new WeakMap<ToolObject, ToolObject>();
 
   /**
-   * Reads files only if an object has findings and is new.
+   * Reads files only if an object is new, and has findings or comes from a build.
    *
    * @param buildPaths The paths that the commit's builds have read.
    */
@@ -23,7 +23,9 @@ export class FieldLocations {
     commit: string,
     source: Pick<SourcePort, "findFile" | "readBytes">,
   ): Promise<void> {
-    const wanted = objects.filter((each) => each.findings.length > 0 && !this.#located.has(each));
+    const wanted = objects.filter(
+      (each) => (each.findings.length > 0 || each.isBuilt === true) && !this.#located.has(each),
+    );
     if (wanted.length === 0) return;
     const kinds = [...new Set(wanted.map(({ id }) => id.kind))];
     const paths = [...new Set([...wanted.map(({ file }) => file), ...buildPaths])]

@@ -35,6 +35,7 @@ import { explainUnreadFile } from "../../../core/manifests/files/unread-input.ts
 import type { SkippedInput, Warning } from "../../../core/manifests/manifest.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import type { Problem } from "../../../core/model/base/problem.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { selectDirectory } from "./directory.ts";
 import { withOverlay } from "./overlay.ts";
@@ -107,7 +108,12 @@ export async function selectSource(
     ...selection,
     builds: builds.flat(),
     unread: [...selection.unread, ...skippedInputs.flat()],
-    problems: [...selection.problems, ...overrides.flat()],
+    problems: [
+      ...(isFlux
+        ? explainExcludedPath(selection.problems, stackEntries, fluxRules, options)
+        : selection.problems),
+      ...overrides.flat(),
+    ],
   };
   return {
     ...(await withOverlay(checked, { ...options, kustomize })),
@@ -115,6 +121,22 @@ export async function selectSource(
     hasLinks,
     warnings: isFlux ? await warnOfDefaultRules(stackEntries, fluxRules, options) : [],
   };
+}
+
+/** A path whose files are all excluded looks absent, although Git has it. */
+function explainExcludedPath(
+  problems: readonly Problem[],
+  stackEntries: readonly TreeEntry[],
+  rules: ReadonlyMap<string, FluxRule>,
+  { path }: SourceOptions,
+): readonly Problem[] {
+  const [rule] = rules.values();
+  if (rule === undefined || !stackEntries.every((each) => rules.has(each.path))) return problems;
+  const what = `all of its files are excluded, such as by ${describeFluxRule(rule)}`;
+  const expected = `another path, or a later rule "!/${normalizeFolder(path)}"`;
+  return problems.map((each) =>
+    each.where === normalizeFolder(path) ? { ...each, what, expected } : each,
+  );
 }
 
 async function listStackEntries(

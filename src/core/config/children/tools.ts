@@ -46,6 +46,7 @@ export function readToolObject(
     body,
     file: location.file,
     where: formatLocation(location),
+    ...(location.object !== undefined && { isBuilt: true }),
     findings: checkFields(id.kind, body, table),
     ...checkSecrets(manifest, table),
   };

@@ -1,7 +1,14 @@
 import { formatLocation, type SourceFile } from "../../manifests/manifest.ts";
 import { parseManifestYaml } from "../../manifests/yaml/common-subset.ts";
 import type { YamlDocument } from "../../manifests/yaml/document.ts";
-import { isJsonEqual, type Step, textAt, valueAt } from "../../model/object/json.ts";
+import {
+  isJsonEqual,
+  isJsonObject,
+  type Json,
+  type Step,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
 import type { ToolObject } from "./tool.ts";
 
 /** A document in Git that may define a tool's object, before overlays and variables. */
@@ -23,7 +30,7 @@ export function findDefinitions(
     .map((document) => ({ file: path, document }));
 }
 
-/** Adds the file and line of each finding. One that no single definition has keeps the build's location. */
+/** Adds the file and line of the object and of each finding. One that no single definition has keeps the build's location. */
 export function locateFindings(object: ToolObject, all: readonly Definition[]): ToolObject {
   const definitions = definitionsOf(object, all);
   const findings = object.findings.map((finding) => {
@@ -37,7 +44,32 @@ export function locateFindings(object: ToolObject, all: readonly Definition[]): 
     const where = locateIn(unchanged, steps) ?? locateIn(writers, steps) ?? object.where;
     return { ...finding, where };
   });
-  return { ...object, findings, where: locateIn(definitions, []) ?? object.where };
+  return {
+    ...object,
+    findings,
+    where: locateIn(closestTo(object, definitions), []) ?? object.where,
+  };
+}
+
+/** Tells a base from its patches, and objects of one name that overlays put into different namespaces. */
+function closestTo(
+  { body }: ToolObject,
+  definitions: readonly Definition[],
+): readonly Definition[] {
+  const scores = definitions.map(({ document }) =>
+    countEqualValues(valueAt(document.value, "spec"), body["spec"]),
+  );
+  const best = Math.max(...scores);
+  return definitions.filter((_, index) => scores[index] === best);
+}
+
+function countEqualValues(written: Json | undefined, built: Json | undefined): number {
+  if (written === undefined) return 0;
+  if (!isJsonObject(written)) return isJsonEqual(written, built) ? 1 : 0;
+  return Object.entries(written).reduce(
+    (count, [key, member]) => count + countEqualValues(member, valueAt(built, key)),
+    0,
+  );
 }
 
 function locateIn(definitions: readonly Definition[], steps: readonly Step[]): string | undefined {

@@ -35,6 +35,8 @@ export interface ToolObject {
   readonly file: string;
   /** The location for errors. */
   readonly where: string;
+  /** Set if `file` is a kustomization or template, so that the object's text is elsewhere. */
+  readonly isBuilt?: true;
   /** The fields that are set, and that Lockstep does not honour. */
   readonly findings: readonly FieldFinding[];
   /** The secret values in its values, variables and patches. */

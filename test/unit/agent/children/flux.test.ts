@@ -110,12 +110,47 @@ test("a cycle in dependsOn holds its stacks, and deletes nothing", async () => {
   expect(agent.deletes()).toEqual([]);
 });
 
+test("deletes nothing of a child that moves to a new Kustomization, which is slow to start", async () => {
+  const agent = await runParent(REPOSITORY, SETTINGS);
+  agent.hooks.onOpen = async (name) => {
+    if (name !== "docs") return;
+    await new Promise<void>((resolve) => void agent.clock.after(30_000, resolve));
+  };
+  await agent.push({
+    "apps/docs.yaml": yaml(kustomization("docs")),
+    "team/web.yaml": null,
+    "docs/web.yaml": REPOSITORY["team/web.yaml"],
+  });
+  await agent.clock.advance(40_000);
+  expect(agent.configOf("web")?.parent?.name).toBe("docs");
+  expect(agent.deletes()).toEqual([]);
+});
+
 test("leaves out a ResourceSet that the administrator accepts", async () => {
   const set = yaml(fluxObject("ResourceSet", "more", { inputs: [{ name: "a" }] }));
   const children = { ...SETTINGS.children, accept: ["ResourceSet.spec"] };
   const agent = await runParent({ ...REPOSITORY, "team/set.yaml": set }, { children });
   expect(agent.statusOf("prod")?.inSync).toBe(true);
 });
+
+/** The errors of a build that reads `sources` from `base/<index>.yaml`, and yields `built`. */
+async function errorsOfBuild(sources: readonly JsonObject[], built: JsonObject) {
+  const files = Object.fromEntries(
+    sources.map((each, index) => [`base/${index}.yaml`, yaml(each)]),
+  );
+  const renderer: Renderer = {
+    markers: ["kustomization.yaml"],
+    prepare: async ({ path }) => ({
+      key: "build",
+      accessedPaths: new Set([...Object.keys(files), "base/missing.yaml"]),
+      run: async () => [{ path, text: yaml(built), isBuilt: true }],
+    }),
+  };
+  const manager = runFakeManager();
+  manager.hooks.renderers = [renderer];
+  const build = { "clusters/prod/kustomization.yaml": "resources: [../../base]" };
+  return errorsOf(await runParent({ ...files, ...build }, SETTINGS, manager));
+}
 
 describe("an unknown field in the output of a build", () => {
   const built = kustomization("shop/a-web", { colour: "red" });
@@ -131,21 +166,28 @@ describe("an unknown field in the output of a build", () => {
       "clusters/prod/kustomization.yaml (",
     ],
   ])("is located in %s", async (_, sources, where) => {
-    const files = Object.fromEntries(
-      sources.map((each, index) => [`base/${index}.yaml`, yaml(each)]),
-    );
-    const renderer: Renderer = {
-      markers: ["kustomization.yaml"],
-      prepare: async ({ path }) => ({
-        key: "build",
-        accessedPaths: new Set([...Object.keys(files), "base/missing.yaml"]),
-        run: async () => [{ path, text: yaml(built), isBuilt: true }],
-      }),
-    };
-    const manager = runFakeManager();
-    manager.hooks.renderers = [renderer];
-    const build = { "clusters/prod/kustomization.yaml": "resources: [../../base]" };
-    const agent = await runParent({ ...files, ...build }, SETTINGS, manager);
-    expect(errorsOf(agent).map((each) => each.slice(0, where.length))).toEqual([where]);
+    const errors = await errorsOfBuild(sources, built);
+    expect(errors.map((each) => each.slice(0, where.length))).toEqual([where]);
   });
+});
+
+describe("a missing source in the output of a build", () => {
+  const web = kustomization("web", FROM_ORIGIN);
+
+  test.each<[string, readonly JsonObject[]]>([
+    ["another object", [kustomization("db"), web]],
+    ["its patch", [fluxObject("Kustomization", "web", { prune: true }), web]],
+    ["an object of the same name", [kustomization("web", { path: "./other" }), web]],
+  ])("is located in its own file, not in that of %s", async (_, sources) => {
+    expect(await errorsOfBuild(sources, web)).toEqual([
+      expect.stringMatching(/^base\/1.yaml:1:1: .* refers to GitRepository flux-system\/origin/),
+    ]);
+  });
+});
+
+test("names the rule that excludes a Kustomization's whole folder", async () => {
+  const agent = await runParent({ ...REPOSITORY, ".sourceignore": "# apps\n/web\n" }, SETTINGS);
+  expect(errorsOf(agent)).toEqual([
+    expect.stringMatching(/^web: all of its files are excluded.* at .sourceignore:2$/),
+  ]);
 });
