@@ -83,6 +83,14 @@ export class OtherStacks {
     await Promise.all(stacks.map(async (each) => this.#readReach(each)));
   }
 
+  /** The names of the Namespaces that this stack's ancestors have in Git. */
+  async readNamespacesAbove(): Promise<ReadonlySet<string>> {
+    const manifests = (await this.#reader.readAncestors()).flatMap(
+      (each) => each.desired.manifests,
+    );
+    return new Set(manifests.flatMap(({ id }) => (kindKey(id) === "Namespace" ? id.name : [])));
+  }
+
   /**
    * Collects the secret values of all stacks, so that they are masked in live values. A stack that
    * is still starting, or does not run in this process, is read once per commit of this stack.

@@ -119,6 +119,20 @@ export class StackReader {
     await Promise.all(this.list().filter(isWanted).map(refresh));
   }
 
+  /** Checks out this stack's ancestors, from the top down, and no other stack. */
+  async readAncestors(): Promise<readonly Checkout[]> {
+    const { config, stacks } = this.#setup;
+    const checkouts: Checkout[] = [];
+    for (const name of config.parent?.lineage ?? []) {
+      const ancestor = stacks.current.get(name);
+      if (ancestor === undefined) continue;
+      await this.#refresh(ancestor);
+      const { checkout, isAtTip: isCurrent } = this.read(ancestor);
+      if (checkout !== undefined && isCurrent) checkouts.push(checkout);
+    }
+    return checkouts;
+  }
+
   /** Discards the checkouts of the stacks that do not run in this process. */
   invalidate(): void {
     for (const checkout of this.#checkouts.values()) checkout.invalidate();

@@ -6,6 +6,7 @@ import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
 import { memoizeScan } from "../../../core/model/base/memoize.ts";
 import { annotationOf, labelOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
+import { isNamespaceMissing } from "../../../core/plan/apply/preflight.ts";
 import { withKeptLookups } from "../../../core/plan/desired/live-release.ts";
 import { findHistoryUpdates } from "../../../core/plan/history.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
@@ -56,7 +57,10 @@ const NO_CONTENT = {};
 interface Parts extends QueryParts {
   readonly source: SourceTracker;
   readonly state: StateStore;
-  readonly otherStacks: Pick<OtherStacks, "closeOutdated" | "describe" | "invalidate" | "refresh">;
+  readonly otherStacks: Pick<
+    OtherStacks,
+    "closeOutdated" | "describe" | "invalidate" | "readNamespacesAbove" | "refresh"
+  >;
   readonly dependencies: StackDependencies;
   readonly family: FamilyMember;
   readonly otherAgent: OtherAgent;
@@ -169,6 +173,11 @@ export class PlannerState {
             ...snapshot,
             stackWaits: await this.#parts.dependencies.read(active.desired, options.isSinglePass),
           };
+        }
+        const isPreview = options.isSinglePass && !options.mayWrite;
+        if (isPreview && [...snapshot.dryRuns.values()].some(isNamespaceMissing)) {
+          const { namespacesAbove = await otherStacks.readNamespacesAbove() } = snapshot;
+          snapshot = { ...snapshot, namespacesAbove };
         }
         if (external.size > 0) {
           snapshot = { ...snapshot, external: new Map([...snapshot.external, ...external]) };

@@ -97,11 +97,19 @@ function findDryRunOutcome(input: PreflightInput, context: PlanContext): Preflig
       nextHistory: undefined,
     };
   }
+  const isNamespaceComing =
+    isNamespaceMissing(result) &&
+    context.snapshot.namespacesAbove?.has(item.ref.id.namespace) === true;
+  if (isNamespaceComing) return WITHOUT_DRY_RUN.passed;
   const outcome = outcomeOf(result, () => hasTransfer(input, context));
   const nextHistory = { desiredHash: write.desired.hash, outcome };
   return typeof outcome === "string"
     ? { kind: "passed", nextHistory }
     : { kind: "refused", error: outcome, nextHistory };
+}
+
+export function isNamespaceMissing(result: DryRunResult): boolean {
+  return result.kind !== "accepted" && result.error.code === "missing-namespace";
 }
 
 /**

@@ -215,6 +215,8 @@ export interface Snapshot {
   readonly isSuspended?: boolean;
   /** The stacks of `dependsOn` that have not rolled out. */
   readonly stackWaits?: readonly StackWait[] | "unread";
+  /** Only in a preview that has missed a Namespace: those that the stack's ancestors would create. */
+  readonly namespacesAbove?: ReadonlySet<string>;
   /** The other stacks of the config. */
   readonly otherStacks: OtherStackLists;
   /**
