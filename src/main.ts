@@ -237,8 +237,8 @@ function createCommandContext(
     sha256: sha256Base64Url,
     isInPod: process.env["KUBERNETES_SERVICE_HOST"] !== undefined,
     version,
-    openRenderers(config, stack, onDeniedHost) {
-      const options = { ...sourceOptionsOf(config, stack, configFolder), onDeniedHost };
+    openRenderers(config, stack, listeners) {
+      const options = { ...sourceOptionsOf(config, stack, configFolder), ...listeners };
       return openRenderers(stack, options, process.env);
     },
     renders: new Map(),

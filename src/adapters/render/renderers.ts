@@ -42,6 +42,7 @@ export function openRenderers(
     readonly isUnmerged?: boolean;
     readonly resolveHost?: HostResolver;
     readonly onDeniedHost?: RemoteAccess["onDenied"];
+    readonly onMissingKey?: ((path: string) => void) | undefined;
   },
   variables: Variables,
   timeoutMs = TIMEOUT_MS,

@@ -95,7 +95,11 @@ export interface CommandContext {
   readonly openRenderers: (
     config: AgentConfig,
     stack: StackConfig,
-    onDeniedHost?: (host: string) => void,
+    listeners?: {
+      readonly onDeniedHost?: (host: string) => void;
+      /** If set, an encrypted file of a stack without a key gives placeholders instead of an error. */
+      readonly onMissingKey?: (path: string) => void;
+    },
   ) => readonly Renderer[];
   /** The renders of each stack, for commands that check one out several times. */
   readonly renders?: Map<string, RenderCache>;

@@ -16,10 +16,20 @@ const FROM_FLUX = "repository.git --path clusters/prod --from flux";
 
 const CHART = {
   "chart/Chart.yaml": "{ apiVersion: v2, name: web, version: 0.0.0 }",
+  "chart/crds/stray.yaml": stringify(configMapManifest("not-a-crd", {})),
   "chart/templates/settings.yaml": stringify(
     configMapManifest("from-chart", { colour: "{{ .Values.colour }}" }),
   ),
 };
+
+const ENCRYPTED = "ENC[AES256_GCM,data:YQ==,iv:YQ==,tag:YQ==,type:str]";
+const SOPS_SECRET = stringify({
+  apiVersion: "v1",
+  kind: "Secret",
+  metadata: { name: "login" },
+  stringData: { password: ENCRYPTED },
+  sops: { mac: ENCRYPTED },
+});
 
 function yaml(...objects) {
   return objects.map((each) => stringify(each)).join("---\n");
@@ -53,9 +63,18 @@ async function openRepository(chartSource = {}) {
   });
   await writeKubeconfig(join(folder, "kubeconfig"), { ...realCluster(), namespace });
   async function run(commandLine, env = { KUBECONFIG: "kubeconfig" }) {
-    return lockstep(commandLine.split(" "), { folder, env: { ...env, PATH: pathWith("helm") } });
+    return lockstep(commandLine.split(" "), {
+      folder,
+      env: { ...env, PATH: pathWith("helm", "kustomize") },
+    });
   }
-  return { run, namespace, host: new URL(charts.url).host, charts };
+  return {
+    run,
+    commit: async (files) => workspace.commit(files),
+    namespace,
+    host: new URL(charts.url).host,
+    charts,
+  };
 }
 
 describeReal("a Flux repository without a configuration file", () => {
@@ -68,11 +87,54 @@ describeReal("a Flux repository without a configuration file", () => {
     expect(stdout.trim().split("\n")).toEqual([
       expect.stringMatching(/^left out: Kustomization flux-system\/edge/),
       "cannot run: Kustomization flux-system/future",
-      "3 of 4 applications can run",
+      "3 of 4 applications can run; any declared by stack future are not counted",
     ]);
     charts.isDown = true;
     const offline = await run(`validate ${FROM_FLUX} --offline`, noCluster);
-    expect(offline.stdout).toMatch(/3 of 4 applications can run; 1 of them not rendered\n$/);
+    expect(offline.stdout).toMatch(/3 of 4 applications can run; 1 of them not rendered;/);
+  });
+
+  test("validate reads past encrypted files, and says if no object names their key", async () => {
+    const { run, commit } = await openRepository();
+    await commit({ "clusters/prod/login.yaml": SOPS_SECRET });
+    const keyless = await run(`validate ${FROM_FLUX} --offline`);
+    expect(keyless.stdout).toContain("3 of 4 applications can run");
+    expect(keyless.stderr).toMatch(/no object names the Secret .* clusters\/prod\/login.yaml/);
+    expect((await run(`plan ${FROM_FLUX}`)).stdout).toContain("has no decryption key");
+
+    const decryption = { provider: "sops", secretRef: { name: "age" } };
+    const own = kustomization("flux-system", { path: "./clusters/prod", decryption });
+    await commit({ "clusters/prod/own.yaml": yaml(own) });
+    const init = await run(`init ${FROM_FLUX} --dry-run`);
+    expect(init.stderr).not.toContain("no object names the Secret");
+    expect(parse(init.stdout).stacks).toMatchObject([
+      { decryption: { secretRef: { name: "age" } } },
+    ]);
+  });
+
+  test("validate does not count zero of zero if the root cannot be read", async () => {
+    const { run, commit } = await openRepository();
+    await commit({ "clusters/prod/broken.yaml": "kind: [" });
+    const { stdout } = await run(`validate ${FROM_FLUX} --offline`);
+    expect(stdout).toMatch(/^no application can run: stack \S+ cannot be read\n$/);
+  });
+
+  test("plan counts on a Namespace that a stack above would create, and on no other", async () => {
+    const { run, commit, namespace } = await openRepository();
+    const [coming, missing] = [`${namespace}-new`, `${namespace}-none`];
+    await commit({
+      "apps/new.yaml": yaml(
+        { apiVersion: "v1", kind: "Namespace", metadata: { name: coming } },
+        kustomization("first", { path: "./plain", targetNamespace: coming }),
+        kustomization("second", { path: "./plain", targetNamespace: missing }),
+      ),
+      "plain/map.yaml": yaml(configMapManifest("plain", {})),
+    });
+    const { stdout } = await run(`plan ${FROM_FLUX}`);
+    expect(stdout).toContain(`would create ConfigMap/${coming}/plain`);
+    expect(stdout.match(/namespaces "\S+" not found/g)).toEqual([
+      `namespaces "${missing}" not found`,
+    ]);
   });
 
   test("plan shows the objects of a HelmRelease, and init writes the one stack", async () => {
@@ -80,6 +142,7 @@ describeReal("a Flux repository without a configuration file", () => {
     const mark = await auditMark();
     const { stdout } = await run(`plan ${FROM_FLUX} --show-content`);
     expect(stdout).toMatch(/from-chart[^]*blue/);
+    expect(stdout).not.toContain("not-a-crd");
     expect(await auditSince(mark, { namespace, isWrite: true })).toEqual([]);
     const init = await run(`init ${FROM_FLUX} --dry-run`);
     expect(parse(init.stdout).stacks).toMatchObject([

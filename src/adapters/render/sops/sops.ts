@@ -29,11 +29,16 @@ const UNREACHABLE_SERVICES = {
   AWS_EC2_METADATA_DISABLED: "true",
 };
 
+interface SopsOptions extends SecretOptions {
+  /** If set, a stack without decryption settings gets placeholders, and each such file is reported. */
+  readonly onMissingKey?: ((path: string) => void) | undefined;
+}
+
 /** Decrypts the files of one stack. Plaintext arrives through a pipe and is cached in memory only. */
 export class Sops {
   readonly #settings: DecryptionSettings | undefined;
   readonly #host: Host;
-  readonly #secrets: SecretOptions;
+  readonly #options: SopsOptions;
   readonly #queue = pLimit(CONCURRENT_RUNS_MAX);
   readonly #cache = new LRUCache<string, Decrypted>({
     maxSize: CACHED_BYTES_MAX,
@@ -41,8 +46,8 @@ export class Sops {
   });
 
   /** @param settings Its key file must be an absolute path. */
-  constructor(settings: DecryptionSettings | undefined, host: Host, secrets: SecretOptions = {}) {
-    this.#secrets = secrets;
+  constructor(settings: DecryptionSettings | undefined, host: Host, options: SopsOptions = {}) {
+    this.#options = options;
     this.#settings = settings;
     this.#host = host;
   }
@@ -54,6 +59,11 @@ export class Sops {
     const key = createHash("sha256").update(format).update(encrypted).digest("hex");
     const cached = this.#cache.get(key);
     if (cached !== undefined) return cached;
+    const { onMissingKey } = this.#options;
+    if (this.#settings === undefined && onMissingKey !== undefined) {
+      onMissingKey(path);
+      return SOPS_PLACEHOLDERS.decrypt(path, encrypted);
+    }
     if (this.#settings === undefined) {
       const lines = encrypted.subarray(0, encrypted.indexOf("ENC[")).toString().split("\n");
       throw new RenderError({
@@ -77,7 +87,7 @@ export class Sops {
   ): Promise<Buffer | undefined> {
     const { secretRef, hasOnlySecret } = this.#settings ?? {};
     if (secretRef === undefined) return this.#run(where, encrypted, format);
-    const keys = withSecretErrors(where, readAgeKeys(secretRef, this.#secrets));
+    const keys = withSecretErrors(where, readAgeKeys(secretRef, this.#options));
     const ageKeys = await keys.catch(() => undefined);
     if (ageKeys !== undefined) return this.#run(where, encrypted, format, ageKeys);
     if (hasOnlySecret !== true) {

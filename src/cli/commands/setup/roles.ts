@@ -1,5 +1,5 @@
 import { permissionsOf } from "../../../agent/operations/install/permissions.ts";
-import type { AgentConfig } from "../../../core/config/agent-config.ts";
+import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import {
   type Installation,
   installName,
@@ -11,7 +11,7 @@ import {
   RBAC_GROUP,
   rulesByNamespace,
 } from "../../../core/config/install/rbac.ts";
-import type { Parsed } from "../../../core/model/base/problem.ts";
+import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { listAt } from "../../../core/model/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandContext } from "../../context/command-context.ts";
@@ -47,6 +47,19 @@ export function clusterWideRoles({ agent, stacks }: AgentConfig): Roles {
   };
 }
 
+/** A child may render only once its parent has run, as when the parent creates its Secret. */
+function explainUnrendered(stacks: readonly StackConfig[]): readonly Problem[] {
+  return stacks.flatMap(({ name, parent }) =>
+    parent === undefined
+      ? []
+      : {
+          where: parent.file,
+          what: `no roles can be derived for stack ${name}, because it does not render`,
+          expected: "--rbac cluster if it needs an object that another stack has yet to create",
+        },
+  );
+}
+
 /** The roles that the stacks need now, and at each of `refs`. @throws {AgentError} */
 export async function deriveRoles(
   refs: readonly string[],
@@ -60,7 +73,10 @@ export async function deriveRoles(
     return { stacks: all, results: await Promise.all(reads) };
   });
   const problems = results.flatMap((each) => (each.ok ? [] : each.problems));
-  if (problems.length > 0) return { ok: false, problems };
+  if (problems.length > 0) {
+    const failed = stacks.filter((_, index) => results[index]?.ok === false);
+    return { ok: false, problems: [...problems, ...explainUnrendered(failed)] };
+  }
   const rendered = results.flatMap((each) => (each.ok ? each.value : []));
   requireRefs(refs, rendered);
   const contents = [...rendered, ...(await readRemovedChildren(stacks, config, context))];

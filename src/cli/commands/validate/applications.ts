@@ -15,6 +15,8 @@ export interface Applications {
   readonly cannotRun: readonly string[];
   /** Those that count as able to run, although `--offline` kept them from being rendered. */
   readonly notRendered: readonly string[];
+  /** The stacks with errors whose applications could not be read, and so are not counted. */
+  readonly unread: readonly string[];
   readonly leftOut: readonly { readonly object: string; readonly reason: string }[];
 }
 
@@ -58,18 +60,36 @@ export function countApplications(
     canRun: all.length - cannotRun.length,
     cannotRun: cannotRun.map(([name]) => name),
     notRendered: notRendered.map(([name]) => name),
+    unread: results.filter(mayHideApplications).map(({ stack }) => stack.name),
     leftOut: parents
       .flatMap(({ leftOut = [] }) => leftOut)
       .map(({ id, reason }) => ({ object: describeToolObject(id), reason })),
   };
 }
 
+/** A HelmRelease seldom declares others, and counts as one that cannot run. */
+function mayHideApplications({ stack, checkout, needsDownload }: StackResult): boolean {
+  const { parent, children } = stack;
+  const isParent = toolsIn(children?.from).length > 0 && parent?.tool?.id.kind !== "HelmRelease";
+  return isParent && !checkout.ok && !needsDownload;
+}
+
 export function listApplications(applications: Applications): readonly Line[] {
-  const { total, canRun, cannotRun, notRendered, leftOut } = applications;
-  const offline = notRendered.length === 0 ? "" : `; ${notRendered.length} of them not rendered`;
+  const { cannotRun, leftOut } = applications;
   return [
     ...leftOut.map(({ object, reason }): Line => [`left out: ${object}, because ${reason}`]),
     ...cannotRun.map((name): Line => [{ text: "cannot run", tone: "bad" }, `: ${name}`]),
-    [`${canRun} of ${countText(total, "application")} can run${offline}`],
+    [summarize(applications)],
   ];
+}
+
+function summarize({ total, canRun, notRendered, unread }: Applications): string {
+  const stacks = unread.length === 1 ? `stack ${unread[0]}` : `${unread.length} stacks`;
+  if (total === 0 && unread.length > 0) return `no application can run: ${stacks} cannot be read`;
+  if (total === 0) return "no applications found; check the path and the tool";
+  return [
+    `${canRun} of ${countText(total, "application")} can run`,
+    ...(notRendered.length > 0 ? [`${notRendered.length} of them not rendered`] : []),
+    ...(unread.length > 0 ? [`any declared by ${stacks} are not counted`] : []),
+  ].join("; ");
 }

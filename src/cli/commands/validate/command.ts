@@ -1,4 +1,5 @@
 import type { CheckOutResult } from "../../../agent/source/checkout.ts";
+import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { buildDependsOnCheck } from "../../../core/config/children/dependencies.ts";
 import { rootNameOf } from "../../../core/config/children/tree.ts";
 import { warnOfAutoscaledReplicas } from "../../../core/drift/unmanaged/warnings.ts";
@@ -54,8 +55,9 @@ export async function validateManifests(
     const options = { ...command, namespace: undefined };
     // The survey has also asked for this repository under its other URLs.
     refused.clear();
-    return withChildrenOf(loaded.value, { options, search, context }, async (selected) =>
-      validateStacks(command, selected, context, refused),
+    const keyless = withoutKeys(context);
+    return withChildrenOf(loaded.value, { options, search, context: keyless }, async (selected) =>
+      validateStacks(command, selected, keyless, refused),
     );
   }
   const folder = path === undefined ? undefined : await context.openFolder(path);
@@ -75,6 +77,15 @@ export async function validateManifests(
     });
     return validateStacks(command, { ...loaded, stacks }, localContext, refused);
   });
+}
+
+/** Without a configuration file there is nowhere to name a key, and the survey has warned of that. */
+function withoutKeys(context: CommandContext): CommandContext {
+  return {
+    ...context,
+    openRenderers: (config, stack) =>
+      context.openRenderers(config, stack, { onMissingKey: () => undefined }),
+  };
 }
 
 /** Reads the folder without opening the repository that it replaces. */
@@ -109,7 +120,7 @@ async function validateStacks(
     const ownProblems = [
       ...checkDependencies(stack),
       ...(needsDownload ? [] : problemsOf(checkout)),
-    ];
+    ].map((problem) => locateInDeclaration(problem, stack, loaded));
     return { stack, checkout, needsDownload, problems: ownProblems };
   });
   const warnings = listWarnings(results, loaded);
@@ -139,6 +150,24 @@ async function validateStacks(
   return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.success;
 }
 
+/**
+ * Gives the object's line to a message about a child's declaration or folder. The child knows only
+ * the file that declares it, which may be a whole build.
+ */
+function locateInDeclaration<Message extends Warning>(
+  message: Message,
+  { name, parent, source }: StackConfig,
+  { children }: LoadedConfig,
+): Message {
+  if (parent?.tool === undefined) return message;
+  const declared = children?.get(parent.name)?.declared.find((each) => each.name === name);
+  const where = declared?.where ?? parent.file;
+  if (message.where === parent.file) return { ...message, where };
+  return message.where === source.path
+    ? { ...message, where, what: `${source.path}: ${message.what}` }
+    : message;
+}
+
 function problemsOf(checkout: CheckOutResult): readonly Problem[] {
   // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
   return checkout.ok
@@ -146,10 +175,7 @@ function problemsOf(checkout: CheckOutResult): readonly Problem[] {
     : checkout.problems;
 }
 
-function listWarnings(
-  results: readonly StackResult[],
-  { children }: LoadedConfig,
-): readonly string[] {
+function listWarnings(results: readonly StackResult[], loaded: LoadedConfig): readonly string[] {
   const ofManifests = results.flatMap(({ stack, checkout }) =>
     checkout.ok
       ? [
@@ -162,9 +188,11 @@ function listWarnings(
       : [],
   );
   const ofDeclarations = results.flatMap(({ stack }): readonly Warning[] => [
-    ...(children?.get(stack.name)?.warnings ?? []),
+    ...(loaded.children?.get(stack.name)?.warnings ?? []),
     ...describeUnreadSources(stack).flatMap((what) =>
-      stack.parent?.tool === undefined ? [] : { where: stack.parent.file, what },
+      stack.parent?.tool === undefined
+        ? []
+        : locateInDeclaration({ where: stack.parent.file, what }, stack, loaded),
     ),
   ]);
   return [...ofManifests, ...mergeRepeatedWarnings(ofDeclarations)].map(

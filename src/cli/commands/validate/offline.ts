@@ -9,12 +9,13 @@ import type { CommandContext } from "../../context/command-context.ts";
 export function withoutDownloads(context: CommandContext, refused: Set<string>): CommandContext {
   return {
     ...context,
-    openRenderers(config, stack, onDeniedHost) {
+    openRenderers(config, stack, listeners) {
       const remotes = { ...stack.remotes, allowHosts: [] };
-      return context.openRenderers(config, { ...stack, remotes }, (host) => {
+      function onDeniedHost(host: string): void {
         refused.add(stack.name);
-        onDeniedHost?.(host);
-      });
+        listeners?.onDeniedHost?.(host);
+      }
+      return context.openRenderers(config, { ...stack, remotes }, { ...listeners, onDeniedHost });
     },
     openSource(config, stack, preview) {
       const { name, parent, source } = stack;

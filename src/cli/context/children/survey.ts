@@ -5,6 +5,7 @@ import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { findAliases, findNeeds, withNeeds } from "../../../core/config/init/needs.ts";
 import type { ToolName } from "../../../core/config/tools/tool.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
+import { countText } from "../../../core/model/base/text.ts";
 import { isJsonEqual, type JsonObject } from "../../../core/model/object/json.ts";
 import type { CommandOptions, PreviewSource } from "../../arguments/command.ts";
 import { type AdHocStack, buildAdHocConfig, resolveAdHocStack } from "../ad-hoc-stack.ts";
@@ -45,10 +46,15 @@ export async function surveyRepository(
 ): Promise<Parsed<Survey>> {
   const hosts = new Set<string>();
   const aliases = new Set<string>();
+  const keyless = new Map<string, string>();
   const watchedContext: CommandContext = {
     ...context,
     openRenderers: (config, stack) =>
-      context.openRenderers(config, stack, (host) => hosts.add(host)),
+      context.openRenderers(config, stack, {
+        onDeniedHost: (host) => hosts.add(host),
+        // The object that names the root's key may be in the root's own folder.
+        onMissingKey: (path) => keyless.set(stack.name, path),
+      }),
   };
   const base = { ...initial, children: { from: [options.tool] } };
   let settings: JsonObject = base;
@@ -56,8 +62,11 @@ export async function surveyRepository(
     const config = await buildAdHocConfig(settings, options, context, agent.workDir);
     if (!config.ok) return config;
     const search = { isOffline: true, previewOf: () => preview };
+    keyless.clear();
     const { tree, close } = await findDeclared(config.value, search, watchedContext);
     await close();
+    // No later render may take these placeholders for values.
+    for (const name of keyless.keys()) context.renders?.delete(name);
     const found = await findOwnUrls(tree, config.value, preview, context);
     const isNewAlias = found.some((url) => !aliases.has(url));
     for (const url of found) aliases.add(url);
@@ -66,10 +75,16 @@ export async function surveyRepository(
     const next = withNeeds(base, { ...needs, aliases: [...aliases] });
     if (isJsonEqual(next, settings) || round === ROUNDS_MAX) {
       for (const url of aliases) context.log.warn(`reading ${url} from the local repository`);
+      if (keyless.size > 0) context.log.warn(describeMissingKeys([...keyless.values()]));
       return { ok: true, value: { settings, config: config.value } };
     }
     settings = next;
   }
+}
+
+/** @param paths One encrypted file of each stack that has no key. */
+function describeMissingKeys(paths: readonly string[]): string {
+  return `no object names the Secret that decrypts the SOPS files of ${countText(paths.length, "stack")}, such as ${paths.toSorted()[0]}; to run them, set decryption.secretRef or decryption.ageKeyFile in the agent's configuration`;
 }
 
 /**

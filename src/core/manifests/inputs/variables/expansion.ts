@@ -72,7 +72,7 @@ function evaluate(expression: string, lookup: Lookup, depth: number): Expansion 
       : literal(value);
   }
   if (value === undefined) {
-    const expected = `a value in substitute.vars or substitute.from, a default as in \${${name}:=value}, or ${ESCAPE_HINT}`;
+    const expected = `a value in substitute.vars or substitute.from, a default as in \${${name}:=value}, \${${name}:=} for an empty one, or ${ESCAPE_HINT}`;
     return { text: "", errors: [{ what: `variable ${name} is not set`, expected }] };
   }
   const operand = expand(operation, lookup, { depth: depth + 1 });
