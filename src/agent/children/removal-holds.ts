@@ -2,6 +2,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { mayBeUnreadable } from "../../core/config/children/declarations.ts";
 import { mayExchangeChildren } from "../../core/config/children/names.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
+import { isLeftOut } from "../../core/config/children/undeclared.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
@@ -113,7 +114,10 @@ function explainPossibleDeclaration(
       relay?.isAtTip === true &&
       relay.declarations !== undefined &&
       !mayBeUnreadable(relay.declarations, origin) &&
-      !relay.declarations.children.some((declared) => declared.name === child.name);
+      !relay.declarations.children.some(
+        ({ name, object }) =>
+          name === child.name && !isLeftOut(object?.id, lookup.tree().children.get(each.name)),
+      );
     return !isUndeclared && mayExchangeChildren(each, parent);
   });
   const possibleParent = unread ?? otherParent;

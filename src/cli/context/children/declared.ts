@@ -2,7 +2,8 @@ import { discoverChildren } from "../../../agent/children/discovery.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
 import type { ChildConfig } from "../../../core/config/children/inheritance.ts";
-import { asRemoved, declaresChildren, type StackTree } from "../../../core/config/children/tree.ts";
+import { declaresChildren, type StackTree } from "../../../core/config/children/tree.ts";
+import { asRemoved } from "../../../core/config/children/undeclared.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
@@ -101,7 +102,7 @@ export function withUndeclared(
 ): Pick<DeclaredStacks, "previews"> & { readonly stacks: readonly StackConfig[] } {
   const { tree } = declared;
   const previews = new Map(declared.previews);
-  const removed = new Set<string>();
+  const removed = new Map<string, ChildConfig>();
   const undeclared = recorded.map((stack): StackConfig => {
     const { name, parent } = stack;
     const declaredParent = tree.byName.get(parent.name);
@@ -112,8 +113,11 @@ export function withUndeclared(
           hasNoChildren(declaredParent));
     if (isRemoved || parent.sharesCommit) previews.set(name, previews.get(parent.name) ?? {});
     if (isRemoved) {
-      removed.add(name);
-      return asRemoved(stack);
+      const isEnabled =
+        stack.prune.isEnabled && removed.get(parent.name)?.prune.isEnabled !== false;
+      const child = asRemoved({ ...stack, prune: { ...stack.prune, isEnabled } }, tree.children);
+      removed.set(name, child);
+      return child;
     }
     const problem = {
       where: parent.file,

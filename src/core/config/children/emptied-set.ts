@@ -1,20 +1,26 @@
+import type { RecordedChild } from "../../plan/inventory/child-record.ts";
 import type { StackConfig } from "../agent-config.ts";
-import type { Declarations } from "./declarations.ts";
+import type { ConvertedDeclarations } from "./conversion.ts";
+import { declarationOf } from "./record.ts";
+import { isLeftOut } from "./undeclared.ts";
 
 /**
  * Makes the declarations incomplete if an ApplicationSet that has children yields none, so that none
  * is removed. A moved folder or a typo in a selector is more likely than the wish to delete them all.
  *
- * @param recordedCount The children whose state names this parent. It survives a restart.
+ * @param recorded The children whose state names this parent. They survive a restart.
  */
-export function holdEmptiedSet<Found extends Declarations>(
+export function holdEmptiedSet<Found extends ConvertedDeclarations>(
   declarations: Found,
   { applicationSet, name, parent }: StackConfig,
-  recordedCount: number,
+  recorded: readonly RecordedChild[],
 ): Found {
   const isEmptied =
-    declarations.isComplete && declarations.children.length === 0 && recordedCount > 0;
-  if (applicationSet === undefined || !isEmptied) return declarations;
+    applicationSet !== undefined &&
+    declarations.isComplete &&
+    declarations.children.length === 0 &&
+    recorded.some((each) => !isLeftOut(declarationOf(each).tool?.id, declarations));
+  if (!isEmptied) return declarations;
   const problem = {
     where: parent?.file ?? "applicationSet",
     what: `ApplicationSet ${parent?.tool?.id.name ?? name} no longer yields any Application, so none is removed`,

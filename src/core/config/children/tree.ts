@@ -25,6 +25,7 @@ import { declarationOf, recordOf, restoreDeclaration } from "./record.ts";
 import { ToolObjects } from "./references.ts";
 import { indexFormerNames } from "./renames.ts";
 import { parseSpec } from "./spec.ts";
+import { asRemoved } from "./undeclared.ts";
 
 export { declaresChildren, rootNameOf } from "./names.ts";
 
@@ -196,7 +197,7 @@ class TreeBuilder {
     const found = declarationsOf(parent);
     const converted =
       found && memos.call(convertDeclarations, found, parent, this.#toolObjects, memos);
-    return converted && holdEmptiedSet(converted, parent, this.#recordsOf(parent).length);
+    return converted && holdEmptiedSet(converted, parent, this.#recordsOf(parent));
   }
 
   /** A folder does not fall back to its default settings while its document may only be unreadable. */
@@ -240,7 +241,7 @@ class TreeBuilder {
     for (const recorded of this.#recordsOf(parent)) {
       if (!this.#names.claimUndeclared(recorded.name)) continue;
       if (children.isUndeclared(this.#input.memos.call(declarationOf, recorded))) {
-        this.#add(asRemoved(this.#configureRecorded(recorded, parent)), children);
+        this.#add(asRemoved(this.#configureRecorded(recorded, parent), this.#children), children);
         continue;
       }
       const unread = unreadDeclarationOf(recorded);
@@ -286,18 +287,6 @@ function isFolderOfInvalid({ file }: Declaration, siblings: readonly ChildConfig
 
 function withChildInfo(child: ChildConfig, changes: Partial<ChildInfo>): ChildConfig {
   return { ...child, parent: { ...child.parent, ...changes } };
-}
-
-/**
- * A removed child is at its parent's commit, which removed it. Its own source and its stored inputs
- * only serve to read the commits that its objects were applied at.
- */
-export function asRemoved(child: ChildConfig): ChildConfig {
-  const { chart: _, valuesFrom: __, ...helm } = child.helm;
-  return withChildInfo(
-    { ...child, helm, substitute: undefined },
-    { isRemoved: true, sharesCommit: true },
-  );
 }
 
 /** A placeholder for a child's missing declaration, while some declarations cannot be read. */
