@@ -40,11 +40,11 @@ export function isRevertRequested({
 }
 
 /**
- * Whether `apply.selfHeal: false` leaves the object's drift in place. A pending change or a revert
- * request overwrites it.
+ * Whether `apply.selfHeal: false` leaves the object's drift in place. A revert request overwrites
+ * it, and so does a pending change, but only once that is applied.
  */
-export function leavesDrift({ selfHeals, isPending, revertRequest }: ObjectState): boolean {
-  return selfHeals === false && !isPending && revertRequest?.scope === undefined;
+export function leavesDrift({ selfHeals, revertRequest }: ObjectState): boolean {
+  return selfHeals === false && revertRequest?.scope === undefined;
 }
 
 /** The differences that the revert undoes. */

@@ -83,6 +83,22 @@ describe("apply.selfHeal: false", () => {
     expect(liveValue(agent, "web")).toBe("2");
   });
 
+  test.each([
+    ["an edit", async (agent: Agent) => edit(agent, "web"), "edited"],
+    ["a deletion", async (agent: Agent) => agent.cluster.remove("ConfigMap/shop/web"), undefined],
+  ])("%s stays while the commit that changes the object is held", async (_, change, value) => {
+    const agent = await runParent({
+      ...child("db", {}),
+      ...child("web", { apply: { selfHeal: false }, dependsOn: ["db"] }),
+    });
+    await agent.clock.advance(10_000);
+    await change(agent);
+    await agent.push({ ...content("web", "2"), "stacks/db/map.yaml": "kind: [" });
+    expect(liveValue(agent, "web")).toBe(value);
+    await agent.push(content("db", "1"));
+    expect([liveValue(agent, "web"), agent.statusOf("prod")?.inSync]).toEqual(["2", true]);
+  });
+
   test("a declaration may not set it under allowSkip: false", async () => {
     const agent = await runParent(files, { allowSkip: false });
     expect(agent.statusOf("web")?.problems[0]?.what).toContain("spec.apply.selfHeal may not");
