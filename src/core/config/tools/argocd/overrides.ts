@@ -8,7 +8,13 @@ import type { KustomizeSettings } from "../../../manifests/files/overlay.ts";
 import type { HelmSettings } from "../../../manifests/render/settings.ts";
 import { parseYaml } from "../../../manifests/yaml/parser.ts";
 import type { Parsed } from "../../../model/base/problem.ts";
-import { isJsonObject, type JsonObject, objectAt } from "../../../model/object/json.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+} from "../../../model/object/json.ts";
 import { directoryConfig } from "../../schema/argocd.ts";
 import { kustomizeConfig } from "../../schema/kustomize.ts";
 import { helmRenderKeys } from "../../schema/render.ts";
@@ -109,7 +115,27 @@ function readPatch(text: string, remarks: Remarks): JsonObject {
     return {};
   }
   return Object.fromEntries(
-    Object.entries(patch).filter(([key]) => !IGNORED_OVERRIDE_KEYS.has(key)),
+    Object.entries(withFieldNames(patch, "spec.source")).filter(
+      ([key]) => !IGNORED_OVERRIDE_KEYS.has(key),
+    ),
+  );
+}
+
+/** Go matches a field's name in any case, so Argo CD accepts a key such as `forcestring`. */
+function withFieldNames(object: JsonObject, path: string): JsonObject {
+  const names = Object.keys(APPLICATION_FIELDS)
+    .filter((each) => each.startsWith(`${path}.`))
+    .flatMap((each) => each.slice(path.length + 1).split(".", 1));
+  function convert(value: Json, name: string): Json {
+    if (isJsonList(value)) return value.map((each) => convert(each, name));
+    return isJsonObject(value) ? withFieldNames(value, `${path}.${name}`) : value;
+  }
+  if (names.length === 0) return object;
+  return Object.fromEntries(
+    Object.entries(object).map(([key, value]) => {
+      const name = names.find((each) => each.toLowerCase() === key.toLowerCase()) ?? key;
+      return [name, convert(value, name)];
+    }),
   );
 }
 

@@ -196,11 +196,12 @@ describe("override files", () => {
     expect(agent.values()).toEqual({ built: "web/kustomization.yaml a:3 p-" });
   });
 
-  test("set the parameters of a chart", async () => {
-    const { values } = await runApplication(
-      {},
-      { "web/Chart.yaml": "", [OWN]: "helm: { parameters: [{ name: tag, value: v2 }] }" },
-    );
+  test.each([
+    "helm: { parameters: [{ name: tag, value: v2 }] }",
+    "helm: { parameters: [{ name: tag, value: v2, forcestring: true }] }",
+    "Helm: { valuefiles: [], Parameters: [{ Name: tag, Value: v2 }] }",
+  ])("set the parameters of a chart with %s", async (text) => {
+    const { values } = await runApplication({}, { "web/Chart.yaml": "", [OWN]: text });
     expect(values()).toEqual({ built: "web/Chart.yaml tag=v2" });
   });
 
