@@ -23,6 +23,8 @@ export interface FieldRule {
   readonly values?: readonly Json[];
   /** For an honoured field that is supported only together with others. */
   readonly isSupportedIn?: (spec: JsonObject) => boolean;
+  /** For an unsupported field that only warns with some values. */
+  readonly onlyWarnsIn?: (spec: JsonObject) => boolean;
   /** Set if only older API versions have the field. */
   readonly isFormer?: true;
   /** Set if an empty mapping already switches a feature on. */
@@ -78,7 +80,8 @@ export function checkFields(
       return isUnset(value) ? [] : [{ field, steps, status: "unknown", note: undefined }];
     }
     if (!isFinding(value, rule, spec)) return [];
-    const status = rule.status === "warns" ? "warns" : "unsupported";
+    const status =
+      rule.status === "warns" || rule.onlyWarnsIn?.(spec) === true ? "warns" : "unsupported";
     return [{ field, steps, status, note: rule.note }];
   }
   return visit(body["spec"] ?? null, "spec", ["spec"]);

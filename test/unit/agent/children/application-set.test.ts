@@ -113,6 +113,19 @@ describe("an ApplicationSet", () => {
     );
   });
 
+  test.each<[JsonObject, boolean]>([
+    [{ jsonPointers: ["/metadata/annotations/note"] }, true],
+    [{ jqPathExpressions: ['.metadata.labels["tier"]'] }, true],
+    [{ jsonPointers: ["/metadata/labels", "/spec/source/targetRevision"] }, false],
+    [{ jqPathExpressions: [".metadata.labels, .spec"] }, false],
+  ])("with ignoreApplicationDifferences %j runs: %s", async (rule, runs) => {
+    const agent = await run({ ignoreApplicationDifferences: [rule] });
+    expect(agent.has("ConfigMap/shop/a")).toBe(runs);
+    expect(JSON.stringify(agent.statusOf(runs ? "prod" : "apps-set"))).toContain(
+      "ignoreApplicationDifferences",
+    );
+  });
+
   test("that never yielded anything is in sync", async () => {
     const agent = await run({ generators: [folders("later/*")] });
     expect(agent.statusOf("prod").inSync).toBe(true);

@@ -1,3 +1,4 @@
+import { listAt, textsAt } from "../../../../model/object/json.ts";
 import type { FieldRule, FieldTable } from "../../fields.ts";
 
 const HONOURED: FieldRule = { status: "honoured" };
@@ -55,7 +56,15 @@ export const APPLICATION_SET_FIELDS: FieldTable = {
   "spec.goTemplateOptions": HONOURED,
   "spec.ignoreApplicationDifferences": {
     status: "unsupported",
-    note: "the Applications in the cluster may have been edited, and those edits are not read",
+    note: "edits of the Applications in the cluster are not read; rules for only labels and annotations just warn",
+    // An ignored field keeps its live value, even when the template changes. In `spec`, that may be
+    // a pinned revision or image, which the template would replace.
+    onlyWarnsIn: (spec) =>
+      listAt(spec, "ignoreApplicationDifferences").every((rule) =>
+        [...textsAt(rule, "jsonPointers"), ...textsAt(rule, "jqPathExpressions")].every((path) =>
+          /^[./]metadata[./](?:labels|annotations)\b[^,|]*$/.test(path),
+        ),
+      ),
   },
   "spec.preservedFields": NO_LIVE_APPLICATION,
   "spec.strategy.deletionOrder": { status: "no-effect", note: "it applies only to RollingSync" },
