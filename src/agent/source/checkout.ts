@@ -241,6 +241,7 @@ export function buildCheckOutOptions(
     directory: config.source.directory,
     children: config.children,
     allow: config.allow,
+    configuredStack: config.parent === undefined ? config : undefined,
     setStack: isSetStack(config) ? config : undefined,
     isChartOnly: config.parent?.isChartOnly,
     isRemoved: config.parent?.isRemoved,

@@ -171,6 +171,7 @@ function optionsOf(
     directory: stack.source.directory,
     children: stack.children,
     allow: stack.allow,
+    configuredStack: stack.parent === undefined ? stack : undefined,
     setStack: isSetStack(stack) ? stack : undefined,
     isChartOnly: stack.parent?.isChartOnly,
     isRemoved: stack.parent?.isRemoved,

@@ -1,4 +1,6 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { scanUnreadDeclaration } from "../../../core/config/children/declarations.ts";
+import { skipsSubfolders } from "../../../core/config/tools/argocd/own-application.ts";
 import type { DirectorySettings } from "../../../core/manifests/files/argocd-directory.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import {
@@ -9,7 +11,7 @@ import {
 import { describeFluxRule } from "../../../core/manifests/files/flux-exclusions.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
-import { isWithin } from "../../../core/manifests/files/source-tree.ts";
+import { folderOf, isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { findNamedFileProblems } from "../../../core/manifests/files/unread-input.ts";
 import type { CommonMetadata } from "../../../core/manifests/inputs/common-metadata.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
@@ -50,6 +52,8 @@ export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "child
   readonly createNamespace?: boolean | undefined;
   readonly namespaceMetadata?: CommonMetadata | undefined;
   readonly isChartOnly?: boolean | undefined;
+  /** Set unless the stack is a child. */
+  readonly configuredStack?: StackConfig | undefined;
   /** Set if the stack runs the generators of an ApplicationSet instead of selecting files. */
   readonly setStack?: SetStack | undefined;
 }
@@ -185,11 +189,17 @@ async function selectOwnFiles(
   variables: Variables | undefined,
 ): Promise<SourceSelection> {
   const markers = options.renderers.flatMap((renderer) => renderer.markers);
-  async function selectWithout(paths: readonly string[]): Promise<SourceSelection> {
+  async function selectWithout(
+    paths: readonly string[],
+    { directory }: Pick<ContentOptions, "directory">,
+  ): Promise<SourceSelection> {
     const childPaths = new Set(paths.filter((each) => !isWithin(options.path, each)));
-    return selectSource(commit, { ...options, markers, childPaths });
+    return selectSource(commit, { ...options, directory, markers, childPaths });
   }
-  const selection = await selectWithout(childFolders);
+  const all = await selectWithout(childFolders, options);
+  const isFlat = await hasFlatApplication(commit, all, options, variables);
+  const settings = isFlat ? { directory: { recurse: false } } : options;
+  const selection = isFlat ? await selectWithout(childFolders, settings) : all;
   const { from } = options.children ?? {};
   if (from?.includes("lockstep") !== true) return selection;
   // Builds are left out, because they may be a child's and need its values.
@@ -198,7 +208,30 @@ async function selectOwnFiles(
     (each) => options.cache.declarations.split(objectsOf(each), from).documents,
   );
   const paths = findDeclaredPaths(documents, options.path);
-  return paths.length === 0 ? selection : selectWithout([...childFolders, ...paths]);
+  return paths.length === 0 ? selection : selectWithout([...childFolders, ...paths], settings);
+}
+
+/**
+ * Whether a configured stack without `source.directory` has its own Application in its folder, and
+ * that one reads no subfolders. The stack would otherwise apply files that Argo CD never did.
+ */
+async function hasFlatApplication(
+  commit: string,
+  selection: SourceSelection,
+  options: ContentOptions,
+  variables: Variables | undefined,
+): Promise<boolean> {
+  const { configuredStack: stack, children, directory } = options;
+  if (stack === undefined || directory !== undefined) return false;
+  if (children?.from.includes("argocd") !== true) return false;
+  const plain = selection.plain.filter(({ path }) => folderOf(path) === selection.folder);
+  const { parsed } = await parseSelection(
+    commit,
+    { ...selection, plain, builds: [] },
+    options,
+    variables,
+  );
+  return skipsSubfolders(stack, parsed.flatMap(objectsOf));
 }
 
 /**

@@ -93,8 +93,14 @@ function findOwnDifferences(
 }
 
 function selectsOtherFiles({ source: own }: StackConfig, { source }: StackConfig): boolean {
-  return (["include", "exclude"] as const).some(
-    (key) => own.directory?.[key] !== source.directory?.[key],
+  const [wanted = {}, actual] = [own.directory, source.directory];
+  // Without `directory`, the checkout reads subfolders only if the Application does.
+  const hasOtherDepth =
+    actual !== undefined &&
+    own.directory !== undefined &&
+    (actual.recurse ?? false) !== (wanted.recurse ?? false);
+  return (
+    hasOtherDepth || (["include", "exclude"] as const).some((key) => wanted[key] !== actual?.[key])
   );
 }
 

@@ -65,13 +65,18 @@ export function findNeeds(
     ({ url, host, isGit }) =>
       isGit && (isRemoteUrl(url) ? isAllowed(host) : url === tree?.stacks[0]?.source.url),
   );
-  const ownSpec = parents[0]?.leftOut?.find((each) => each.ownSpec !== undefined)?.ownSpec ?? {};
+  // An ApplicationSet or an app of apps below the stack may declare it too.
+  const ownSpec =
+    parents.flatMap(({ leftOut = [] }) => leftOut).find((each) => each.ownSpec !== undefined)
+      ?.ownSpec ?? {};
+  const isApplication = textAt(ownSpec, "source", "conventions") === "argocd";
   return {
     hosts: sorted([...deniedHosts, ...chartHosts].filter(isAllowed)),
     repositories: sorted(repositories.map(({ url }) => url)),
     serviceAccounts: sorted(specs.flatMap((spec) => textAt(spec, "serviceAccount") ?? [])),
     own: withoutUnset({
       ...Object.fromEntries(OWN_KEYS.map((key) => [key, ownSpec[key]])),
+      namespace: isApplication ? ownSpec["namespace"] : undefined,
       source: withoutUnset({ directory: valueAt(ownSpec, "source", "directory") }),
     }),
   };

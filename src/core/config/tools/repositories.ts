@@ -50,7 +50,13 @@ function isSameRef(wanted: JsonObject, source: SourceConfig): boolean {
   const isLocal = repositoryKey(source.url) === undefined;
   // Another branch may not be the default one, so the server is asked what `HEAD` is.
   const isHead = revision === "HEAD" && (isLocal || DEFAULT_BRANCHES.has(source.branch));
-  if (followsBranch(source) && (isHead || (isLocal && "branch" in wanted))) return true;
+  // Any other revision may be a tag.
+  const isBranch =
+    "branch" in wanted ||
+    [revision?.replace(/^refs\/heads\//, "") ?? "", source.branch].every((each) =>
+      DEFAULT_BRANCHES.has(each),
+    );
+  if (followsBranch(source) && (isHead || (isLocal && isBranch))) return true;
   const prefix = key === "tag" ? "refs/tags/" : "refs/heads/";
   const name = revision ?? textAt(wanted, key);
   return name === ref[key] || name === `${prefix}${textAt(ref, key)}`;

@@ -1,11 +1,9 @@
-import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
-import { textAt } from "../../../model/object/json.ts";
 import type { StackConfig } from "../../agent-config.ts";
-import { locateSource } from "../repositories.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { findOtherCluster } from "./destination.ts";
-import { isPublishedChart, partsOf, repositoryOf } from "./sources.ts";
+import { isFolderOf } from "./own-application.ts";
+import { partsOf } from "./sources.ts";
 import { annotationOf, syncsAutomatically } from "./sync-policy.ts";
 
 /** The stacks of the nearest earlier sync wave among an Application's siblings. */
@@ -44,10 +42,6 @@ function waveOf({ body }: ToolObject): number {
 
 function declaresParent(application: ToolObject, parent: StackConfig): boolean {
   return partsOf(application).some(
-    ({ name, source }) =>
-      name === parent.name ||
-      (!isPublishedChart(source) &&
-        normalizeFolder(textAt(source, "path") ?? "") === normalizeFolder(parent.source.path) &&
-        Object.keys(locateSource(repositoryOf(source), parent)).length === 0),
+    ({ name, source }) => name === parent.name || isFolderOf(parent, source),
   );
 }

@@ -1,5 +1,12 @@
 import { expect, test } from "vitest";
 import { findNeeds, withNeeds } from "../../../../../../src/core/config/init/needs.ts";
+import { locateSource } from "../../../../../../src/core/config/tools/repositories.ts";
+import { invariant } from "../../../../../../src/core/model/base/invariant.ts";
+import {
+  applicationSet,
+  list,
+  templateFor,
+} from "../../../../../support/agent/application-sets.ts";
 import {
   application,
   REPOSITORY,
@@ -27,4 +34,55 @@ test("a configured stack runs no child until it selects the files that its own A
   const needs = findNeeds(agent.registry.children.tree, [], undefined);
   const { source } = withNeeds({ source: SOURCE_WITH_CHARTS }, { ...needs, aliases: [] });
   expect((await runArgoParent(FILES, { source })).values()).toEqual({ web: "1" });
+});
+
+function withSubfolder(recurse: boolean): Record<string, string> {
+  const source = { ...REPOSITORY, path: "clusters/prod", directory: { recurse } };
+  return {
+    "clusters/prod/root.yaml": application("root", { source }),
+    "clusters/prod/own.yaml": configMapText("own", "1"),
+    "clusters/prod/old/draft.yaml": application("draft"),
+    "clusters/prod/old/old.yaml": configMapText("old", "1"),
+    "draft/a.yaml": configMapText("draft", "1"),
+  };
+}
+
+test.each([
+  [false, { own: "1" }],
+  [true, { own: "1", old: "1", draft: "1" }],
+])(
+  "with recurse: %s in its own Application, a configured stack applies %j",
+  async (recurse, values) => {
+    expect((await runArgoParent(withSubfolder(recurse))).values()).toEqual(values);
+  },
+);
+
+test("a configured stack whose recurse contradicts its own Application runs no child", async () => {
+  const source = { ...SOURCE_WITH_CHARTS, directory: { recurse: true } };
+  const agent = await runArgoParent(withSubfolder(false), { source });
+  expect(agent.problemsOf("draft")).toEqual([expect.stringContaining("source.directory")]);
+});
+
+test("init copies the settings of a generated Application for the stack's own folder", async () => {
+  const template = templateFor("{{name}}", "clusters/prod", {
+    destination: { name: "in-cluster", namespace: "argocd" },
+  });
+  const set = applicationSet({ generators: [list({ name: "root" })], template });
+  const agent = await runArgoParent({ "clusters/prod/set.yaml": set });
+  expect(findNeeds(agent.registry.children.tree, [], undefined).own).toMatchObject({
+    namespace: "argocd",
+    helm: { releaseName: "root" },
+  });
+});
+
+test.each([
+  ["master", true],
+  ["refs/heads/master", true],
+  ["v1", false],
+])("a local checkout stands for the revision %s: %s", async (revision, isSame) => {
+  const stack = (await runArgoParent({})).configOf("prod");
+  invariant(stack !== undefined, "the stack is configured");
+  const local = { ...stack, source: { ...stack.source, url: "/checkout" } };
+  const wanted = { url: "/checkout", revision };
+  expect(locateSource(wanted, local)).toEqual(isSame ? {} : wanted);
 });

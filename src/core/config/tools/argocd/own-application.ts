@@ -1,0 +1,31 @@
+import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import type { ParsedManifest } from "../../../manifests/manifest.ts";
+import { type JsonObject, textAt, valueAt } from "../../../model/object/json.ts";
+import { kindKey } from "../../../model/object/object-id.ts";
+import type { StackConfig } from "../../agent-config.ts";
+import { locateSource } from "../repositories.ts";
+import { findOtherCluster } from "./destination.ts";
+import { isPublishedChart, repositoryOf, sourcesOf } from "./sources.ts";
+
+/** Whether an Application's source is the folder that the stack reads. */
+export function isFolderOf(stack: StackConfig, source: JsonObject): boolean {
+  const path = textAt(source, "path");
+  return (
+    path !== undefined &&
+    !isPublishedChart(source) &&
+    normalizeFolder(path) === normalizeFolder(stack.source.path) &&
+    Object.keys(locateSource(repositoryOf(source), stack)).length === 0
+  );
+}
+
+/** Whether the manifests have an Application for the stack's own folder, and none that reads its subfolders. */
+export function skipsSubfolders(stack: StackConfig, manifests: readonly ParsedManifest[]): boolean {
+  const sources = manifests
+    .filter(({ id }) => kindKey(id) === "Application.argoproj.io")
+    .filter(({ body }) => findOtherCluster(body, stack.clusterName) === undefined)
+    .flatMap(({ body }) => sourcesOf(body))
+    .filter((each) => isFolderOf(stack, each));
+  return (
+    sources.length > 0 && sources.every((each) => valueAt(each, "directory", "recurse") !== true)
+  );
+}
