@@ -196,10 +196,12 @@ export class CommitRelay {
 
   #explainHold(): SourceError {
     const parent = this.#parts.running(this.#name);
-    const tip = shortCommit(parent?.source.tip ?? "");
+    const tip = parent?.source.tip ?? "";
     let cause = "has not read its newest commit yet";
     if (parent?.errors.has("source") === true) cause = "cannot read its repository";
-    else if (tip !== "" && parent?.source.isTipRejected === true) cause = `rejects commit ${tip}`;
+    else if (tip !== "" && parent?.source.isTipRejected === true) {
+      cause = `rejects commit ${shortCommit(tip)}`;
+    }
     return new SourceError("held-by-parent", `its parent, stack ${this.#name}, ${cause}`);
   }
 }

@@ -131,7 +131,7 @@ function withMode(state: StateSummary, { objects, otherAgent }: StackStatus): St
 }
 
 function summarizeProgress(stack: StackStatus): StateSummary {
-  const { objects, drift, inSync, revision } = stack;
+  const { objects, inSync, revision } = stack;
   if (revision === "") return { text: "no active revision yet", tone: "wait" };
   const commit = shortCommit(revision);
   const skippedNote = skippedText(objects);
@@ -165,10 +165,16 @@ function summarizeProgress(stack: StackStatus): StateSummary {
     const text = `out of sync at ${commit}, ${inSyncCount} of ${total} children in sync`;
     return { text, tone: inSyncCount + progressing === total ? "wait" : "bad" };
   }
+  return summarizeRest(stack);
+}
+
+/** A stack whose objects are settled, but that is not in sync. */
+function summarizeRest({ objects, drift, reconciling, revision }: StackStatus): StateSummary {
   const openDriftCount = drift.filter(isOpenDrift).length;
   const why =
     openDriftCount === 0 ? "" : ` with ${countText(openDriftCount, "unresolved difference")}`;
-  return { text: `out of sync at ${commit}${why}${skippedNote}`, tone: "bad" };
+  const tone = reconciling === true && openDriftCount === 0 ? "wait" : "bad";
+  return { text: `out of sync at ${shortCommit(revision)}${why}${skippedText(objects)}`, tone };
 }
 
 /** Whether children are not in sync, while the parent's own objects have nothing left to do. */

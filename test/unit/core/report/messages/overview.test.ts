@@ -37,6 +37,7 @@ test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
     /^a\.yaml:1:1: is broken/,
   ],
   ["not started", { revision: "", inSync: false }, "progressing", /^$/],
+  ["reading a new commit", { inSync: false, reconciling: true }, "progressing", /^$/],
   [
     "rolling out",
     { objects: [held, rolling] },
