@@ -7,6 +7,7 @@ import {
   rootNameOf,
   type StackTree,
 } from "../../core/config/children/tree.ts";
+import { projectId } from "../../core/config/tools/argocd/project.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { Slots } from "../../core/model/base/slots.ts";
@@ -166,9 +167,34 @@ export class ChildStacks {
     return relay;
   }
 
-  /** Whether the stack gets its commits from a parent in this process, and not from Git. */
+  /**
+   * Whether the stack gets its commits from a parent in this process, and not from Git. A command
+   * such as `plan` runs no children, and pins the commit of each stack instead.
+   */
   followsParent({ parent }: StackConfig): boolean {
-    return parent?.sharesCommit === true && this.#relays.has(parent.name);
+    return (
+      this.onChange !== undefined && parent?.sharesCommit === true && this.#relays.has(parent.name)
+    );
+  }
+
+  /**
+   * A stack that has yet to read its first commit, and may declare the AppProject `default`. Unlike
+   * any other project, that one need not be in Git, so its absence does not hold an Application.
+   */
+  findProjectDeclarer(stack: StackConfig): string | undefined {
+    const { toolObjects } = this.#tree;
+    if (stack.parent?.tool?.name !== "argocd" || toolObjects?.isComplete !== false) {
+      return undefined;
+    }
+    if (toolObjects.find(projectId("default"), stack).length > 0) return undefined;
+    return this.#lookup
+      .index()
+      .parents.find(
+        (each) =>
+          rootNameOf(each) === rootNameOf(stack) &&
+          each.parent?.invalid === undefined &&
+          this.#relays.get(each.name)?.hasStarted !== true,
+      )?.name;
   }
 
   /** Connects a stack's source to its parent's, and to those of its children. */

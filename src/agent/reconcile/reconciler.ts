@@ -151,7 +151,8 @@ export class Reconciler {
     });
     const { elector, errors } = this;
     const currentStatus = (): StackStatus => this.#status.current;
-    const dependencies = new StackDependencies({ setup, currentStatus, otherStacks, requests });
+    const common = { setup, currentStatus };
+    const dependencies = new StackDependencies({ ...common, otherStacks, registry, requests });
     const healthChecks = new HealthChecks({ setup, cache, dependencies, requests });
     [this.#dependencies, this.#healthChecks] = [dependencies, healthChecks];
     const sharedParts = { cache, otherStacks, queue, requests, source, state };
@@ -165,19 +166,18 @@ export class Reconciler {
     this.#unwatchedSecrets = new UnwatchedSecrets(setup.ports);
     this.executor = new Executor(setup, { cache, requests, source, state });
 
-    this.promoter = new Promoter({ setup, currentStatus, elector, otherStacks, queue });
-    this.reports = new ReportPublisher({ setup, currentStatus, elector, errors, queue, source });
+    this.promoter = new Promoter({ ...common, elector, otherStacks, queue });
+    this.reports = new ReportPublisher({ ...common, elector, errors, queue, source });
     this.pullRequests = new PullRequestPublisher(
       { setup, elector, errors, queue, source, state },
       this.reports,
     );
-    this.commitStatuses = new CommitStatusPublisher({ setup, currentStatus, elector, errors });
+    this.commitStatuses = new CommitStatusPublisher({ ...common, elector, errors });
     const { commitStatuses, executor, planning, promoter, pullRequests, reports } = this;
     this.recorder = new Recorder({
       ...sharedParts,
-      setup,
+      ...common,
       commitStatuses,
-      currentStatus,
       elector,
       executor,
       planning,

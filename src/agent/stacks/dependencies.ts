@@ -1,16 +1,19 @@
 import { mayReadStack } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import type { DesiredState, StackWait } from "../../core/plan/model/snapshot.ts";
 import { checkDependency, waitForStack } from "../../core/plan/stacks/rollout.ts";
 import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
+import { limitWaveWait } from "../../core/plan/stacks/sync-wave.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { OtherStacks } from "./other-stacks.ts";
+import type { StackRegistry } from "./registry.ts";
 
 /** How long a result is reused, and so how often a held stack reads its dependencies. */
 const RESULT_TTL_MS = 2_000;
@@ -22,10 +25,14 @@ const RESULT_TTL_MS = 2_000;
  */
 const NEW_KIND_WAIT_MS = 15_000;
 
+/** How long after its own start a stack waits for one that may declare its project. */
+const PROJECT_WAIT_MS = 120_000;
+
 interface Parts {
   readonly setup: StackSetup;
   readonly requests: SlowRequests;
   readonly otherStacks: Pick<OtherStacks, "readStatus" | "plan" | "findTip" | "progressKey">;
+  readonly registry: Pick<StackRegistry, "children">;
   readonly currentStatus: () => StackStatus;
 }
 
@@ -47,9 +54,11 @@ export class StackDependencies {
   #waits: readonly StackWait[] = [];
   #lastUnblocked: { readonly revision: string; readonly atMs: number } | undefined;
   #passAtMs = 0;
+  readonly #startedAtMs: number;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#startedAtMs = parts.setup.ports.clock.now();
   }
 
   get awaitedStacks(): readonly string[] {
@@ -80,10 +89,13 @@ export class StackDependencies {
     // Include indirect dependencies: a direct one that a commit does not change counts as rolled
     // out at once.
     this.#stacks = stacks.current.withDependencies([config]).slice(1);
-    const invalidWaits = findInvalidWaits(config, this.#stacks, stacks.current);
-    if (this.#stacks.length === 0 || invalidWaits.length > 0) {
-      this.#waits = invalidWaits;
-      return invalidWaits;
+    const knownWaits = [
+      ...findInvalidWaits(config, this.#stacks, stacks.current),
+      ...this.#findProjectWaits(),
+    ];
+    if (this.#stacks.length === 0 || knownWaits.length > 0) {
+      this.#waits = knownWaits;
+      return knownWaits;
     }
     this.#passAtMs = this.#parts.setup.ports.clock.now();
     const result = this.#result;
@@ -94,6 +106,14 @@ export class StackDependencies {
       result.progressKey === this.#parts.otherStacks.progressKey(this.#stacks);
     this.#waits = isValid ? result.waits : [];
     return isValid ? result.waits : "unread";
+  }
+
+  #findProjectWaits(): readonly StackWait[] {
+    const { registry, setup } = this.#parts;
+    if (setup.ports.clock.now() >= this.#startedAtMs + PROJECT_WAIT_MS) return [];
+    const name = registry.children.findProjectDeclarer(setup.config);
+    const have = "it is starting, and may declare the AppProject default";
+    return name === undefined ? [] : [waitForStack(name, "NotObserved", have)];
   }
 
   /**
@@ -148,10 +168,10 @@ export class StackDependencies {
         stack,
         `${desired.revision} ${dependencyState.status.tip}`,
       );
-      return checkDependency(
-        { ...dependencyState, tip, isVisible: mayReadStack(setup.config, stack) },
-        desired.graph,
-      );
+      const dependency = { ...dependencyState, tip, isVisible: mayReadStack(setup.config, stack) };
+      const wait = checkDependency(dependency, desired.graph);
+      if (wait === undefined || !isEarlierWave(stack, setup.config)) return wait;
+      return limitWaveWait(wait, dependency, this.#parts.currentStatus());
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
       return waitForStack(
@@ -161,6 +181,14 @@ export class StackDependencies {
       );
     }
   }
+}
+
+/** Argo CD has no other dependencies between Applications. */
+function isEarlierWave(dependency: StackConfig, stack: StackConfig): boolean {
+  return (
+    [dependency, stack].every(({ parent }) => parent?.tool?.name === "argocd") &&
+    rootNameOf(dependency) === rootNameOf(stack)
+  );
 }
 
 /** The waits that never end by themselves. Only children have any: the configuration is validated. */

@@ -1,6 +1,7 @@
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { application } from "../../support/agent/argocd-parent.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
@@ -136,6 +137,30 @@ describeReal("starting without a configuration file", () => {
     const { code, stdout, stderr } = await run(commandLine.replace("NS", workspace.namespace));
     expect(stdout + stderr).toContain(message.replace("NS", workspace.namespace));
     expect(code).toBe(exitCode);
+  });
+
+  test("`plan` of a local app of apps says which earlier wave an Application waits for", async () => {
+    const fleet = join(workspace.folder, "fleet");
+    const destination = { name: "in-cluster", namespace: workspace.namespace };
+    const files = {
+      "root/apps.yaml": application("apps", { destination }),
+      "apps/first.yaml": application("first", { destination }),
+      "apps/second.yaml": application(
+        "second",
+        { destination },
+        { annotations: { "argocd.argoproj.io/sync-wave": "1" } },
+      ),
+      "first/a.yaml": JSON.stringify(configMapManifest("first", {})),
+      "second/a.yaml": JSON.stringify(configMapManifest("second", {})),
+    };
+    for (const [path, text] of Object.entries(files)) {
+      await mkdir(dirname(join(fleet, path)), { recursive: true });
+      await writeFile(join(fleet, path), text);
+    }
+    const { stdout } = await run("plan ../fleet --path root --from argocd");
+    expect(stdout).toContain(
+      "waits for Stack/first: it is in an earlier sync wave, and it has not rolled out",
+    );
   });
 
   test("a local folder syncs without Git: an edit is a change and not drift, and a removed file deletes nothing", async () => {

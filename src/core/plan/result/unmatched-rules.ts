@@ -52,9 +52,11 @@ export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
 
 function listRules(rules: StackRules): readonly PathRule[] {
   return [
-    // Flux and Argo CD repositories give the same pointers to many stacks, of which few have them.
+    // Flux and Argo CD repositories give the same rules to many stacks, of which few need them.
     ...rules.ignore
-      .filter(({ isPointer }) => isPointer !== true)
+      .filter(
+        ({ isPointer }) => isPointer !== true && rules.tools?.names.includes("argocd") !== true,
+      )
       .map((rule) => ({ ...rule, where: describeIgnoreRule(rule) })),
     ...rules.allow.flatMap((rule) =>
       rule.paths.map((path) => ({

@@ -104,6 +104,9 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
     return ["Stalled", `it ${state}, and has not rolled out ${commit}`];
   }
   const unsettledObjects = status.objects.filter((each) => !isSettled(each));
+  if (unsettledObjects.length > 0 && unsettledObjects.every(({ mode }) => mode === "observe")) {
+    return ["Stalled", `it only observes, and so does not roll out ${commit}`];
+  }
   const first = unsettledObjects.find(({ phase }) => phase === "Stalled") ?? unsettledObjects[0];
   const detail = first === undefined || !isVisible ? "" : `; see ${nameObjects(status)(first.id)}`;
   // A stored status that is too large lists no objects.

@@ -6,9 +6,15 @@ import { findOtherCluster } from "./destination.ts";
 import { mapIgnoreDifferences } from "./ignore-differences.ts";
 import { checkProject } from "./project.ts";
 import { Remarks } from "./remarks.ts";
+import { isNamespaceManagedBySibling } from "./shared-namespace.ts";
 import { mapSources } from "./source-settings.ts";
 import { partsOf } from "./sources.ts";
-import { mapSyncPolicy, prunesOnRemoval, respectsIgnoreDifferences } from "./sync-policy.ts";
+import {
+  mapSyncPolicy,
+  namespaceMetadataOf,
+  prunesOnRemoval,
+  respectsIgnoreDifferences,
+} from "./sync-policy.ts";
 import { compact, nonEmptyAt } from "./values.ts";
 import { findPreviousWave } from "./waves.ts";
 
@@ -33,7 +39,10 @@ export function mapApplication(
   const parts = partsOf(application);
   const part = parts.find((each) => each.name === name) ?? { name, source: {} };
   const project = checkProject(application, context, remarks);
-  const { createNamespace, namespaceMetadata, ...policy } = mapSyncPolicy(body, remarks);
+  const { createNamespace, ...policy } = mapSyncPolicy(body, remarks);
+  const metadata = namespaceMetadataOf(body);
+  const namespaceMetadata =
+    metadata && isNamespaceManagedBySibling(application, metadata, context) ? undefined : metadata;
   const spec: JsonObject = compact({
     ...mapSources(part, { application, locate: context.locate, remarks }),
     ...policy,

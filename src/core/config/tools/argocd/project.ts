@@ -2,6 +2,7 @@
 
 import { matchesGlob } from "../../../model/base/glob.ts";
 import { type Json, listAt, textAt, textsAt, valueAt } from "../../../model/object/json.ts";
+import type { ObjectId } from "../../../model/object/object-id.ts";
 import {
   matchesNegatable,
   type ProjectLimits,
@@ -16,6 +17,11 @@ import { nonEmptyAt } from "./values.ts";
 
 const ANY_KIND = "*/*";
 
+/** The id that finds a project in any namespace. */
+export function projectId(name: string): ObjectId {
+  return { group: "argoproj.io", kind: "AppProject", namespace: "*", name };
+}
+
 /**
  * Checks an Application against its project.
  *
@@ -28,7 +34,7 @@ export function checkProject(
 ): ProjectLimits | undefined {
   const { body } = application;
   const name = nonEmptyAt(body, "spec", "project") ?? "default";
-  const project = context.find({ group: "argoproj.io", kind: "AppProject", namespace: "*", name });
+  const project = context.find(projectId(name));
   const home = checkNamespace(application, project, context, remarks);
   if (project === undefined) {
     if (name !== "default") {

@@ -75,18 +75,27 @@ export function mapSyncPolicy(application: JsonObject, remarks: Remarks): JsonOb
     valueAt(policy, "automated", "prune") === true &&
     !options.some((each) => /^Prune=(?:false|confirm)$/.test(each));
   const selfHeal = valueAt(policy, "automated", "selfHeal") === true && undefined;
-  const createsNamespace =
-    options.includes("CreateNamespace=true") &&
-    (textAt(application, "spec", "destination", "namespace") ?? "") !== "";
   return compact({
     mode: skipsReconcile(application) ? "observe" : undefined,
     apply: isAutomatic ? compact({ selfHeal }) : { manual: true },
     prune: { enabled: prunes },
-    ...(createsNamespace && {
-      createNamespace: true,
-      namespaceMetadata: compact(objectAt(policy, "managedNamespaceMetadata") ?? {}),
-    }),
+    ...(createsNamespace(application) && { createNamespace: true }),
   });
+}
+
+function createsNamespace(application: JsonObject): boolean {
+  return (
+    optionsOf(application).includes("CreateNamespace=true") &&
+    (textAt(application, "spec", "destination", "namespace") ?? "") !== ""
+  );
+}
+
+/** The labels and annotations that Argo CD keeps on the destination's namespace, if there are any. */
+export function namespaceMetadataOf(application: JsonObject): JsonObject | undefined {
+  const metadata = compact(
+    objectAt(application, "spec", "syncPolicy", "managedNamespaceMetadata") ?? {},
+  );
+  return createsNamespace(application) && Object.keys(metadata).length > 0 ? metadata : undefined;
 }
 
 function checkOption(option: string, remarks: Remarks): void {

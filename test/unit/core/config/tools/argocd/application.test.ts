@@ -20,13 +20,13 @@ function withOptions(...syncOptions: readonly string[]) {
   return { syncPolicy: { ...AUTOMATED, syncOptions } };
 }
 
-function webWithLabel(level: string): string {
+function webWithLabel(level: string, name = "web"): string {
   const managedNamespaceMetadata = { labels: { level } };
   const syncPolicy = {
     ...withOptions("CreateNamespace=true").syncPolicy,
     managedNamespaceMetadata,
   };
-  return application("web", { syncPolicy });
+  return application(name, { syncPolicy });
 }
 
 function inWave(name: string, wave: string, spec = {}) {
@@ -145,6 +145,27 @@ describe("sync options", () => {
     await agent.clock.advance(120_000);
     expect(agent.deletes()).toEqual([]);
   });
+
+  test("Applications with the same managedNamespaceMetadata share the namespace as they come and go", async () => {
+    const agent = await runArgoParent({
+      "clusters/prod/web.yaml": webWithLabel("a"),
+      "api/b.yaml": configMapText("b", "1"),
+      ...WEB,
+    });
+    for (const [level, hasApi] of [
+      ["a", true],
+      ["b", true],
+      ["c", false],
+    ] as const) {
+      await agent.push({
+        "clusters/prod/web.yaml": webWithLabel(level),
+        "clusters/prod/api.yaml": hasApi ? webWithLabel(level, "api") : null,
+      });
+      await agent.clock.advance(120_000);
+      expect(live(agent, "Namespace/shop")).toMatchObject({ metadata: { labels: { level } } });
+      expect(agent.statusOf("prod")?.inSync).toBe(true);
+    }
+  });
 });
 
 describe("ignoreDifferences", () => {
@@ -204,6 +225,12 @@ describe("ignoreDifferences", () => {
     expect([agent.configOf("web")?.ignore, agent.values()]).toEqual([[], { a: "1" }]);
   });
 
+  test("a rule that this Application does not need gives no warning", async () => {
+    const entry = { group: "apps", kind: "StatefulSet", jqPathExpressions: [".spec.items[].kind"] };
+    const agent = await runApplication({ ignoreDifferences: [entry] }, WEB);
+    expect(agent.statusOf("web")).toMatchObject({ inSync: true, lints: [] });
+  });
+
   test("other jq is named", async () => {
     const jqPathExpressions = [".spec.rules[] | select(.port > 1)"];
     const { problemsOf } = await runApplication({
@@ -229,6 +256,62 @@ test("an Application depends on the previous wave of those that roll out here", 
     ["second"],
     ["second"],
   ]);
+});
+
+describe("a broken Application in an earlier wave", () => {
+  const BROKEN = { "web/a.yaml": "kind: [" };
+  const WAVES = {
+    ...inWave("web", "0"),
+    ...inWave("last", "1"),
+    "last/b.yaml": configMapText("b", "1"),
+  };
+
+  test("holds the first installation, and is named as a wave", async () => {
+    const agent = await runArgoParent({ ...WAVES, ...BROKEN });
+    await agent.clock.advance(10_000);
+    expect(agent.values()).toEqual({});
+    expect(agent.statusText("last")).toContain("earlier sync wave");
+  });
+
+  test.each(["push", "restart"] as const)(
+    "holds nothing after a %s once it was installed",
+    async (step) => {
+      const agent = await runArgoParent({ ...WAVES, ...WEB });
+      await agent.clock.advance(10_000);
+      await agent[step]({
+        ...BROKEN,
+        ...inWave("new", "2"),
+        "last/b.yaml": configMapText("b", "2"),
+        "new/c.yaml": configMapText("c", "1"),
+      });
+      await agent.clock.advance(20_000);
+      expect(agent.values()).toEqual({ a: "1", b: "2", c: "1" });
+    },
+  );
+
+  test("holds no installed Application from below an app of apps", async () => {
+    const agent = await runArgoParent({
+      ...WAVES,
+      "web/inner.yaml": application("inner"),
+      "inner/a.yaml": WEB["web/a.yaml"],
+    });
+    await agent.clock.advance(10_000);
+    await agent.push({ "inner/a.yaml": "kind: [", "last/b.yaml": configMapText("b", "2") });
+    expect(agent.values()).toEqual({ a: "1", b: "2" });
+  });
+});
+
+test("a later wave says that the previous one only observes", async () => {
+  const files = {
+    ...inWave("web", "0"),
+    ...inWave("last", "1"),
+    ...WEB,
+    "last/b.yaml": configMapText("b", "1"),
+  };
+  const agent = await runArgoParent(files, { mode: "observe" });
+  await agent.clock.advance(10_000);
+  const { status } = await agent.stackOf("last").pass({ isPreview: true });
+  expect(JSON.stringify(status)).toContain("it only observes");
 });
 
 test("Argo CD's installation is left out, but not what is kept beside it", async () => {

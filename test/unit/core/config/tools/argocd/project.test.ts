@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { describe, expect, test } from "vitest";
 import {
   AUTOMATED,
@@ -5,7 +6,8 @@ import {
   argoObject,
   runArgoParent,
 } from "../../../../../support/agent/argocd-parent.ts";
-import { stackDocument } from "../../../../../support/agent/child-stacks.ts";
+import { runParent, stackDocument } from "../../../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../../../support/agent/fake-stack.ts";
 
 const OPEN = {
@@ -51,6 +53,33 @@ test("a missing project is one error, until a stack declares it", async () => {
   });
   expect(agent.values()).toEqual({ a: "1" });
 });
+
+test.each([
+  ["denies it", { namespaceResourceBlacklist: [{ group: "", kind: "ConfigMap" }] }, true, false],
+  ["permits it", {}, true, true],
+  ["is never read", {}, false, true],
+])(
+  "an Application waits for a starting stack whose default project %s",
+  async (_, spec, starts, isApplied) => {
+    const manager = runFakeManager();
+    const start = new EventTarget();
+    manager.hooks.onOpen = async (name) => {
+      if (name === "projects") await once(start, "go");
+    };
+    const files = {
+      "clusters/prod/projects.yaml": application("projects"),
+      "clusters/prod/web.yaml": application("web"),
+      "projects/default.yaml": argoObject("AppProject", "default", { ...OPEN, ...spec }),
+      "web/a.yaml": configMapText("a", "1"),
+    };
+    const agent = await runParent(files, { children: { from: ["argocd"] } }, manager);
+    expect(agent.has("ConfigMap/shop/a")).toBe(false);
+    if (starts) start.dispatchEvent(new Event("go"));
+    await agent.clock.advance(starts ? 10_000 : 130_000);
+    expect(agent.has("ConfigMap/shop/a")).toBe(isApplied);
+    start.dispatchEvent(new Event("go"));
+  },
+);
 
 test.each([
   [{ sourceRepos: ["https://git.example/*"] }, "has a source"],

@@ -1,0 +1,32 @@
+import type { StackStatus } from "../../report/documents/status-document.ts";
+import { isAtRest } from "../../report/status/at-rest.ts";
+import type { StackWait } from "../model/snapshot.ts";
+import type { Dependency } from "./rollout.ts";
+
+/**
+ * The wait for an earlier sync wave of Argo CD, if it still applies. There, waves only order the
+ * creation and change of Applications, so a broken one never holds the others' commits. Here a wave
+ * that will not progress by itself holds only a first installation, and not even that if the wave
+ * has only rejected a new commit.
+ *
+ * @param own The status of the stack that waits.
+ */
+export function limitWaveWait(
+  wait: StackWait,
+  { status, tip }: Pick<Dependency, "status" | "tip">,
+  own: StackStatus,
+): StackWait | undefined {
+  const { reason, have } = wait.blocker;
+  const isRejected = reason === "Refused" || reason === "Unreadable";
+  const isAssessed = status.revision === tip && status.rollout !== undefined;
+  const isStuck = isRejected || (reason !== "Cycle" && isAssessed && isAtRest(status));
+  if ((isStuck && isInstalled(own)) || (isRejected && isInstalled(status))) return undefined;
+  return {
+    ...wait,
+    blocker: { ...wait.blocker, have: `it is in an earlier sync wave, and ${have}` },
+  };
+}
+
+function isInstalled({ objects }: StackStatus): boolean {
+  return objects.some(({ appliedRevision }) => appliedRevision !== "");
+}
