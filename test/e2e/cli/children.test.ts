@@ -54,6 +54,10 @@ describeReal("child stacks", () => {
       "web/service.yaml": stringify(service("web", {}, { namespace: "elsewhere" })),
     });
     await git(workspace.repository, ["update-ref", "refs/heads/topic", topic]);
+    await workspace.commit({ [`apps/${app}/broken.yaml`]: "kind: [" });
+    expect((await run("install --image registry.example/lockstep:1")).stderr).toMatch(
+      /no roles can be derived for stack \S+-app, .* --rbac cluster/,
+    );
     await workspace.reset(base);
 
     const install = await run("install --image registry.example/lockstep:1 --ref topic");
