@@ -159,7 +159,7 @@ export class Reconciler {
     this.planning = new PlannerState(setup, {
       ...sharedParts,
       family: registry.children.memberOf(setup, this),
-      otherAgent: new OtherAgent(setup, queue, registry.agentActivities),
+      otherAgent: new OtherAgent(setup, queue, registry),
       dependencies,
       planner: overrides.planner ?? new Planner(),
     });

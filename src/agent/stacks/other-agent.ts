@@ -1,6 +1,8 @@
 import { dequal } from "dequal";
 import { toolsOf } from "../../core/config/children/tools.ts";
+import type { StackTree } from "../../core/config/children/tree.ts";
 import type { ToolName } from "../../core/config/tools/tool.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
 import type { StackRules } from "../../core/plan/model/snapshot.ts";
 import { findOtherAgentStatus, observingRules } from "../../core/plan/stacks/other-agent.ts";
 import type { OtherAgentStatus } from "../../core/report/documents/status-document.ts";
@@ -8,23 +10,28 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import { AgentActivity } from "./agent-activity.ts";
 
-/** Makes a stack observe while Flux or Argo CD still reconciles it, and requeues it when that changes. */
+interface Shared {
+  /** The watches that the stacks of the process share. */
+  readonly agentActivities: Map<ToolName, AgentActivity>;
+  readonly children: { readonly tree: StackTree };
+}
+
+/**
+ * Makes a stack observe while Flux or Argo CD still reconciles it, and requeues it when that changes.
+ * A configured stack also obeys the object of that tool which declares its folder.
+ */
 export class OtherAgent {
   readonly #setup: StackSetup;
   readonly #queue: Pick<WorkQueue, "requestPass">;
-  readonly #shared: Map<ToolName, AgentActivity>;
+  readonly #shared: Shared;
   #listeners:
     | readonly { readonly activity: AgentActivity; readonly stop: () => void }[]
     | undefined;
   #status: OtherAgentStatus | undefined;
   #rules: StackRules;
+  readonly #withOwnLimits = memoize(withOwnLimits);
 
-  /** @param shared The watches that the stacks of the process share. */
-  constructor(
-    setup: StackSetup,
-    queue: Pick<WorkQueue, "requestPass">,
-    shared: Map<ToolName, AgentActivity>,
-  ) {
+  constructor(setup: StackSetup, queue: Pick<WorkQueue, "requestPass">, shared: Shared) {
     this.#setup = setup;
     this.#queue = queue;
     this.#shared = shared;
@@ -52,7 +59,9 @@ export class OtherAgent {
       this.#status = status;
       this.#rules = status === undefined ? rules : observingRules(rules, status);
     }
-    return this.#rules;
+    const { leftOut = [] } = this.#shared.children.tree.children.get(config.name) ?? {};
+    const { isSuspended = false, prunes = true } = leftOut.find(({ own }) => own)?.own ?? {};
+    return this.#withOwnLimits(this.#rules, isSuspended, prunes);
   }
 
   close(): void {
@@ -61,8 +70,9 @@ export class OtherAgent {
   }
 
   #listen(tool: ToolName): { readonly activity: AgentActivity; readonly stop: () => void } {
-    const activity = this.#shared.get(tool) ?? new AgentActivity(tool, this.#setup.ports);
-    this.#shared.set(tool, activity);
+    const activity =
+      this.#shared.agentActivities.get(tool) ?? new AgentActivity(tool, this.#setup.ports);
+    this.#shared.agentActivities.set(tool, activity);
     const stop = activity.listen(() => {
       if (!dequal(this.#find(), this.#status)) this.#queue.requestPass();
     });
@@ -78,4 +88,10 @@ export class OtherAgent {
     );
     return findOtherAgentStatus([config, ...ancestors.toReversed()], new Map(kinds));
   }
+}
+
+function withOwnLimits(rules: StackRules, isSuspended: boolean, prunes: boolean): StackRules {
+  const limited = prunes ? rules : { ...rules, prune: { ...rules.prune, isEnabled: false } };
+  const message = "the object that declares its folder is suspended in Git";
+  return isSuspended ? observingRules(limited, { message }) : limited;
 }

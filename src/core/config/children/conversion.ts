@@ -30,6 +30,8 @@ interface LeftOutObject {
   readonly isOwn?: true;
   /** Set if it declares the configured stack itself: the settings that the tool renders it with. */
   readonly ownSpec?: JsonObject;
+  /** Set if that stack is also the one that renders it. */
+  readonly own?: OwnDeclaration;
 }
 
 /** A parent's declarations, with the settings of those that come from a tool's objects. */
@@ -41,8 +43,6 @@ export interface ConvertedDeclarations extends Declarations {
 interface Conversion {
   readonly declaration?: Declaration;
   readonly leftOut?: LeftOutObject;
-  /** Set for the object that declares the parent itself. */
-  readonly own?: OwnDeclaration;
   readonly warnings: readonly Warning[];
 }
 
@@ -80,7 +80,7 @@ export function convertDeclarations(
     if (!dequal(slot.last, result)) slot.last = result;
     return slot.last;
   });
-  const own = results.find((each) => each.own !== undefined)?.own;
+  const own = results.find(({ leftOut }) => leftOut?.own !== undefined)?.leftOut?.own;
   const children = results.flatMap(({ declaration }) => declaration ?? []);
   return {
     ...declarations,
@@ -122,7 +122,10 @@ function convert(
     const ownSpec = object.secrets === undefined ? mapping.spec : {};
     const leftOut = { id, where, reason, isOwn: true, ownSpec } as const;
     if (parent.parent !== undefined) return { leftOut, warnings: [] };
-    return { leftOut, own: readOwnDeclaration(object, mapping.spec, parent), warnings: [] };
+    return {
+      leftOut: { ...leftOut, own: readOwnDeclaration(object, mapping.spec, parent) },
+      warnings: [],
+    };
   }
   const isWaiting = mapping.type === "invalid" && result.hasMissed && !objects.isComplete;
   const flagged = isWaiting ? { ...declaration, isWaiting } : declaration;

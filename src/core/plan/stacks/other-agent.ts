@@ -123,7 +123,10 @@ function describeUnknown({
 }
 
 /** The rules while the old agent runs: at most mode `observe`, whatever an annotation says. */
-export function observingRules(rules: StackRules, { message }: OtherAgentStatus): StackRules {
+export function observingRules(
+  rules: StackRules,
+  { message }: Pick<OtherAgentStatus, "message">,
+): StackRules {
   return {
     ...rules,
     mode: weakerOf(rules.mode, "observe"),

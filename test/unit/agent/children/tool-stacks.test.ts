@@ -156,12 +156,16 @@ test.each([
 );
 
 test.each([[{ prune: false }], [{ suspend: true }]])(
-  "with %j in the stack's own Kustomization, removing a child deletes nothing",
+  "with %j in the stack's own Kustomization, removing a child or an object deletes nothing",
   async (spec) => {
     const own = kustomization("flux-system", { path: "./clusters/prod", ...spec });
-    const agent = await runParent(REPOSITORY, SETTINGS);
-    await agent.push({ "clusters/prod/sync.yaml": yaml(own) });
+    const files = { ...REPOSITORY, "clusters/prod/own.yaml": configMapIn("shop", "own") };
+    const agent = await runParent(files, SETTINGS);
+    await agent.push({ "clusters/prod/sync.yaml": yaml(own), "clusters/prod/own.yaml": null });
     await agent.push({ "clusters/prod/web.yaml": null });
-    expect(agent.has("ConfigMap/shop/first")).toBe(true);
+    expect([agent.has("ConfigMap/shop/first"), agent.has("ConfigMap/shop/own")]).toEqual([
+      true,
+      true,
+    ]);
   },
 );
