@@ -1,3 +1,4 @@
+import { suggestKey } from "../../model/base/spelling.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -77,7 +78,9 @@ export function checkFields(
       }
     }
     if (rule === undefined) {
-      return isUnset(value) ? [] : [{ field, steps, status: "unknown", note: undefined }];
+      return isUnset(value)
+        ? []
+        : [{ field, steps, status: "unknown", note: suggestField(path, paths) }];
     }
     if (!isFinding(value, rule, spec)) return [];
     const status =
@@ -85,6 +88,15 @@ export function checkFields(
     return [{ field, steps, status, note: rule.note }];
   }
   return visit(body["spec"] ?? null, "spec", ["spec"]);
+}
+
+function suggestField(path: string, paths: readonly string[]): string | undefined {
+  const prefix = path.slice(0, path.lastIndexOf(".") + 1);
+  const siblings = paths.flatMap((each) =>
+    each.startsWith(prefix) ? each.slice(prefix.length).split(".", 1) : [],
+  );
+  const suggestion = suggestKey(path.slice(prefix.length), siblings);
+  return suggestion && `it resembles ${prefix}${suggestion}`;
 }
 
 function isFinding(value: Json, rule: FieldRule | undefined, spec: JsonObject): boolean {

@@ -259,6 +259,14 @@ test.each<[string, JsonObject, JsonObject, JsonObject]>([
   });
 });
 
+test("an unknown field is compared with the known ones", () => {
+  const body = fluxObject("HelmRelease", "web", { valeus: { a: 1 }, colour: "red" });
+  expect(readToolObject(manifestOf(body), [FLUX], "x")?.findings.map(({ note }) => note)).toEqual([
+    "it resembles spec.values",
+    undefined,
+  ]);
+});
+
 function mapCopies(path: string, copies: readonly string[]) {
   const copy = copies.map((each) => {
     const [source = "", target = ""] = each.split(" ");
