@@ -73,11 +73,13 @@ test.each([
       "web/a.yaml": configMapText("a", "1"),
     };
     const agent = await runParent(files, { children: { from: ["argocd"] } }, manager);
-    expect(agent.has("ConfigMap/shop/a")).toBe(false);
+    const isEarly = agent.has("ConfigMap/shop/a");
     if (starts) start.dispatchEvent(new Event("go"));
     await agent.clock.advance(starts ? 10_000 : 130_000);
-    expect(agent.has("ConfigMap/shop/a")).toBe(isApplied);
+    const result = { isEarly, isApplied: agent.has("ConfigMap/shop/a") };
+    // A stack that is still opening could not be stopped.
     start.dispatchEvent(new Event("go"));
+    expect(result).toEqual({ isEarly: false, isApplied });
   },
 );
 
