@@ -35,7 +35,7 @@ export function openSecretReader(
 
 /**
  * The reader for pull requests. It reads a Secret only for a URL that a running stack sends it to,
- * because nobody has reviewed the pull request's settings.
+ * because the pull request's settings have not been reviewed.
  */
 export function limitToMergedUses(
   read: SecretReader,

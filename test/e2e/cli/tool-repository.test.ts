@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
@@ -7,7 +7,7 @@ import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import { describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import { configMapManifest } from "../../support/manifests/kube-manifests.ts";
 import { startChartRepository } from "../../support/network/chart-repository.ts";
-import { pathWith } from "../../support/real/programs.ts";
+import { pathWith, programPath } from "../../support/real/programs.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { fluxObject, kustomization } from "../../support/stack/flux-objects.ts";
 
@@ -65,7 +65,7 @@ async function openRepository(chartSource = {}) {
   async function run(commandLine, env = { KUBECONFIG: "kubeconfig" }) {
     return lockstep(commandLine.split(" "), {
       folder,
-      env: { ...env, PATH: pathWith("helm", "kustomize") },
+      env: { PATH: pathWith("helm", "kustomize"), ...env },
     });
   }
   return {
@@ -89,6 +89,11 @@ describeReal("a Flux repository without a configuration file", () => {
       "cannot run: Kustomization flux-system/future",
       "3 of 4 applications can run; any declared by stack future are not counted",
     ]);
+    const withoutHelm = await run(`validate ${FROM_FLUX}`, {
+      ...noCluster,
+      PATH: dirname(programPath("kustomize")),
+    });
+    expect(withoutHelm.stderr).toMatch(/apps\/web.yaml:1:1: helm.chart: helm is not installed/);
     charts.isDown = true;
     const offline = await run(`validate ${FROM_FLUX} --offline`, noCluster);
     expect(offline.stdout).toMatch(/3 of 4 applications can run; 1 of them not rendered;/);

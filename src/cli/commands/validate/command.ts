@@ -3,7 +3,9 @@ import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { buildDependsOnCheck } from "../../../core/config/children/dependencies.ts";
 import { rootNameOf } from "../../../core/config/children/tree.ts";
 import { warnOfAutoscaledReplicas } from "../../../core/drift/unmanaged/warnings.ts";
+import { isWithin } from "../../../core/manifests/files/source-tree.ts";
 import type { Warning } from "../../../core/manifests/manifest.ts";
+import { PUBLISHED_CHART_FOLDER } from "../../../core/manifests/render/published-chart.ts";
 import { mergeRepeatedWarnings } from "../../../core/manifests/repeated-warnings.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
@@ -151,7 +153,7 @@ async function validateStacks(
 }
 
 /**
- * Gives the object's line to a message about a child's declaration or folder. The child knows only
+ * Gives the object's line to a message about a child's declaration, folder or chart. The child knows only
  * the file that declares it, which may be a whole build.
  */
 function locateInDeclaration<Message extends Warning>(
@@ -163,9 +165,9 @@ function locateInDeclaration<Message extends Warning>(
   const declared = children?.get(parent.name)?.declared.find((each) => each.name === name);
   const where = declared?.where ?? parent.file;
   if (message.where === parent.file) return { ...message, where };
-  return message.where === source.path
-    ? { ...message, where, what: `${source.path}: ${message.what}` }
-    : message;
+  const hasNoFile =
+    message.where === source.path || isWithin(message.where, PUBLISHED_CHART_FOLDER);
+  return hasNoFile ? { ...message, where, what: `${message.where}: ${message.what}` } : message;
 }
 
 function problemsOf(checkout: CheckOutResult): readonly Problem[] {

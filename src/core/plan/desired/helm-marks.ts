@@ -4,7 +4,7 @@ import { withMetadata } from "./desired-object.ts";
 
 /**
  * Adds the label and annotations that Helm sets on the main objects of a release. Without them,
- * helm-controller may refuse to take back an object that Lockstep has created.
+ * helm-controller may refuse to adopt an object that Lockstep has created.
  *
  * @see https://github.com/helm/helm/blob/v4.2.0/pkg/action/validate.go
  */

@@ -57,7 +57,7 @@ export function isRunningWorkload(workload: JsonObject, { name }: Controller): b
   return names.some((each) => each.includes(name)) && counts.some((count) => count > 0);
 }
 
-/** When a Lease runs out, in epoch milliseconds; 0 if nobody holds it. */
+/** When a Lease runs out, in epoch milliseconds; 0 if it has no holder. */
 export function leaseEndOf(lease: JsonObject): number {
   if ((textAt(lease, "spec", "holderIdentity") ?? "") === "") return 0;
   const durationMs = (numberAt(lease, "spec", "leaseDurationSeconds") ?? 0) * 1_000;

@@ -195,7 +195,7 @@ stacks:
     ],
     [
       "ignore: [{ path: /* }]",
-      "5:22 stacks[0].ignore[0].path is a path that cannot be ignored -> a field such as /spec/replicas or /metadata/annotations/example.com~1*",
+      "5:22 stacks[0].ignore[0].path is a path that cannot be ignored -> a field such as /spec/replicas, or a manager whose fields to ignore",
     ],
     [
       "ignore: [{ path: /spec/replicas, until: tomorrow }]",
