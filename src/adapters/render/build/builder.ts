@@ -251,13 +251,25 @@ function describeSecrets(
 /** How Helm reports a template's `fail` or `required`, whose message says what the chart needs. */
 const CHART_REFUSAL = /^execution error at \(/;
 
+/** How Helm reports a schema that it could not load through `UNREACHABLE_PROXY`. */
+const REMOTE_SCHEMA = /specifications of the schema.*proxyconnect/s;
+
 function buildError(build: Build, message: string, isShown: boolean): RenderError {
   const name = basename(build.program);
   const shownMessage = isShown
     ? message.slice(-MESSAGE_LENGTH_MAX)
     : "the message is hidden because it may contain secret values";
+  const where = build.locate?.(message) ?? build.where;
+  if (REMOTE_SCHEMA.test(message)) {
+    return new RenderError({
+      where,
+      what: "the chart's values.schema.json refers to a URL, which is not fetched",
+      expected:
+        "helm.skipSchemaValidation: true, or install.disableSchemaValidation in a HelmRelease",
+    });
+  }
   return new RenderError({
-    where: build.locate?.(message) ?? build.where,
+    where,
     what: `${name} failed: ${shownMessage}`,
     expected:
       isShown && CHART_REFUSAL.test(message) ? "" : `files that "${name} ${build.args[0]}" accepts`,

@@ -16,6 +16,7 @@ import { unpackChart } from "../build/archive.ts";
 import { readMappings } from "../build/document.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import type { Downloads } from "../remote/downloads.ts";
+import { isInRange } from "./version-range.ts";
 import { withVersionSuffix } from "./version-suffix.ts";
 
 /** Opens downloads that may use this repository's host, besides those of `source.allowHosts`. */
@@ -45,12 +46,29 @@ export async function resolveVersion(
   try {
     return await resolveRange(chart, downloads);
   } catch (error) {
+    if (!(error instanceof RenderError) || !chart.repository.startsWith("oci:")) throw error;
+    const prefixed = await findPrefixedTag(chart, downloads);
+    if (prefixed !== undefined) return prefixed;
     // A name such as `1.2` or `20260101` is a tag if no version is in that range.
-    const mayBeTag =
-      chart.repository.startsWith("oci:") && /^v?\d[\d.]*(?:-|$)/.test(chart.version);
-    if (!(error instanceof RenderError) || !mayBeTag) throw error;
+    if (!/^v?\d[\d.]*(?:-|$)/.test(chart.version)) throw error;
     return await resolveTag();
   }
+}
+
+/** The highest tag in the range that starts with `v`. Flux reads such tags, and Helm skips them. */
+async function findPrefixedTag(
+  chart: PublishedChart,
+  downloads: Downloads,
+): Promise<string | undefined> {
+  const tags = await downloads.listTags(chart, PUBLISHED_CHART_FOLDER).catch((error: unknown) => {
+    // Helm has just sent the same request, and its error is reported.
+    if (!(error instanceof RenderError)) throw error;
+    return [];
+  });
+  return tags
+    .filter((tag) => tag.startsWith("v") && semver.valid(tag) !== null)
+    .filter((tag) => isInRange(tag, chart.version) === true)
+    .toSorted(semver.rcompare)[0];
 }
 
 async function resolveRange(chart: PublishedChart, downloads: Downloads): Promise<string> {

@@ -60,6 +60,11 @@ export class Downloads {
     return this.#pulls(async () => this.#puller.resolve(chart));
   }
 
+  async listTags(reference: ChartReference, where: string): Promise<readonly string[]> {
+    const registry = this.#registryOf(this.#locate(reference, where));
+    return this.#pulls(async () => registry.listTags());
+  }
+
   /** Asks a registry for the digest of a chart's tag. The answer for an exact version is remembered. */
   async resolveDigest(reference: ChartReference, where: string): Promise<string> {
     const chart = this.#locate(reference, where);

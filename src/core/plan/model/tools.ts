@@ -1,7 +1,7 @@
 import type { Conventions } from "../../manifests/files/conventions.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 
-/** What a stack leaves as it is, so that Flux or Argo CD can take its objects back. */
+/** What a stack leaves as it is, so that Flux or Argo CD can manage its objects again. */
 export interface ToolRules {
   readonly names: readonly Conventions[];
   /** Path patterns of the tools' labels and annotations. */

@@ -93,6 +93,28 @@ test.each(["latest", "1.2"])("resolves the tag %s to its current digest", async 
   expect(await render(NO_FILES)).toMatchObject(printing("2.0.0"));
 });
 
+test("follows a range among tags that start with v, as Flux does", async () => {
+  const registry = registryOf(await archiveAt("v1.10.0"));
+  const { host } = await serve((request, response) => {
+    const { url = "" } = request;
+    const tags = ["v1.9.0", "v1.10.0", "v2.0.0"];
+    if (url.includes("/tags/list")) response.end(JSON.stringify({ tags }));
+    else if (/manifests\/v(?!1\.10\.0)/.test(url)) response.writeHead(404).end();
+    else registry(request, response);
+  });
+  const config = helmOf(host, { version: "1.x" });
+  expect(await renderOnce(NO_FILES, { config })).toMatchObject(printing("v1.10.0"));
+});
+
+test("a schema that refers to a URL names the setting that skips it", async () => {
+  const schema = JSON.stringify({ $ref: "https://schemas.invalid/values.json" });
+  const { errors } = await renderOnce({
+    ...chartAt("app", "1.0.0"),
+    "app/values.schema.json": schema,
+  });
+  expect(JSON.stringify(errors)).toContain("refers to a URL");
+});
+
 test("pulls by digest, and rejects other content", async () => {
   const { host } = await serve(registryOf(await archiveAt()));
   const config = helmOf(host, { digest: `sha256:${await digestAt(host)}` });

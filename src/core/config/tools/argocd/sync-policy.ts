@@ -74,7 +74,7 @@ export function mapSyncPolicy(application: JsonObject, remarks: Remarks): JsonOb
     isAutomatic &&
     valueAt(policy, "automated", "prune") === true &&
     !options.some((each) => /^Prune=(?:false|confirm)$/.test(each));
-  const selfHeal = valueAt(policy, "automated", "selfHeal") === true && undefined;
+  const selfHeal = valueAt(policy, "automated", "selfHeal") === true ? undefined : false;
   return compact({
     mode: skipsReconcile(application) ? "observe" : undefined,
     apply: isAutomatic ? compact({ selfHeal }) : { manual: true },
