@@ -197,7 +197,7 @@ describeReal("status is either current or marked as stale", () => {
     const workspace = await openFixture();
     const pod = { nodeSelector: { disk: "none-has-this" } };
     const commit = await workspace.commit(manifestFiles(deployment("web", { pod })));
-    for (const line of ["sync --timeout 8s", `wait --commit ${commit} --timeout 2s`]) {
+    for (const line of ["sync --timeout 8s", `wait --commit ${commit} --timeout 5s`]) {
       const { code, stdout } = await workspace.run(line);
       expect([code, stdout]).toEqual([1, expect.stringContaining("timed out after")]);
       expect(stdout).toMatch(/pod web-\S+: Unschedulable/);

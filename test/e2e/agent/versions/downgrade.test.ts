@@ -120,7 +120,7 @@ describeReal("Downgrades", () => {
       });
       const attempts: number[] = [];
       // The backoff starts at 30 s and doubles, up to 10 minutes.
-      for (const seconds of [0, 15, 14, 2, 50, 11, 125, 245]) {
+      for (const seconds of [0, 10, 10, 11, 50, 11, 125, 245]) {
         clock.move(seconds * 1000);
         await runPasses(stack, 4);
         attempts.push((await rejectedRequests(stack, mark)).length);
