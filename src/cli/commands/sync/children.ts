@@ -1,6 +1,7 @@
 import { ManagedSync } from "../../../agent/operations/sync-children.ts";
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { pause } from "../../../agent/runtime/timers.ts";
+import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
@@ -80,34 +81,40 @@ export async function requireNoNewerRevision(
   throw new ClusterError("conflict", message);
 }
 
+/** What a running agent has stored about the stacks below this one. @throws {ClusterError} */
+export async function readStatusesBelow(
+  stack: StackConfig,
+  { config }: LoadedConfig,
+  context: CommandContext,
+): Promise<readonly StackStatus[]> {
+  if (!declaresChildren(stack)) return [];
+  const states = await listChildStates(config, context);
+  return findRecorded([stack], states, config.agent.namespace).flatMap(({ name }) => {
+    const live = states.get(name)?.live;
+    return (live && readStatus(readStoredState(live).status)) ?? [];
+  });
+}
+
 /** How long the stored statuses of children may lag behind their parent's. */
 const STATUS_LAG_MS = 10_000;
 const STATUS_POLL_MS = 250;
 
 /**
- * What a running agent has stored about the stacks below this one. It may store a child's status a
- * moment after the parent has counted it as in sync.
+ * Like `readStatusesBelow`, but waits if the parent is in sync and a child is not. The agent may store
+ * a child's status a moment after the parent has counted it.
  * @throws {ClusterError}
  */
-export async function readStatusesBelow(
-  { setup }: Reconciler,
+export async function readFinalStatusesBelow(
+  { setup: { config, ports } }: Reconciler,
   { inSync }: StackStatus,
-  { config }: LoadedConfig,
+  loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<readonly StackStatus[]> {
-  if (!declaresChildren(setup.config)) return [];
-  const { clock } = setup.ports;
-  const deadlineMs = clock.now() + STATUS_LAG_MS;
+  const deadlineMs = ports.clock.now() + STATUS_LAG_MS;
   for (;;) {
-    const states = await listChildStates(config, context);
-    const statuses = findRecorded([setup.config], states, config.agent.namespace).flatMap(
-      ({ name }) => {
-        const live = states.get(name)?.live;
-        return (live && readStatus(readStoredState(live).status)) ?? [];
-      },
-    );
+    const statuses = await readStatusesBelow(config, loaded, context);
     const isLagging = inSync && statuses.some((each) => !each.inSync);
-    if (!isLagging || clock.now() >= deadlineMs || context.signal.aborted) return statuses;
-    await pause(clock, STATUS_POLL_MS, context.signal);
+    if (!isLagging || ports.clock.now() >= deadlineMs || context.signal.aborted) return statuses;
+    await pause(ports.clock, STATUS_POLL_MS, context.signal);
   }
 }

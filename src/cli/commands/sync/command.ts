@@ -28,7 +28,7 @@ import { renderClusterStatus } from "../../status/overview.ts";
 import { renderStatus } from "../../status/report.ts";
 import {
   openManagedSync,
-  readStatusesBelow,
+  readFinalStatusesBelow,
   requireNoNewerRevision,
   withoutRunningChildren,
 } from "./children.ts";
@@ -91,7 +91,7 @@ async function syncWithChildren(
     if (failure !== undefined) return [failure];
     const status = await waitForAgent(stack, optionsOf(each, run));
     if (status !== undefined) {
-      return [status, ...(await readStatusesBelow(stack, status, loaded, context))];
+      return [status, ...(await readFinalStatusesBelow(stack, status, loaded, context))];
     }
     await requireNoNewerRevision(stack, loaded, context).catch(async (error: unknown) => {
       await stack.elector.release(lease);
