@@ -1,10 +1,11 @@
 import { dirname, isAbsolute, relative, resolve } from "node:path";
 import { TOOLS } from "../../../core/config/children/tools.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
-import { renderDraft, withoutUnset } from "../../../core/config/init/draft.ts";
+import { renderDraft } from "../../../core/config/init/draft.ts";
 import { type ImportResult, importStacks } from "../../../core/config/init/import.ts";
 import { checkFolderPattern } from "../../../core/config/schema/children.ts";
 import type { Tool } from "../../../core/config/tools/tool.ts";
+import { withoutUnset } from "../../../core/config/values/settings.ts";
 import { parseFile } from "../../../core/manifests/parsing/file.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";

@@ -1,4 +1,4 @@
-import { isJsonObject, type Json, type JsonObject } from "../../model/object/json.ts";
+import type { JsonObject } from "../../model/object/json.ts";
 import { dnsLabelOf } from "../../model/object/resource-names.ts";
 import { stringifyConfig } from "../parsing/helm-values.ts";
 
@@ -28,17 +28,6 @@ export function stackNameOf(url: string, path: string): string {
       .split(/[/:\\]/)
       .at(-1) ?? "";
   return dnsLabelOf(`${repository}/${path}`.slice(-NAME_LENGTH_MAX), NAME_LENGTH_MAX) || "stack";
-}
-
-/** Leaves out keys without a value, and empty sections. */
-export function withoutUnset(settings: Readonly<Record<string, Json | undefined>>): JsonObject {
-  return Object.fromEntries(
-    Object.entries(settings).flatMap(([key, value]) => {
-      const isEmpty =
-        (Array.isArray(value) || isJsonObject(value)) && Object.keys(value).length === 0;
-      return value === undefined || isEmpty ? [] : [[key, value]];
-    }),
-  );
 }
 
 /** Comments to append to the first line of the file that matches each pattern. */

@@ -11,7 +11,8 @@ import { readToolObject } from "../children/tools.ts";
 import { parseConfig } from "../parsing/parser.ts";
 import { describeFinding } from "../tools/fields.ts";
 import type { Tool, ToolObject } from "../tools/tool.ts";
-import { NAME_LENGTH_MAX, renderDraft, type StackDraft, withoutUnset } from "./draft.ts";
+import { withoutUnset } from "../values/settings.ts";
+import { NAME_LENGTH_MAX, renderDraft, type StackDraft } from "./draft.ts";
 
 /** The stack that another tool's object converts to, or the reason why it cannot be converted. */
 type Conversion = StackDraft | string;

@@ -15,7 +15,7 @@ import { OWN_KEYS } from "../children/own-declaration.ts";
 import type { StackTree } from "../children/tree.ts";
 import { isRemoteUrl } from "../git/address.ts";
 import { repositoryKey } from "../values/git.ts";
-import { withoutUnset } from "./draft.ts";
+import { withoutUnset } from "../values/settings.ts";
 
 /** What a stack needs in its configuration to run a repository of Flux or Argo CD. */
 interface Needs {

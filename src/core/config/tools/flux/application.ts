@@ -4,9 +4,10 @@ import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import type { Warning } from "../../../manifests/manifest.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import type { ObjectId } from "../../../model/object/object-id.ts";
+import { groupOf } from "../../../model/object/object-id.ts";
 import { defaultsOf } from "../../agent-config.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import { describeToolObject, type MappingContext, type ToolObject } from "../tool.ts";
-import { withoutUnset } from "./keys.ts";
 import { findLeftOutReason } from "./left-out.ts";
 import { FLUX_SYSTEM, GROUPS, stackNameOf } from "./names.ts";
 import { locateFolder } from "./sources.ts";
@@ -125,10 +126,6 @@ function hasMark({ body }: ToolObject, name: string, value: string): boolean {
     (field) =>
       textAt(body, "metadata", field, `${GROUPS.kustomize}/${name}`)?.toLowerCase() === value,
   );
-}
-
-export function groupOf(apiVersion: string): string {
-  return apiVersion.includes("/") ? apiVersion.slice(0, apiVersion.indexOf("/")) : "";
 }
 
 /** The `patches` and `images`, with the two kinds of patches that older API versions have. */

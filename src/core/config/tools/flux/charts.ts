@@ -1,8 +1,9 @@
 import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import type { Parsed } from "../../../model/base/problem.ts";
 import type { JsonObject } from "../../../model/object/json.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import type { Application } from "./application.ts";
-import { ifAny, refuse, withoutUnset } from "./keys.ts";
+import { ifAny, refuse } from "./keys.ts";
 import {
   findSource,
   locateFolder,

@@ -2,6 +2,7 @@
 
 import type { Warning } from "../../../manifests/manifest.ts";
 import type { JsonObject } from "../../../model/object/json.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import { describeToolObject, type Mapping, type MappingContext, type ToolObject } from "../tool.ts";
 import {
   type Application,
@@ -14,7 +15,7 @@ import {
   warnOfPause,
 } from "./application.ts";
 import { locateChart } from "./charts.ts";
-import { ifAny, withoutUnset } from "./keys.ts";
+import { ifAny } from "./keys.ts";
 import { shortenReleaseName } from "./names.ts";
 import { HELM_RELEASE_SPEC, type HelmReleaseSpec, readSpec } from "./specs.ts";
 

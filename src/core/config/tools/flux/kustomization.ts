@@ -1,12 +1,13 @@
 // Source: internal/controller/kustomization_controller.go in github.com/fluxcd/kustomize-controller.
 
 import type { JsonObject } from "../../../model/object/json.ts";
+import { groupOf } from "../../../model/object/object-id.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import type { Mapping, MappingContext, ToolObject } from "../tool.ts";
 import {
   type Application,
   commonKeysOf,
   findStack,
-  groupOf,
   ignoreKeysOf,
   isRemovable,
   overlayKeysOf,
@@ -14,7 +15,7 @@ import {
   toProgressDeadline,
   warnOfPause,
 } from "./application.ts";
-import { ifAny, withoutUnset } from "./keys.ts";
+import { ifAny } from "./keys.ts";
 import { isFluxGroup } from "./names.ts";
 import { locateFolder } from "./sources.ts";
 import { KUSTOMIZATION_SPEC, type KustomizationSpec, readSpec } from "./specs.ts";

@@ -4,9 +4,10 @@ import type { Parsed } from "../../../model/base/problem.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import type { ObjectId } from "../../../model/object/object-id.ts";
 import { defaultsOf } from "../../agent-config.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import { describeToolObject, type MappingContext, type ToolObject } from "../tool.ts";
 import { findOrigin } from "./artifact-generator.ts";
-import { refuse, withoutUnset } from "./keys.ts";
+import { refuse } from "./keys.ts";
 import { FLUX_SYSTEM, GROUPS } from "./names.ts";
 import { readSpec, SOURCE_SPEC, type SourceSpec, type TypedReference } from "./specs.ts";
 

@@ -1,0 +1,12 @@
+import { isJsonObject, type Json, type JsonObject } from "../../model/object/json.ts";
+
+/** Leaves out keys without a value, and empty sections. */
+export function withoutUnset(settings: Readonly<Record<string, Json | undefined>>): JsonObject {
+  return Object.fromEntries(
+    Object.entries(settings).flatMap(([key, value]) => {
+      const isEmpty =
+        (Array.isArray(value) || isJsonObject(value)) && Object.keys(value).length === 0;
+      return value === undefined || isEmpty ? [] : [[key, value]];
+    }),
+  );
+}
