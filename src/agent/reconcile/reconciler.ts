@@ -10,9 +10,8 @@ import { isAtRest } from "../../core/report/status/at-rest.ts";
 import type { StatusSummarizer } from "../../core/report/status/summary.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
-import { type Execution, Executor, type PassStep } from "../apply/executor.ts";
+import { Executor, type PassStep } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
-import { UnwatchedSecrets } from "../cache/unwatched-secrets.ts";
 import { CommitStatusPublisher } from "../publish/commit-statuses.ts";
 import { Promoter } from "../publish/promoter.ts";
 import { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
@@ -34,6 +33,7 @@ import { HealthChecks } from "./health-checks.ts";
 import { ManualSync } from "./manual-sync.ts";
 import { type PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import { Recorder } from "./recorder.ts";
+import { SecretCollector } from "./secret-collector.ts";
 import { StatusTracker } from "./status-tracker.ts";
 
 /**
@@ -106,12 +106,11 @@ export class Reconciler {
   readonly #dependencies: StackDependencies;
   readonly #healthChecks: HealthChecks;
   readonly #manualSync: ManualSync;
-  readonly #unwatchedSecrets: UnwatchedSecrets;
+  readonly #secretCollector: SecretCollector;
   /** The leadership term for which the stored state has been restored. */
   #restoredTerm: number | undefined;
   #passEndedAtMs: number | undefined;
   #isInPass = false;
-  #hasRestoredDrift = false;
 
   constructor(setup: StackSetup, registry: StackRegistry, overrides: Overrides = {}) {
     const { queue } = this;
@@ -133,22 +132,7 @@ export class Reconciler {
     this.cache = new ClusterCache(setup, this.state, queue, () => this.ownStatus.inSync);
     this.otherStacks = new OtherStacks(setup, registry, planReadOnly);
     const { cache, otherStacks, requests, source, state } = this;
-    this.elector = new LeaderElector({
-      ...setup.ports,
-      stack: setup.config,
-      onHolderChanged: () => queue.requestPass(),
-      onReset() {
-        state.invalidate();
-        cache.relist();
-        queue.requestPass();
-      },
-      onChange(change) {
-        // Another leader may have applied a newer commit and changed the stored state.
-        if (change !== "resumed") state.invalidate();
-        if (change === "acquired") source.reset();
-        queue.requestPass();
-      },
-    });
+    this.elector = this.#createElector();
     const { elector, errors } = this;
     const currentStatus = (): StackStatus => this.#status.current;
     const common = { setup, currentStatus };
@@ -163,7 +147,6 @@ export class Reconciler {
       dependencies,
       planner: overrides.planner ?? new Planner(),
     });
-    this.#unwatchedSecrets = new UnwatchedSecrets(setup.ports);
     this.executor = new Executor(setup, { cache, requests, source, state });
 
     this.promoter = new Promoter({ ...common, elector, otherStacks, queue });
@@ -190,8 +173,29 @@ export class Reconciler {
       registry.children,
       overrides.summarizer,
     );
+    this.#secretCollector = new SecretCollector({ setup, otherStacks, registry }, this.#status);
     this.#registry = registry;
     registry.add(setup.config.name, this);
+  }
+
+  #createElector(): LeaderElector {
+    const { cache, queue, setup, source, state } = this;
+    return new LeaderElector({
+      ...setup.ports,
+      stack: setup.config,
+      onHolderChanged: () => queue.requestPass(),
+      onReset() {
+        state.invalidate();
+        cache.relist();
+        queue.requestPass();
+      },
+      onChange(change) {
+        // Another leader may have applied a newer commit and changed the stored state.
+        if (change !== "resumed") state.invalidate();
+        if (change === "acquired") source.reset();
+        queue.requestPass();
+      },
+    });
   }
 
   get status(): StackStatus {
@@ -356,9 +360,10 @@ export class Reconciler {
     this.pullRequests.restore(live && content.offers);
     this.commitStatuses.restore(content.revision);
     this.promoter.restore(status?.promotion);
-    this.#hasRestoredDrift =
+    this.#secretCollector.restore(
       (status?.drift.length ?? 0) + this.pullRequests.pullRequestState.proposals.length > 0 ||
-      content.queue !== "";
+        content.queue !== "",
+    );
     this.#restoredTerm = term;
   }
 
@@ -429,7 +434,7 @@ export class Reconciler {
 
     errors.clear("cluster");
     planning.updateHistory({ ...planned, plan }, execution.results);
-    await this.#readSecrets(execution, planned);
+    await this.#secretCollector.collect(execution, planned);
     await this.#healthChecks.update(planned, isSinglePass || isPreview);
     const previous = this.status;
     const summary = this.#status.summarize(planned.snapshot, execution, isPreview);
@@ -475,28 +480,6 @@ export class Reconciler {
       const isComplete = await source.confirmRelease(planned.snapshot);
       if (isComplete || attempt === PLANS_MAX) return { ...planned, isComplete };
     }
-  }
-
-  /**
-   * Collects secret values for masking. This is needed only if the pass reports live values or
-   * messages from the cluster.
-   */
-  async #readSecrets({ plan, steps }: Execution, { snapshot, index }: PlannedPass): Promise<void> {
-    const hasRestoredDrift = this.#hasRestoredDrift;
-    this.#hasRestoredDrift = false;
-    if (hasRestoredDrift || plan.active.some(({ drifts }) => drifts.length > 0)) {
-      await this.otherStacks.readSecrets();
-      for (const secret of await this.#unwatchedSecrets.read(plan, snapshot, index)) {
-        this.#registry.secrets.knownSecrets.addSecret(snapshot.rules.name, secret);
-      }
-    } else if (
-      steps.some(({ kind }) => kind === "refused") ||
-      plan.active.some(({ cause, error, pending }) => (cause ?? error ?? pending) !== undefined)
-    ) {
-      this.#registry.collectSecrets();
-    }
-    // An earlier version of Lockstep may have stored values that are masked now.
-    if (hasRestoredDrift) this.#status.maskDrift();
   }
 
   async #passWithoutRevision(isLeader: () => boolean): Promise<PassResult> {

@@ -39,6 +39,7 @@ import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations
 import { kustomizeConfig } from "./kustomize.ts";
 import { receiverConfig } from "./notifications.ts";
 import { commonMetadataConfig, helmRenderKeys } from "./render.ts";
+import { onFailureConfig, windowsConfig } from "./rollouts.ts";
 import { artifactConfig, checkRevision, secretRefConfig, secretRefKeys } from "./sources.ts";
 import { substituteConfig } from "./substitution.ts";
 import { valuesFromConfig } from "./values-from.ts";
@@ -304,6 +305,8 @@ const reports = section({
   offer: text(checkDuration("1s", "576h")).default(168 * HOUR_MS),
   /** Further field managers that count as people. */
   people: z.array(text(checkManagerPattern)).default([]),
+  /** Whether every rollout is recorded on the report branch. */
+  history: z.boolean().optional(),
   /** Whether drift reports show field values. */
   values: z.boolean().default(true),
   author: section({ name: text(checkPersonName), email: text(checkEmail) }).optional(),
@@ -355,6 +358,8 @@ const stack = section({
   children: childrenConfig.optional(),
   applicationSet: section({ namespace: dnsLabel, spec: z.record(z.string(), z.json()) }).optional(),
   promote: promote.optional(),
+  onFailure: onFailureConfig.optional(),
+  windows: windowsConfig.optional(),
   associations: z.array(association).default([]),
   health: z.array(health).default([]),
   external: external.prefault({}),

@@ -15,6 +15,9 @@ import {
 import { fitReceipts } from "./receipts.ts";
 import { isSameStatusText } from "./stored-status.ts";
 
+/** The keys that are stored as they are, and left out while they are empty. */
+const OPTIONAL_TEXTS = ["rollouts", "rollback", "failure", "hotfixes", "notified"] as const;
+
 /** The content of a stack's state ConfigMap, which is also its ApplySet parent. */
 export interface StoredState {
   readonly scope: ApplySetScope;
@@ -52,6 +55,16 @@ export interface StoredState {
   readonly target?: string | undefined;
   /** The keys of the Secrets that may have the passwords of data that a child has left in the cluster. */
   readonly keptSecrets?: readonly string[] | undefined;
+  /** The latest rollouts (`parseRollouts`). */
+  readonly rollouts?: string | undefined;
+  /** Set while the stack is rolled back (`parseRollback`). */
+  readonly rollback?: string | undefined;
+  /** What `onFailure` has done about the last failed rollout. */
+  readonly failure?: string | undefined;
+  /** The hot-fixes that have begun. */
+  readonly hotfixes?: string | undefined;
+  /** The states that notifications have reported. */
+  readonly notified?: string | undefined;
 }
 
 /** The state ConfigMap as read from the server, with its parsed content. */
@@ -137,8 +150,16 @@ export function renderStateConfigMap(
       ...(state.child && { [CHILD_SETTINGS_KEY]: state.child.settings }),
       ...(state.target !== undefined && { target: state.target }),
       ...(state.keptSecrets && { keptSecrets: state.keptSecrets.join(",") }),
+      ...pickOptionalTexts((key) => state[key] ?? ""),
     }),
   };
+}
+
+function pickOptionalTexts(
+  textOf: (key: (typeof OPTIONAL_TEXTS)[number]) => string,
+): Readonly<Record<string, string>> {
+  const keys = OPTIONAL_TEXTS.filter((key) => textOf(key) !== "");
+  return Object.fromEntries(keys.map((key) => [key, textOf(key)]));
 }
 
 /** The size limit for values. A ConfigMap holds 1 MiB, and the rest is left for its keys. */
@@ -165,6 +186,7 @@ export function readStoredState(live: JsonObject): StoredState {
     ...(text("requestedSync") !== "" && { requestedSync: text("requestedSync") }),
     ...(text("target") !== "" && { target: text("target") }),
     ...(text("keptSecrets") !== "" && { keptSecrets: splitList(text("keptSecrets")) }),
+    ...pickOptionalTexts(text),
     scope: {
       kinds: splitList(annotationOf(live, APPLY_SET_KEYS.kinds)),
       namespaces: splitList(annotationOf(live, APPLY_SET_KEYS.namespaces)),
@@ -343,6 +365,7 @@ export function isSameStoredState(a: StoredState, b: StoredState): boolean {
     dequal(a.child, b.child) &&
     dequal(a.endedJobs, b.endedJobs) &&
     TEXT_FIELDS.every((text) => a[text] === b[text]) &&
+    OPTIONAL_TEXTS.every((text) => (a[text] ?? "") === (b[text] ?? "")) &&
     isSameStatusText(a.status, b.status) &&
     isWithinScope(a.scope, b.scope) &&
     isWithinScope(b.scope, a.scope)

@@ -213,6 +213,8 @@ export interface Snapshot {
   readonly isSinglePass?: boolean;
   /** The stack is suspended: the plan is reported but not executed. */
   readonly isSuspended?: boolean;
+  /** The revision is a rollback: it runs no hooks, and deletes nothing that holds data. */
+  readonly isRollback?: boolean;
   /** The stacks of `dependsOn` that have not rolled out. */
   readonly stackWaits?: readonly StackWait[] | "unread";
   /** Only in a preview that has missed a Namespace: those that the stack's ancestors would create. */

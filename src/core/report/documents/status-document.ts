@@ -3,6 +3,7 @@ import { MODES } from "../../model/base/mode.ts";
 import type { Json } from "../../model/object/json.ts";
 import { childrenSchema } from "./children-status.ts";
 import { healthCheckSchema } from "./health-check-status.ts";
+import { incidentFields } from "./incident-status.ts";
 import { type Published, redactedValueSchema, unadoptedReason } from "./published-schemas.ts";
 
 /** How many reverted drifts `StackStatus.drift` keeps. */
@@ -477,6 +478,7 @@ export const stackSchema = z.object({
   healthChecks: z.array(healthCheckSchema).exactOptional(),
   /** Set while `lockstep suspend` stops all writes, or a manual stack has changes to apply. */
   suspended: suspension.exactOptional(),
+  ...incidentFields,
   /** Set while Flux or Argo CD may still reconcile the stack. It is then only observed. */
   otherAgent: otherAgent.exactOptional(),
   /** Only from `lockstep status`: how stale the other fields may be. */

@@ -1,0 +1,53 @@
+import type { Execution } from "../apply/executor.ts";
+import { UnwatchedSecrets } from "../cache/unwatched-secrets.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { OtherStacks } from "../stacks/other-stacks.ts";
+import type { StackRegistry } from "../stacks/registry.ts";
+import type { PlannedPass } from "./planning/planner-state.ts";
+import type { StatusTracker } from "./status-tracker.ts";
+
+interface Parts {
+  readonly setup: StackSetup;
+  readonly otherStacks: Pick<OtherStacks, "readSecrets">;
+  readonly registry: Pick<StackRegistry, "secrets" | "collectSecrets">;
+}
+
+/**
+ * Collects secret values for masking. This is needed only if a pass reports live values or messages
+ * from the cluster.
+ */
+export class SecretCollector {
+  readonly #parts: Parts;
+  readonly #status: Pick<StatusTracker, "maskDrift">;
+  readonly #unwatchedSecrets: UnwatchedSecrets;
+  #hasRestoredDrift = false;
+
+  constructor(parts: Parts, status: Pick<StatusTracker, "maskDrift">) {
+    this.#parts = parts;
+    this.#status = status;
+    this.#unwatchedSecrets = new UnwatchedSecrets(parts.setup.ports);
+  }
+
+  restore(hasDrift: boolean): void {
+    this.#hasRestoredDrift = hasDrift;
+  }
+
+  async collect({ plan, steps }: Execution, { snapshot, index }: PlannedPass): Promise<void> {
+    const { otherStacks, registry } = this.#parts;
+    const hasRestoredDrift = this.#hasRestoredDrift;
+    this.#hasRestoredDrift = false;
+    if (hasRestoredDrift || plan.active.some(({ drifts }) => drifts.length > 0)) {
+      await otherStacks.readSecrets();
+      for (const secret of await this.#unwatchedSecrets.read(plan, snapshot, index)) {
+        registry.secrets.knownSecrets.addSecret(snapshot.rules.name, secret);
+      }
+    } else if (
+      steps.some(({ kind }) => kind === "refused") ||
+      plan.active.some(({ cause, error, pending }) => (cause ?? error ?? pending) !== undefined)
+    ) {
+      registry.collectSecrets();
+    }
+    // An earlier version of Lockstep may have stored values that are masked now.
+    if (hasRestoredDrift) this.#status.maskDrift();
+  }
+}

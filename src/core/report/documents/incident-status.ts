@@ -1,0 +1,52 @@
+import { z } from "zod";
+import type { Published } from "./published-schemas.ts";
+
+const pullRequestLink = z.object({ number: z.int(), url: z.string() });
+
+/** A return to an earlier commit. It lasts until a commit changes the stack, or it is resumed. */
+export const rollbackSchema = z.object({
+  /** The commit that the stack stays at. */
+  to: z.string(),
+  /** The commit that it left. */
+  from: z.string(),
+  /** RFC 3339. */
+  since: z.string(),
+  reason: z.string(),
+  /** Set if `onFailure.rollback` started it. */
+  automatic: z.literal(true).exactOptional(),
+  /** For a child that follows the rollback of an ancestor, the ancestor's name. */
+  inheritedFrom: z.string().exactOptional(),
+});
+export type RollbackStatus = Published<typeof rollbackSchema>;
+
+/** A change that waits for a deployment window. */
+export const windowHoldSchema = z.object({
+  /** RFC 3339: when the change may begin. Empty if no window opens within a year. */
+  opensAt: z.string(),
+  /** Whether a commit trailer would let it begin now. */
+  mayOverride: z.boolean(),
+});
+export type WindowHoldStatus = Published<typeof windowHoldSchema>;
+
+/** An object whose manual edits stay live for a limited time. */
+export const hotfixSchema = z.object({
+  id: z.string(),
+  reason: z.string(),
+  /** RFC 3339. */
+  since: z.string(),
+  until: z.string(),
+  /** `merged`: its pull request was merged, and it lasts until that commit is applied. */
+  state: z.enum(["active", "merged"]),
+  pullRequest: pullRequestLink.exactOptional(),
+});
+export type HotfixStatus = Published<typeof hotfixSchema>;
+
+/** The fields of a stack's status that describe a failed rollout and the responses to it. */
+export const incidentFields = {
+  rollback: rollbackSchema.exactOptional(),
+  /** Set while a window holds a change. */
+  window: windowHoldSchema.exactOptional(),
+  hotfixes: z.array(hotfixSchema).exactOptional(),
+  /** The open pull request that restores the files of the last good commit. */
+  revertPullRequest: pullRequestLink.exactOptional(),
+};

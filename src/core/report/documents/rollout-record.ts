@@ -1,0 +1,36 @@
+import { z } from "zod";
+import type { Published } from "./published-schemas.ts";
+
+/** One rollout that changed a stack. All times are RFC 3339. */
+export const rolloutRecordSchema = z.object({
+  /** Counts the stack's rollouts from 1. */
+  number: z.int(),
+  /**
+   * What started it. `inputs`: a setting, variable or chart version changed without a commit.
+   * `found`: the stack was already in sync when the history began.
+   */
+  trigger: z.enum(["commit", "inputs", "rollback", "found"]),
+  commit: z.string(),
+  /** Identifies the entry of the inputs Secret that the commit was rendered with. */
+  inputs: z.string().exactOptional(),
+  subject: z.string(),
+  author: z.string(),
+  start: z.string(),
+  /** Absent while it is in progress. */
+  end: z.string().exactOptional(),
+  /** `superseded`: another rollout began before it ended. A failed rollout may still succeed. */
+  outcome: z.enum(["in-progress", "succeeded", "failed", "superseded"]),
+  /** Why it failed. */
+  cause: z.string().exactOptional(),
+  /** The ids of the objects and child stacks whose changes the failure held back. Bounded. */
+  held: z.array(z.string()).exactOptional(),
+  /** The objects whose version changes. `null`: it has none, or does not exist. Bounded. */
+  versions: z.array(
+    z.object({ id: z.string(), before: z.string().nullable(), after: z.string().nullable() }),
+  ),
+  /** A hook of this rollout has started. */
+  startedHooks: z.literal(true).exactOptional(),
+  /** A commit trailer let it begin outside a window. */
+  overrodeWindow: z.literal(true).exactOptional(),
+});
+export type RolloutRecord = Published<typeof rolloutRecordSchema>;
