@@ -1,0 +1,131 @@
+import { quoted, shortCommit } from "../../model/base/text.ts";
+import { formatTime } from "../../model/base/time.ts";
+import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { StoredRollback } from "./stored-rollback.ts";
+
+export interface RollbackRequest {
+  readonly stack: string;
+  /** Newest first. */
+  readonly records: readonly RolloutRecord[];
+  /** The rollback that the stack is under, if any. */
+  readonly current?: StoredRollback | undefined;
+  /** A commit or a prefix of one. By default, the last good commit. */
+  readonly to?: string | undefined;
+  readonly reason: string;
+  readonly nowMs: number;
+  readonly isAutomatic?: boolean;
+}
+
+interface Refusal {
+  readonly kind: "refused";
+  readonly code:
+    | "unknown-commit"
+    | "ambiguous-commit"
+    | "not-rolled-out"
+    | "no-earlier-commit"
+    | "current-commit";
+  readonly message: string;
+}
+
+export type RollbackChoice =
+  | {
+      readonly kind: "chosen";
+      readonly rollback: StoredRollback;
+      readonly target: RolloutRecord;
+      /** The rollouts since the target, newest first. */
+      readonly undone: readonly RolloutRecord[];
+    }
+  /** The stack is already under this rollback. */
+  | { readonly kind: "unchanged"; readonly rollback: StoredRollback }
+  | Refusal;
+
+type Revision = Pick<RolloutRecord, "commit" | "inputs">;
+
+/** Chooses the rollout to return to, and builds the request that the leader obeys. */
+export function chooseRollback(request: RollbackRequest): RollbackChoice {
+  const { records, current, to, stack } = request;
+  if (current !== undefined && (to === undefined || current.to === to)) {
+    return { kind: "unchanged", rollback: current };
+  }
+  const [newest] = records;
+  if (newest === undefined) {
+    return refuse("no-earlier-commit", `stack ${stack} has no recorded rollout to return to`);
+  }
+  // A second rollback keeps the origin, because a commit ends it by differing from that.
+  const from = current === undefined ? newest : revisionOf(current.from, current.fromInputs);
+  const target = to === undefined ? findLastGood(request, from) : findNamed(request, to, from);
+  if ("kind" in target) return target;
+  if (current !== undefined && isSame(target, revisionOf(current.to, current.toInputs))) {
+    return { kind: "unchanged", rollback: current };
+  }
+  const rollback = {
+    to: target.commit,
+    from: from.commit,
+    since: formatTime(request.nowMs),
+    reason: request.reason,
+    ...(request.isAutomatic === true && { automatic: true as const }),
+    ...(target.inputs !== undefined && { toInputs: target.inputs }),
+    ...(from.inputs !== undefined && { fromInputs: from.inputs }),
+  };
+  return { kind: "chosen", rollback, target, undone: records.slice(0, records.indexOf(target)) };
+}
+
+/** The newest successful rollout that is neither the origin nor one that a later rollback left. */
+function findLastGood(
+  { records, stack }: RollbackRequest,
+  from: Revision,
+): RolloutRecord | Refusal {
+  const rejected = [from];
+  for (const [at, record] of records.entries()) {
+    if (records[at - 1]?.trigger === "rollback") rejected.push(record);
+    if (record.outcome === "succeeded" && !rejected.some((each) => isSame(each, record))) {
+      return record;
+    }
+  }
+  return refuse(
+    "no-earlier-commit",
+    `stack ${stack} has no good commit before ${shortCommit(from.commit)} in its history; fix or revert the commit in Git`,
+  );
+}
+
+function findNamed(request: RollbackRequest, to: string, from: Revision): RolloutRecord | Refusal {
+  const { records, stack, current } = request;
+  const hint = `"lockstep history ${stack}" lists its commits`;
+  const exact = records.filter(({ commit }) => commit === to);
+  const matches =
+    exact.length > 0 ? exact : records.filter(({ commit }) => commit.startsWith(to.toLowerCase()));
+  const commits = [...new Set(matches.map(({ commit }) => commit))];
+  const [commit] = commits;
+  if (commit === undefined) {
+    return refuse("unknown-commit", `stack ${stack} has no rollout of ${quoted(to)}; ${hint}`);
+  }
+  if (commits.length > 1) {
+    const names = commits.map((each) => each.slice(0, to.length + 7)).join(", ");
+    return refuse("ambiguous-commit", `${quoted(to)} matches several commits: ${names}`);
+  }
+  const name = shortCommit(commit);
+  const good = matches.filter(({ outcome }) => outcome === "succeeded");
+  const target = good.find((each) => !isSame(each, from));
+  if (target !== undefined) return target;
+  if (good.length === 0) {
+    return refuse("not-rolled-out", `stack ${stack} never finished rolling out ${name}; ${hint}`);
+  }
+  return refuse(
+    "current-commit",
+    current === undefined
+      ? `stack ${stack} is already at ${name}`
+      : `stack ${stack} was rolled back from ${name}; "lockstep resume ${stack}" applies it again`,
+  );
+}
+
+function revisionOf(commit: string, inputs: string | undefined): Revision {
+  return { commit, ...(inputs !== undefined && { inputs }) };
+}
+
+function isSame(a: Revision, b: Revision): boolean {
+  return a.commit === b.commit && a.inputs === b.inputs;
+}
+
+function refuse(code: Refusal["code"], message: string): Refusal {
+  return { kind: "refused", code, message };
+}

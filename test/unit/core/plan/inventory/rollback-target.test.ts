@@ -1,0 +1,79 @@
+import { describe, expect, it } from "vitest";
+import {
+  chooseRollback,
+  type RollbackRequest,
+} from "../../../../../src/core/plan/inventory/rollback-target.ts";
+import type { RolloutRecord } from "../../../../../src/core/report/documents/rollout-record.ts";
+
+/** Newest first. `a1/x` has the inputs `x`, `a1!` failed, and `<a1` is a rollback. */
+function recordsOf(history: string): RolloutRecord[] {
+  return (history.match(/\S+/g) ?? []).map((word, at, words) => {
+    const [commit = "", inputs] = word.replaceAll(/[<!]/g, "").split("/");
+    return {
+      number: words.length - at,
+      trigger: word.startsWith("<") ? "rollback" : "commit",
+      commit,
+      ...(inputs !== undefined && { inputs }),
+      subject: "",
+      author: "",
+      start: "2026-01-01T00:00:00Z",
+      outcome: word.endsWith("!") ? "failed" : "succeeded",
+      versions: [],
+    };
+  });
+}
+
+function choose(history: string, request: Partial<RollbackRequest> = {}) {
+  const records = recordsOf(history);
+  return chooseRollback({ stack: "shop", records, reason: "INC-1", nowMs: 0, ...request });
+}
+
+const current = { to: "b1", from: "c1", fromInputs: "y", since: "", reason: "" };
+
+describe("the target of a rollback", () => {
+  it.each([
+    ["skips failed rollouts", "c1! b1! a1", "a1"],
+    ["precedes a rollout that succeeded", "c1 b1 a1", "b1"],
+    ["is not an earlier rollout of the same commit", "b1! c1! b1 a1", "a1"],
+    ["is not a commit that was rolled back from", "c1! <a1! b1 a1", "a1"],
+    ["may be a commit that was resumed after a rollback", "c1! b1 <a1 b1 a1", "b1"],
+  ])("%s", (_title, history, to) => {
+    expect(choose(history)).toMatchObject({ kind: "chosen", rollback: { to } });
+  });
+
+  it("may differ only in its inputs", () => {
+    expect(choose("a1/y! a1/x", { isAutomatic: true })).toMatchObject({
+      rollback: { to: "a1", toInputs: "x", from: "a1", fromInputs: "y", automatic: true },
+      undone: [{ number: 2 }],
+    });
+  });
+
+  it.each([undefined, "b1", "B"])("stays the same when asked again with --to %s", (to) => {
+    expect(choose("<b1 c1/y b1 a1", { current, to })).toEqual({
+      kind: "unchanged",
+      rollback: current,
+    });
+  });
+
+  it("keeps the origin when going further back", () => {
+    expect(choose("<b1 c1/y b1 a1", { current, to: "a" })).toMatchObject({
+      rollback: { to: "a1", from: "c1", fromInputs: "y" },
+    });
+  });
+
+  it.each([
+    ["", {}, "no-earlier-commit", "no recorded rollout"],
+    ["b1! a1!", {}, "no-earlier-commit", "no good commit before b1"],
+    ["b1 a1", { to: "f" }, "unknown-commit", 'no rollout of "f"'],
+    ["b1 a2 a1", { to: "a" }, "ambiguous-commit", "a2, a1"],
+    ["c1 b1! a1", { to: "b1" }, "not-rolled-out", "never finished rolling out b1"],
+    ["b1 a1", { to: "b1" }, "current-commit", "already at b1"],
+    ["<b1 c1/y b1", { current, to: "c1" }, "current-commit", "lockstep resume shop"],
+  ])("is refused for %j with %j", (history, request, code, text) => {
+    expect(choose(history, request)).toEqual({
+      kind: "refused",
+      code,
+      message: expect.stringContaining(text),
+    });
+  });
+});
