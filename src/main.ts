@@ -47,6 +47,7 @@ import { PreviewRepositories } from "./agent/previews/repository/repository.ts";
 import { OutputPool, type Outputs } from "./agent/publish/children/outputs.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { createSetup } from "./agent/runtime/setup.ts";
+import { NO_EXTERNAL, NO_SOURCE, noCredentialsError } from "./agent/source/no-source.ts";
 import { limitToMergedUses, openSecretReader } from "./agent/source/secret-reader.ts";
 import { StackRegistry } from "./agent/stacks/registry.ts";
 import { shareLeases } from "./agent/state/shared-leases.ts";
@@ -217,8 +218,10 @@ function createCommandContext(
       const { lease } = await connectOnce({ config, configFolder, version });
       return { clock, digest: digests.digest, lease, log, registry, schedule: cronSchedule };
     },
-    openStack: async (config, stack, preview, stacks) =>
-      openStack({ config, stack, configFolder, version, preview, stacks }),
+    async openStack(config, stack, preview, stacks) {
+      const request = { config, stack, configFolder, version, preview, stacks };
+      return config.installed === undefined ? openStack(request) : openInstalledStack(request);
+    },
     openSource: (config, stack, preview = {}) =>
       sourceOf(stack, sourceOptionsOf(config, stack, configFolder), preview),
     inspect: async (config) => (await connectOnce({ config, configFolder, version })).inspector,
@@ -322,6 +325,22 @@ function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSo
   return adHoc === "working-tree" && source.artifact === undefined
     ? openFolderRevision(source.url, source.path, workingTrees)
     : openPinned(stack, preview, (own) => sources.openPreviewed(source, options, own));
+}
+
+/** Opens a stack with nothing but the cluster, as the kubeconfig's own user. */
+async function openInstalledStack(request: OpenStackOptions): Promise<OpenedStack> {
+  const { cluster, openLeasePort } = await connectOnce(request);
+  const ports = { cluster, clock, log, metrics, ...digests, cryptography: createCryptography() };
+  const setup = createSetup(request.config, request.stack, {
+    ports: { ...ports, source: NO_SOURCE, reportBranch: NO_REPORT_BRANCH, external: NO_EXTERNAL },
+    version: request.version,
+    sha256: sha256Base64Url,
+    memos: registry.memos,
+    clusterAs: () => cluster,
+    openRenderers: () => [],
+    openOtherSource: () => NO_SOURCE,
+  });
+  return { stack: new Reconciler(setup, registry), lease: openLeasePort() };
 }
 
 async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
@@ -516,6 +535,8 @@ function sourceOptionsOf(
   stack: StackConfig,
   configFolder: string,
 ): SourceOptions {
+  // Every use of a stack's files, variables and hosts starts here.
+  if (config.installed !== undefined) throw noCredentialsError();
   const token = tokenOf(stack.source);
   const { githubApp } = stack.source;
   const options = resolveSourceOptions(

@@ -4,6 +4,10 @@ import type { SourceArgument } from "../../ports/source-locator.ts";
 
 export const DEFAULT_CONFIG = "agent.config.yaml";
 
+/** The commands that use the installed agent's configuration if there is no file. */
+export const ON_CALL_COMMANDS: readonly string[] =
+  "status history drift suspend resume rollback hotfix".split(" ");
+
 /** The format of the result on stdout. */
 type Output = "text" | "json";
 
@@ -19,6 +23,10 @@ export interface CommandOptions {
   /** `context` and `kubeconfig` override the configuration file. */
   readonly context?: string | undefined;
   readonly kubeconfig?: string | undefined;
+  /** `--agent`: the installed agent whose configuration to use, as `<namespace>[/<name>]`. */
+  readonly agent?: string | undefined;
+  /** Set if one of `ON_CALL_COMMANDS` has `--config`, and so must not look for an installed agent. */
+  readonly needsConfigFile?: true;
 }
 
 /** The argument of `plan` and `sync`. */

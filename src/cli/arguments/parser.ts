@@ -2,6 +2,7 @@ import { CommanderError, type Command as Program } from "commander";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import { didYouMean, type Parsed, type Problem } from "../../core/model/base/problem.ts";
 import { suggestKey } from "../../core/model/base/spelling.ts";
+import { configNeedOf, validateAgent } from "./agent.ts";
 import type { Command } from "./command.ts";
 import { completionScript, SHELLS } from "./completion.ts";
 import { invalid } from "./problems.ts";
@@ -165,10 +166,11 @@ function readCommand(command: Program): Parsed<Command> {
     ...validateConfirmations(values),
     ...(name === "wait" ? validateCommit(values) : []),
     ...findConflicts(command, values),
+    ...validateAgent(command),
     ...validateUntil(values),
   ];
   if (problems.length > 0) return { ok: false, problems };
-  return { ok: true, value: commandOf(command, values) };
+  return { ok: true, value: { ...commandOf(command, values), ...configNeedOf(command) } };
 }
 
 function findEmptyOptions(values: OptionValues): readonly Problem[] {

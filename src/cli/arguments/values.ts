@@ -220,6 +220,7 @@ function optionsOf(values: OptionValues): CommandOptions {
     namespace: stringOption(values, "namespace"),
     context: stringOption(values, "context"),
     kubeconfig: stringOption(values, "kubeconfig"),
+    agent: stringOption(values, "agent"),
   };
 }
 

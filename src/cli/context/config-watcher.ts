@@ -4,7 +4,7 @@ import type { Parsed } from "../../core/model/base/problem.ts";
 import { describeValidationError } from "../../core/report/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { CommandContext } from "./command-context.ts";
-import { type LoadedConfig, loadConfig } from "./config.ts";
+import { type LoadedConfig, parseConfigFile } from "./config.ts";
 
 const CONFIG_REJECTED = "the changed configuration was rejected, the previous one stays active";
 
@@ -57,8 +57,7 @@ export class ConfigWatcher {
     if (isDeepStrictEqual(file, this.#lastFile)) return this.#lastRejection;
     this.#lastFile = file;
     const warnings: string[] = [];
-    const result = await loadConfig(this.#options, {
-      readConfig: async () => file,
+    const result = parseConfigFile(file, this.#options, {
       log: { ...log, warn: (warning) => void warnings.push(warning) },
     });
     if (!result.ok) return result.problems.map(describeValidationError).join("; ");

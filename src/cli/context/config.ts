@@ -6,9 +6,10 @@ import type { Parsed } from "../../core/model/base/problem.ts";
 import { suggestionText, suggestKey } from "../../core/model/base/spelling.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { explainMissing } from "../../core/report/messages/errors.ts";
-import type { CommandOptions, PreviewSource } from "../arguments/command.ts";
+import { type CommandOptions, ON_CALL_COMMANDS, type PreviewSource } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
 import type { CommandContext } from "./command-context.ts";
+import { loadInstalledConfig } from "./installed-agent.ts";
 
 export interface LoadedConfig {
   readonly config: AgentConfig;
@@ -34,12 +35,42 @@ stacks: [{ name: folder, source: { url: . } }]
 /** The most names that an error lists. */
 const NAMES_MAX = 20;
 
-/** Reads a command's configuration file and selects among its stacks, without children. Warnings go to the log. */
+/**
+ * Reads a command's configuration, from its file or from the installed agent, and selects among its
+ * stacks, without children. Warnings go to the log.
+ * @throws {ClusterError}
+ */
 export async function loadConfig(
-  options: CommandOptions & { readonly isConfigOptional?: boolean },
-  context: Pick<CommandContext, "readConfig" | "log">,
+  options: CommandOptions & { readonly name?: string; readonly isConfigOptional?: boolean },
+  context: Pick<CommandContext, "readConfig" | "log" | "inspect" | "disconnect">,
 ): Promise<Parsed<LoadedConfig>> {
+  if (options.agent !== undefined) return loadInstalled(options, context);
   const fileResult = await context.readConfig(options.config);
+  const mayLookUp = ON_CALL_COMMANDS.includes(options.name ?? "") && !options.needsConfigFile;
+  return mayLookUp && fileResult.ok && fileResult.value === undefined
+    ? loadInstalled(options, context)
+    : parseConfigFile(fileResult, options, context);
+}
+
+/** @throws {ClusterError} */
+async function loadInstalled(
+  options: CommandOptions,
+  context: Pick<CommandContext, "inspect" | "disconnect">,
+): Promise<Parsed<LoadedConfig>> {
+  const local = parseConfig(DEFAULT_CONFIG_TEXT.replace("embedded", "kubeconfig"), "");
+  if (!local.ok) return local;
+  const connected = withConnection(local.value.config, options);
+  const config = await loadInstalledConfig(options, connected, context);
+  if (!config.ok) return config;
+  const stacks = selectConfigured(config.value.stacks, options);
+  return stacks.ok ? { ok: true, value: { config: config.value, stacks: stacks.value } } : stacks;
+}
+
+export function parseConfigFile(
+  fileResult: Parsed<string | undefined>,
+  options: CommandOptions & { readonly isConfigOptional?: boolean },
+  context: Pick<CommandContext, "log">,
+): Parsed<LoadedConfig> {
   if (!fileResult.ok) return fileResult;
   if (fileResult.value === undefined && options.isConfigOptional !== true) {
     return { ok: false, problems: [configFileError(options.config, explainMissing("file"))] };

@@ -10,7 +10,8 @@ export async function printContext(
 ): Promise<void> {
   if (config.cluster.connect !== "kubeconfig") return;
   const { server, context = "" } = await (await inspect(config)).findTarget();
-  const text = `using context ${context} (${maskCredentials(server)})`;
+  const agent = config.installed === undefined ? "" : ` and the agent ${config.installed}`;
+  const text = `using context ${context} (${maskCredentials(server)})${agent}`;
   if (stderr.log === undefined) stderr.write(paintLines([[text]], stderr.palette));
   else stderr.log.info(text);
 }

@@ -34,6 +34,11 @@ type Without<Section, Key extends keyof Section> = Immutable<Omit<Section, Key>>
 export interface AgentConfig extends Without<ConfigFile, "cluster" | "stacks"> {
   readonly cluster: ClusterConfig;
   readonly stacks: readonly StackConfig[];
+  /**
+   * `<namespace>/<name>` of the agent, if a command read this from the cluster. It is then untrusted:
+   * no file, variable, host, Secret or service account that it names may be used.
+   */
+  readonly installed?: string;
 }
 
 /** The listener for Git webhooks. Exactly one of `secretFile` and `secretEnv` is set. */

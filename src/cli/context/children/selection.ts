@@ -1,4 +1,4 @@
-import type { StackConfig } from "../../../core/config/agent-config.ts";
+import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
@@ -52,7 +52,7 @@ export async function withChildrenOf(
   use: (loaded: LoadedConfig) => Promise<number>,
 ): Promise<number> {
   const { config } = loaded;
-  const { git, readsState, isOnlyForSelection, preview = {} } = search;
+  const { git, readsState, isOnlyForSelection, preview = {} } = searchFor(config, search);
   const named = config.stacks.filter(({ name }) => name === options.stack);
   const mayNameChild =
     options.namespace !== undefined || (options.stack !== undefined && named.length === 0);
@@ -98,6 +98,11 @@ export async function withChildrenOf(
     }
   }
   return run(named.length > 0 ? named : config.stacks);
+}
+
+/** With the installed agent's configuration, children are known only from their state. */
+function searchFor({ installed }: AgentConfig, search: ChildSearch): ChildSearch {
+  return installed === undefined ? search : { readsState: true };
 }
 
 function previewFor(

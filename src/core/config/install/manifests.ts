@@ -14,6 +14,10 @@ export interface Installation extends PodConfig {
   readonly rules: ReadonlyMap<string, readonly JsonObject[]>;
 }
 
+/** Commands find an installed agent by these two names, so they must not change. */
+export const CONFIG_MAP_SUFFIX = "-agent.config";
+export const CONFIG_KEY = "agent.config.yaml";
+
 /** The name of the agent's ServiceAccount, ConfigMap, Deployment and Service. */
 export function installName({ agent }: AgentConfig): string {
   return dnsLabelOf(agent.name, 50) || "lockstep";
@@ -42,8 +46,8 @@ export function installManifests(install: Installation): readonly JsonObject[] {
       kind: "ConfigMap",
       // The agent's name as a prefix keeps tenants from writing this ConfigMap. The dot prevents a
       // collision with any stack's state ConfigMap.
-      metadata: { ...metadata, name: `${name}-agent.config` },
-      data: { "agent.config.yaml": stringifyConfig(config) },
+      metadata: { ...metadata, name: name + CONFIG_MAP_SUFFIX },
+      data: { [CONFIG_KEY]: stringifyConfig(config) },
     },
     { apiVersion: "v1", kind: "Service", metadata, spec: { selector, ports } },
     {
@@ -155,7 +159,7 @@ function podSpecOf(install: Installation): JsonObject {
     },
     containers: [container],
     volumes: [
-      { name: "config", configMap: { name: `${install.name}-agent.config` } },
+      { name: "config", configMap: { name: install.name + CONFIG_MAP_SUFFIX } },
       { name: "work", emptyDir: { sizeLimit: "2Gi" } },
       ...(hasSecret ? [{ name: "credentials", secret: { secretName } }] : []),
     ],

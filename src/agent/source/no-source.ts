@@ -1,0 +1,31 @@
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { ExternalPort } from "../../ports/external-port.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+
+/** The error for any use of Git, a forge or a renderer with a configuration from the cluster. */
+export function noCredentialsError(): SourceError {
+  return new SourceError(
+    "unsupported",
+    "Git is not read with the installed agent's configuration; to read it, pass a configuration file with --config",
+  );
+}
+
+async function refuse(): Promise<never> {
+  throw noCredentialsError();
+}
+
+export const NO_EXTERNAL: ExternalPort = { query: refuse };
+
+/** Stands for a repository that must not be contacted. */
+export const NO_SOURCE: SourcePort = {
+  findTip: refuse,
+  readTree: refuse,
+  readRepositoryTree: refuse,
+  findFile: refuse,
+  readBytes: refuse,
+  readText: refuse,
+  readCommit: refuse,
+  relate: refuse,
+  watch: () => () => undefined,
+  close: async () => undefined,
+};

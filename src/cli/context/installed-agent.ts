@@ -1,0 +1,148 @@
+import type { AgentConfig } from "../../core/config/agent-config.ts";
+import { CONFIG_KEY, CONFIG_MAP_SUFFIX } from "../../core/config/install/manifests.ts";
+import { parseConfig } from "../../core/config/parsing/parser.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { Parsed } from "../../core/model/base/problem.ts";
+import { textAt } from "../../core/model/object/json.ts";
+import { idOf } from "../../core/model/object/live-object.ts";
+import { explainMissing } from "../../core/report/messages/errors.ts";
+import type { ClusterInspector } from "../../ports/inspector.ts";
+import type { CommandOptions } from "../arguments/command.ts";
+import { invalid } from "../arguments/problems.ts";
+import type { CommandContext } from "./command-context.ts";
+
+/**
+ * The labels of every release's installation. Its chart sets no `helm.sh/chart`, so excluding that
+ * label spares the download of other charts' ConfigMaps.
+ */
+const LABEL_SELECTOR = "app.kubernetes.io/name,app.kubernetes.io/instance,!helm.sh/chart";
+
+/** The most agents that an error lists. */
+const CHOICES_MAX = 20;
+
+const USE_A_FILE = "a configuration file; set its path with --config";
+
+interface Installation {
+  readonly namespace: string;
+  readonly name: string;
+  readonly text: string;
+}
+
+interface Search {
+  readonly found: readonly Installation[];
+  /** Where it looked, and where it was not allowed to. */
+  readonly scope: string;
+}
+
+/**
+ * Reads the configuration of the agent that is installed in the kubeconfig's cluster. Whoever can
+ * write a ConfigMap there chooses its content, so it is marked `installed` and cannot choose the
+ * connection.
+ *
+ * @param local The default configuration, with the connection of the command line.
+ * @throws {ClusterError}
+ */
+export async function loadInstalledConfig(
+  options: Pick<CommandOptions, "agent" | "config">,
+  local: AgentConfig,
+  context: Pick<CommandContext, "inspect" | "disconnect">,
+): Promise<Parsed<AgentConfig>> {
+  const where = options.agent === undefined ? options.config : "--agent";
+  const noFile = options.agent === undefined ? `${explainMissing("file")}, and ` : "";
+  let search: Search;
+  try {
+    search = await findInstallations(await context.inspect(local), options.agent, local);
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    const what = `${noFile}no installed agent can be looked up: ${error.message}`;
+    if (error.code !== "no-cluster") throw new ClusterError(error.code, `${where}: ${what}`);
+    return invalid(where, what, `--kubeconfig or --context, or ${USE_A_FILE}`);
+  }
+  const [installation, ...others] = search.found;
+  if (installation === undefined) {
+    const what = `${noFile}no installed agent was found ${search.scope}`;
+    return invalid(where, what, `--agent <namespace>, another --context, or ${USE_A_FILE}`);
+  }
+  if (others.length > 0) {
+    const what = `${noFile}${search.found.length} agents are installed`;
+    return invalid(where, what, listChoices(search.found));
+  }
+  const parsed = parseInstallation(installation, local);
+  // A connection is opened with the agent's field manager and namespace.
+  const { name, namespace } = parsed.ok ? parsed.value.agent : local.agent;
+  if (name !== local.agent.name || namespace !== local.agent.namespace) await context.disconnect();
+  return parsed;
+}
+
+/** @param choice `<namespace>` or `<namespace>/<name>`. */
+async function findInstallations(
+  inspector: ClusterInspector,
+  choice: string | undefined,
+  local: AgentConfig,
+): Promise<Search> {
+  const [chosenNamespace, chosenName] = choice?.split("/") ?? [];
+  const target = await inspector.findTarget();
+  const context = `in the context ${target.context ?? ""}`;
+  if (chosenNamespace === undefined) {
+    const found = await listInstallations(inspector, "");
+    if (found !== undefined) return { found, scope: context };
+  }
+  // A user with rights in one namespace cannot list the whole cluster.
+  const likely = new Set([target.namespace || local.agent.namespace, local.agent.namespace]);
+  const found: Installation[] = [];
+  const places: string[] = [];
+  for (const namespace of chosenNamespace === undefined ? likely : [chosenNamespace]) {
+    const listed = await listInstallations(inspector, namespace);
+    found.push(...(listed ?? []).filter(({ name }) => name === (chosenName ?? name)));
+    places.push(`${namespace}${listed === undefined ? " (you may not list its ConfigMaps)" : ""}`);
+  }
+  const named = chosenName === undefined ? "" : `with the name ${chosenName} `;
+  return { found, scope: `${named}${context}, namespace ${places.join(" or ")}` };
+}
+
+/** @returns `undefined` if the list is forbidden. */
+async function listInstallations(
+  { cluster }: ClusterInspector,
+  namespace: string,
+): Promise<readonly Installation[] | undefined> {
+  try {
+    const selection = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "" };
+    const configMaps = await cluster.list({ ...selection, labelSelector: LABEL_SELECTOR });
+    return configMaps.flatMap((live) => {
+      const id = idOf(live);
+      const text = textAt(live, "data", CONFIG_KEY);
+      if (text === undefined || !id.name.endsWith(CONFIG_MAP_SUFFIX)) return [];
+      return { namespace: id.namespace, name: id.name.slice(0, -CONFIG_MAP_SUFFIX.length), text };
+    });
+  } catch (error) {
+    if (error instanceof ClusterError && error.code === "forbidden") return undefined;
+    throw error;
+  }
+}
+
+function listChoices(found: readonly Installation[]): string {
+  const choices = found.slice(0, CHOICES_MAX).map(({ namespace, name, text }) => {
+    const parsed = parseConfig(text, "");
+    const names = parsed.ok ? parsed.value.config.stacks.map((each) => each.name) : [];
+    const stacks = names.length > 3 ? [...names.slice(0, 3), "…"] : names;
+    return `--agent ${namespace}/${name} (${stacks.join(", ") || "invalid configuration"})`;
+  });
+  return `one of: ${choices.join(", ")}`;
+}
+
+function parseInstallation(
+  { namespace, name, text }: Installation,
+  local: AgentConfig,
+): Parsed<AgentConfig> {
+  const where = `ConfigMap/${namespace}/${name}${CONFIG_MAP_SUFFIX}`;
+  const parsed = parseConfig(text, where);
+  if (!parsed.ok) return parsed;
+  const { config } = parsed.value;
+  // Otherwise a ConfigMap in one namespace could direct the user's writes to another.
+  if (config.agent.namespace !== namespace) {
+    const what = `has agent.namespace ${config.agent.namespace}, but is in ${namespace}`;
+    return invalid(where, what, `the agent's own configuration, or ${USE_A_FILE}`);
+  }
+  const cluster = { ...local.cluster, name: config.cluster.name };
+  return { ok: true, value: { ...config, cluster, installed: `${namespace}/${name}` } };
+}
