@@ -229,7 +229,9 @@ function optionsOf(values: OptionValues): CommandOptions {
  * reports an invalid value.
  */
 export function timeoutOf(values: OptionValues): number {
-  return parseDuration(stringOption(values, "timeout") ?? "") ?? 0;
+  const timeoutMs = parseDuration(stringOption(values, "timeout") ?? "") ?? 0;
+  // Node fires a longer timer immediately.
+  return timeoutMs < 2 ** 31 ? timeoutMs : 0;
 }
 
 export function stringOption(values: OptionValues, key: string): string | undefined {

@@ -22,6 +22,7 @@ import type { Association } from "../rollout/graph/associations/association-inde
 import type { RestartSettings } from "../rollout/restart/rules.ts";
 import type { SourceRef } from "./git/ref.ts";
 import type { ConfigFile, ConfigFileStack } from "./schema/schema.ts";
+import type { DeploymentWindow } from "./windows/window.ts";
 
 export type { ListenAddress } from "./values/network.ts";
 
@@ -77,6 +78,7 @@ interface NormalisedStackKeys {
   /** `helm.takeOverCrds`. It is not in `helm`, because it is not a render input. */
   readonly takesOverCrds?: boolean | undefined;
   readonly promote?: PromoteConfig | undefined;
+  readonly windows?: readonly DeploymentWindow[] | undefined;
   /** The service account to impersonate in every request for the stack's objects. */
   readonly serviceAccount?: { readonly namespace: string; readonly name: string } | undefined;
   readonly gates: Without<ConfigFileStack["gates"], "progressDeadline"> & {

@@ -79,6 +79,7 @@ export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildCo
     allow: narrowAllow(parent.allow, own.allow),
     ...limitModes(parent, own.mode),
     dependsOn: mergeLists(parent.dependsOn, own.dependsOn),
+    windows: mergeWindows(declarer, own, info),
     apply: mergeApply(parent.apply, own.apply, declarer.apply),
     gates: {
       ...own.gates,
@@ -260,6 +261,22 @@ function mergeApply(
     ...(selfHeal !== undefined && { selfHeal }),
     ...((manual === true || declarer.manual === true) && { manual: true }),
   };
+}
+
+/**
+ * A child's windows add to its ancestors', so they can only narrow them. The windows of an Application
+ * come from its project, and do not concern the objects that it applies.
+ */
+function mergeWindows(
+  declarer: StackConfig,
+  own: StackConfig,
+  { tool }: ChildInfo,
+): StackConfig["windows"] {
+  const keepsOwn = tool !== undefined && declarer.parent?.tool !== undefined;
+  const inherited = (declarer.windows ?? [])
+    .filter(({ inheritedFrom }) => inheritedFrom !== undefined || !keepsOwn)
+    .map((each) => ({ ...each, inheritedFrom: each.inheritedFrom ?? declarer.name }));
+  return inherited.length === 0 ? own.windows : [...inherited, ...(own.windows ?? [])];
 }
 
 function mergeChildren(

@@ -47,6 +47,7 @@ const CHILD_KEYS: ReadonlyMap<string, readonly string[] | "all"> = new Map<
   ["allow", "all"],
   ["mode", "all"],
   ["dependsOn", "all"],
+  ["windows", "all"],
   ["apply", ["force", "selfHeal", "manual"]],
   ["gates", ["progressDeadline", "healthChecks"]],
   ["prune", ["enabled"]],

@@ -114,6 +114,7 @@ function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
       afterMs: input.promote.after,
       head: input.promote.pullRequest ? `lockstep/${cluster}/${input.name}.promote` : undefined,
     },
+    windows: input.windows?.map(({ duration, ...keys }) => ({ ...keys, durationMs: duration })),
     serviceAccount: input.serviceAccount && {
       namespace: input.namespace,
       ...input.serviceAccount,

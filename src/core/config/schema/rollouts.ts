@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { checkDuration } from "../values/duration.ts";
-import { checkSchedule } from "../values/schedule.ts";
-import { STRING_CHECKS } from "../values/text.ts";
+import { parseWindowSchedule } from "../values/schedule.ts";
+import { checkTimeZone } from "../values/time-zone.ts";
 import { boundedList, section, text } from "./fields.ts";
 
 /** `stacks[].onFailure`: what happens when a rollout stalls. */
@@ -14,9 +14,12 @@ export const onFailureConfig = section({
 export const windowsConfig = boundedList(
   section({
     kind: z.enum(["allow", "deny"]),
-    schedule: text(checkSchedule),
-    duration: text(checkDuration("1s", "576h")),
-    timeZone: text(STRING_CHECKS.plain).optional(),
+    schedule: text((written) => {
+      const parsed = parseWindowSchedule(written);
+      return parsed.ok ? { ok: true, value: parsed.value.text } : parsed;
+    }),
+    duration: text(checkDuration("1s", "366d")),
+    timeZone: text(checkTimeZone).optional(),
     /** Whether a commit trailer may override the window. */
     allowOverride: z.boolean().optional(),
   }),

@@ -1,25 +1,29 @@
 import { invariant } from "../../model/base/invariant.ts";
 import { type Checked, invalid } from "./checked.ts";
 
-const UNITS_MS = [3_600_000, 60_000, 1000, 1];
+const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000, 1];
+
+const DURATION =
+  /^(?:(\d{1,10})d)?(?:(\d{1,10})h)?(?:(\d{1,10})m(?!s))?(?:(\d{1,10})s)?(?:(\d{1,10})ms)?$/;
+
+/** Ten years, so that the end of any duration is a valid date. */
+const DURATION_MAX_MS = 3650 * 86_400_000;
 
 /**
- * Parses `10m`, `30s`, `168h` or `1h30m`: integers with the units `h`, `m`, `s` and `ms`, each at
- * most once and in this order.
+ * Parses `30s`, `7d` or `1d12h`: integers with the units `d` (24 hours), `h`, `m`, `s` and `ms`, each
+ * at most once and in this order. The result may exceed what `setTimeout` accepts; `ClockPort.after`
+ * has no such limit.
  *
- * @returns Milliseconds, or `undefined` if the text is invalid or exceeds Node's timer limit of
- * 2^31 - 1.
+ * @returns Milliseconds, or `undefined` if the text is invalid or exceeds 3650 days.
  */
 export function parseDuration(text: string): number | undefined {
-  const match = /^(?:(\d{1,10})h)?(?:(\d{1,10})m(?!s))?(?:(\d{1,10})s)?(?:(\d{1,10})ms)?$/.exec(
-    text,
-  );
+  const match = DURATION.exec(text);
   if (match === null || text === "") return undefined;
   const totalMs = UNITS_MS.reduce(
     (sum, unitMs, index) => sum + Number(match[index + 1] ?? 0) * unitMs,
     0,
   );
-  return totalMs < 2 ** 31 ? totalMs : undefined;
+  return totalMs <= DURATION_MAX_MS ? totalMs : undefined;
 }
 
 /** Returns a check for a duration between `min` and `max`, inclusive. */

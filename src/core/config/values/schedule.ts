@@ -30,28 +30,80 @@ const FIELDS: readonly Field[] = [
 const EXPECTED =
   'five cron fields, or six with the seconds first: "*/1 * * * *"; a field accepts *, numbers or names, ranges, */steps and lists of these';
 
+const WINDOW_EXPECTED =
+  'five cron fields, such as "0 17 * * fri"; a field accepts *, numbers or names, ranges, */steps and lists of these';
+
 /**
  * Validates a cron expression. It accepts a subset of node-cron's syntax, so node-cron accepts
  * whatever passes.
  */
 export function checkSchedule(text: string): Checked<string> {
   const fieldTexts = text.trim().split(/\s+/);
-  if (fieldTexts.length !== 5 && fieldTexts.length !== 6) {
-    return invalid("is not a valid cron expression", EXPECTED);
+  const values = checkFields(fieldTexts, [5, 6], EXPECTED);
+  if (!values.ok) return values;
+  const [days = [], months = []] = values.value.slice(-3);
+  return hasDate(days, months) ? { ok: true, value: fieldTexts.join(" ") } : NEVER_RUNS;
+}
+
+/** The times at which a window starts. */
+export interface WindowSchedule {
+  /** The expression, with single spaces. */
+  readonly text: string;
+  /** Minutes after midnight, ascending. */
+  readonly minutes: readonly number[];
+  /** Whether it starts on a date, which is read in UTC. */
+  readonly startsOn: (date: Date) => boolean;
+}
+
+/**
+ * Parses the schedule of a window. If it restricts both the day of the month and the day of the week,
+ * either suffices, as in Argo CD.
+ *
+ * @see https://github.com/robfig/cron/blob/master/spec.go (dayMatches)
+ */
+export function parseWindowSchedule(text: string): Checked<WindowSchedule> {
+  const fieldTexts = text.trim().split(/\s+/);
+  const values = checkFields(fieldTexts, [5], WINDOW_EXPECTED);
+  if (!values.ok) return values;
+  const [minutes = [], hours = [], days = [], months = [], weekdays = []] = values.value;
+  const needsBoth = [fieldTexts[2], fieldTexts[4]].some((field = "") =>
+    field.split(",").some((item) => item === "*" || item === "*/1"),
+  );
+  if (needsBoth && !hasDate(days, months)) return NEVER_RUNS;
+  function startsOn(date: Date): boolean {
+    if (!months.includes(date.getUTCMonth() + 1)) return false;
+    const isDay = days.includes(date.getUTCDate());
+    const isWeekday = weekdays.some((weekday) => weekday % 7 === date.getUTCDay());
+    return needsBoth ? isDay && isWeekday : isDay || isWeekday;
   }
-  const fields = FIELDS.slice(FIELDS.length - fieldTexts.length);
-  const values = fields.map((field, index) => valuesOf(fieldTexts[index] ?? "", field));
-  const invalidField = fields.find((_, index) => values[index] === undefined);
-  if (invalidField !== undefined) {
-    return invalid(
-      `has an invalid ${invalidField.name} (${invalidField.min} to ${invalidField.max})`,
-      EXPECTED,
-    );
+  const starts = hours.flatMap((hour) => minutes.map((minute) => hour * 60 + minute));
+  return { ok: true, value: { text: fieldTexts.join(" "), minutes: starts, startsOn } };
+}
+
+const NEVER_RUNS = invalid("never runs", "a day that exists in one of its months");
+
+function hasDate(days: readonly number[], months: readonly number[]): boolean {
+  return months.some((month) => Math.min(...days) <= (MONTH_DAYS[month - 1] ?? 0));
+}
+
+/** The values of each field, ascending. */
+function checkFields(
+  fieldTexts: readonly string[],
+  counts: readonly number[],
+  expected: string,
+): Checked<readonly (readonly number[])[]> {
+  if (!counts.includes(fieldTexts.length)) {
+    return invalid("is not a valid cron expression", expected);
   }
-  const [days = [], months = []] = values.slice(-3);
-  return months.some((month) => Math.min(...days) <= (MONTH_DAYS[month - 1] ?? 0))
-    ? { ok: true, value: fieldTexts.join(" ") }
-    : invalid("never runs", "a day that exists in one of its months");
+  const values: (readonly number[])[] = [];
+  for (const [index, field] of FIELDS.slice(-fieldTexts.length).entries()) {
+    const found = valuesOf(fieldTexts[index] ?? "", field);
+    if (found === undefined) {
+      return invalid(`has an invalid ${field.name} (${field.min} to ${field.max})`, expected);
+    }
+    values.push([...new Set(found)].toSorted((a, b) => a - b));
+  }
+  return { ok: true, value: values };
 }
 
 /** The values of a field; `undefined` if it is not valid. */

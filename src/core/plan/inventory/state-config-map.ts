@@ -1,6 +1,7 @@
 import { dequal } from "dequal";
 import { utf8Size } from "../../model/base/encoding.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
+import { hasTrailer } from "../../model/base/trailer.ts";
 import type { JobEnd } from "../../model/object/job-end.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
@@ -257,36 +258,9 @@ const JOB_END_LINE = /^(\S+) (complete|failed) ([0-9a-f]{16})$/;
 /** The commit trailer that confirms a prune above the limit: `Lockstep-Confirm-Prune: shop`. */
 export const PRUNE_TRAILER = "Lockstep-Confirm-Prune";
 
-/** Lines that a forge appends to a merged message: trailers, GitLab's references, and the rule above the co-authors of a squash. */
-const FOOTER_LINE = /^(?:[\w-]+[ \t]*:|[ \t]+\S|See merge request \S|Closes \S*#\d|-{3,}$)/;
-
-/**
- * Whether a commit message confirms a prune above the limit. The trailer must be in the last paragraph that the author wrote:
- * a forge may append a footer, and a squash joins several messages, each of which starts with `* `.
- *
- * @see https://git-scm.com/docs/git-interpret-trailers
- * @see https://docs.gitlab.com/user/project/merge_requests/commit_templates/
- * @see https://github.com/go-gitea/gitea/blob/main/services/pull/pull.go (GetSquashMergeCommitMessages)
- */
+/** Whether a commit message confirms a prune above the limit. */
 export function confirmsPrune(message: string, stack: string): boolean {
-  const [, ...body] = message
-    .replaceAll("\r\n", "\n")
-    .trimEnd()
-    .split(/\n\s*\n/);
-  let isAtEnd = true;
-  for (const paragraph of body.toReversed()) {
-    const lines = paragraph.split("\n");
-    if (isAtEnd && lines.some((line) => isPruneTrailer(line, stack))) return true;
-    isAtEnd =
-      paragraph.startsWith("* ") || (isAtEnd && lines.every((line) => FOOTER_LINE.test(line)));
-  }
-  return false;
-}
-
-function isPruneTrailer(line: string, stack: string): boolean {
-  const colon = line.indexOf(":");
-  const [key, value] = [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
-  return colon > 0 && key.toLowerCase() === PRUNE_TRAILER.toLowerCase() && value === stack;
+  return hasTrailer(message, PRUNE_TRAILER, stack);
 }
 
 /** While a stack is suspended, Lockstep observes its objects but does not write them. */

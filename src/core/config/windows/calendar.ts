@@ -1,0 +1,102 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import { memoizeByString } from "../../model/base/memoize.ts";
+import { hasTrailer } from "../../model/base/trailer.ts";
+import { type DeploymentWindow, stateAt, type WindowState } from "./window.ts";
+
+/** The commit trailer that lets a rollout begin in a closed window: `Lockstep-Override-Window: shop`. */
+export const WINDOW_TRAILER = "Lockstep-Override-Window";
+
+/** How far ahead an opening is sought. */
+const HORIZON_MS = 367 * 86_400_000;
+
+/** Only windows that take turns all day reach this limit. */
+const STEPS_MAX = 2000;
+
+/** How long the result "no opening" is reused. Whether the windows are open now is never cached. */
+const NO_OPENING_REUSE_MS = 3_600_000;
+
+export type WindowVerdict =
+  | { readonly kind: "open" | "overridden" }
+  | {
+      readonly kind: "closed";
+      /** When this commit may begin, given its trailers. `undefined` if not within a year. */
+      readonly opensAtMs: number | undefined;
+      /** Whether the trailer would let it begin now. */
+      readonly mayOverride: boolean;
+    };
+
+/** The part of a stack's settings that decides. */
+interface WindowedStack {
+  readonly name: string;
+  readonly windows?: readonly DeploymentWindow[] | undefined;
+  readonly parent?: { readonly lineage: readonly string[] };
+}
+
+type Tracked = WindowState & { readonly window: DeploymentWindow };
+
+/**
+ * Whether a rollout may begin. No deny window may be active, and each stack of the lineage that sets
+ * allow windows must have an active one. The trailer may name the stack or an ancestor.
+ */
+export function assessWindows(
+  { name, windows = [], parent }: WindowedStack,
+  nowMs: number,
+  commitMessage: string,
+): WindowVerdict {
+  const states = windows.map((window) => track(window, nowMs));
+  if (closedUntil(states, false) === undefined) return { kind: "open" };
+  const mayOverride = closedUntil(states, true) === undefined;
+  const overrides = [name, ...(parent?.lineage ?? [])].some((each) =>
+    hasTrailer(commitMessage, WINDOW_TRAILER, each),
+  );
+  if (overrides && mayOverride) return { kind: "overridden" };
+  const search = searchOf(JSON.stringify([windows, overrides]));
+  if (nowMs < search.fromMs || nowMs >= (search.opensAtMs ?? search.fromMs + NO_OPENING_REUSE_MS)) {
+    search.fromMs = nowMs;
+    search.opensAtMs = findOpening(states, nowMs, overrides);
+  }
+  return { kind: "closed", opensAtMs: search.opensAtMs, mayOverride };
+}
+
+/** The last search for a list of windows. The children of a stack share it. */
+const searchOf = memoizeByString(
+  (): { fromMs: number; opensAtMs: number | undefined } => ({
+    fromMs: Number.POSITIVE_INFINITY,
+    opensAtMs: undefined,
+  }),
+  { countMax: 5000, lengthMax: 100_000 },
+);
+
+function track(window: DeploymentWindow, atMs: number): Tracked {
+  return { window, ...stateAt(window, atMs) };
+}
+
+function findOpening(
+  current: readonly Tracked[],
+  nowMs: number,
+  overrides: boolean,
+): number | undefined {
+  let [states, atMs] = [current, nowMs];
+  for (let step = 0; step < STEPS_MAX && atMs <= nowMs + HORIZON_MS; step += 1) {
+    const nextMs = closedUntil(states, overrides);
+    if (nextMs === undefined) return atMs;
+    states = states.map((each) => (each.untilMs > nextMs ? each : track(each.window, nextMs)));
+    atMs = nextMs;
+  }
+  return undefined;
+}
+
+/** A time before which no rollout may begin, or `undefined` if one may begin now. */
+function closedUntil(states: readonly Tracked[], overrides: boolean): number | undefined {
+  const denials = states.filter(({ window, isActive }) => window.kind === "deny" && isActive);
+  const allowsByStack = groupBy(
+    states.filter(({ window }) => window.kind === "allow"),
+    ({ window }) => window.inheritedFrom ?? "",
+  );
+  const obstacles = [
+    ...denials.map((each) => [each]),
+    ...[...allowsByStack.values()].filter((group) => !group.some(({ isActive }) => isActive)),
+  ].filter((group) => !overrides || group.some(({ window }) => window.allowOverride !== true));
+  if (obstacles.length === 0) return undefined;
+  return Math.max(...obstacles.map((group) => Math.min(...group.map(({ untilMs }) => untilMs))));
+}

@@ -1,0 +1,64 @@
+import { invariant } from "../../model/base/invariant.ts";
+import { memoizeByString } from "../../model/base/memoize.ts";
+import { parseWindowSchedule } from "../values/schedule.ts";
+import { offsetAt } from "../values/time-zone.ts";
+
+const DAY_MS = 86_400_000;
+
+/** An entry of `windows`, after validation. */
+export interface DeploymentWindow {
+  readonly kind: "allow" | "deny";
+  readonly schedule: string;
+  readonly durationMs: number;
+  /** UTC if not set. */
+  readonly timeZone?: string | undefined;
+  readonly allowOverride?: boolean | undefined;
+  /** The ancestor that sets it. Not set for a stack's own window. */
+  readonly inheritedFrom?: string;
+}
+
+/** Whether a window is active, which holds at least until `untilMs`. */
+export interface WindowState {
+  readonly isActive: boolean;
+  readonly untilMs: number;
+}
+
+/**
+ * A window follows the local clock, as in Argo CD: it is active while the clock shows a time from a
+ * start up to that start plus the duration. So a daylight-saving change moves neither end, and opens no
+ * gap between adjacent windows.
+ */
+export function stateAt(window: DeploymentWindow, atMs: number): WindowState {
+  const { offsetMs, untilMs } = offsetAt(window.timeZone ?? "UTC", atMs);
+  const [localMs, localLimitMs] = [atMs + offsetMs, untilMs + offsetMs];
+  const { startsOn, spans } = compile(`${window.durationMs}|${window.schedule}`);
+  const firstDayMs = Math.floor((localMs - window.durationMs) / DAY_MS) * DAY_MS;
+  for (let dayMs = firstDayMs; dayMs < localLimitMs; dayMs += DAY_MS) {
+    if (!startsOn(new Date(dayMs))) continue;
+    const span = spans.find(({ endMs }) => dayMs + endMs > localMs);
+    if (span === undefined) continue;
+    const isActive = dayMs + span.startMs <= localMs;
+    const changeMs = dayMs + (isActive ? span.endMs : span.startMs) - offsetMs;
+    return { isActive, untilMs: Math.min(changeMs, untilMs) };
+  }
+  return { isActive: false, untilMs };
+}
+
+/** The spans that the starts of one day cover, from its midnight. Those that touch are merged. */
+const compile = memoizeByString(
+  (key) => {
+    const [duration, text = ""] = key.split("|");
+    const schedule = parseWindowSchedule(text);
+    invariant(schedule.ok, "an invalid schedule is a validation error");
+    const spans: { readonly startMs: number; endMs: number }[] = [];
+    for (const minute of schedule.value.minutes) {
+      const startMs = minute * 60_000;
+      const endMs = startMs + Number(duration);
+      const last = spans.at(-1);
+      if (last !== undefined && startMs <= last.endMs) last.endMs = endMs;
+      else spans.push({ startMs, endMs });
+    }
+    return { startsOn: schedule.value.startsOn, spans };
+  },
+  { countMax: 5000, lengthMax: 1000 },
+);

@@ -1,0 +1,34 @@
+/** Lines that a forge appends to a merged message: trailers, GitLab's references, and the rule above the co-authors of a squash. */
+const FOOTER_LINE = /^(?:[\w-]+[ \t]*:|[ \t]+\S|See merge request \S|Closes \S*#\d|-{3,}$)/;
+
+/**
+ * Whether a commit message has the trailer `key: value`. It must be in the last paragraph that the author wrote:
+ * a forge may append a footer, and a squash joins several messages, each of which starts with `* `.
+ *
+ * @see https://git-scm.com/docs/git-interpret-trailers
+ * @see https://docs.gitlab.com/user/project/merge_requests/commit_templates/
+ * @see https://github.com/go-gitea/gitea/blob/main/services/pull/pull.go (GetSquashMergeCommitMessages)
+ */
+export function hasTrailer(message: string, key: string, value: string): boolean {
+  const [, ...body] = message
+    .replaceAll("\r\n", "\n")
+    .trimEnd()
+    .split(/\n\s*\n/);
+  let isAtEnd = true;
+  for (const paragraph of body.toReversed()) {
+    const lines = paragraph.split("\n");
+    if (isAtEnd && lines.some((line) => isTrailer(line, key, value))) return true;
+    isAtEnd =
+      paragraph.startsWith("* ") || (isAtEnd && lines.every((line) => FOOTER_LINE.test(line)));
+  }
+  return false;
+}
+
+function isTrailer(line: string, key: string, value: string): boolean {
+  const colon = line.indexOf(":");
+  return (
+    colon > 0 &&
+    line.slice(0, colon).trim().toLowerCase() === key.toLowerCase() &&
+    line.slice(colon + 1).trim() === value
+  );
+}
