@@ -26,6 +26,7 @@ import {
   openProposalPorts,
   previewSharingKey,
 } from "./adapters/forge/connection.ts";
+import { PullRequestPool } from "./adapters/forge/pull-request-pool.ts";
 import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
 import { NO_REPORT_BRANCH, openReportBranch } from "./adapters/git/branches/report-branch.ts";
 import { openDemoEnvironment } from "./adapters/git/example/demo-environment.ts";
@@ -64,10 +65,16 @@ import { runCommand } from "./cli/dispatch.ts";
 import { renderValidationErrors, showApiError, stackTraceOf } from "./cli/output/errors.ts";
 import { EXIT_CODES } from "./cli/output/exit-code.ts";
 import { choosePalette } from "./cli/terminal/palette.ts";
-import type { AgentConfig, PullRequestConfig, StackConfig } from "./core/config/agent-config.ts";
+import {
+  type AgentConfig,
+  forgeOf,
+  type PullRequestConfig,
+  type StackConfig,
+} from "./core/config/agent-config.ts";
 import { AgentError } from "./core/model/base/errors.ts";
 import type { Problem } from "./core/model/base/problem.ts";
 import type { LeasePort } from "./ports/lease-port.ts";
+import type { PullRequestPorts } from "./ports/pull-request-ports.ts";
 import type { SourcePort } from "./ports/source-port.ts";
 import { serveAgent } from "./web/servers.ts";
 
@@ -104,6 +111,7 @@ let connection:
 const clusterPins = new ClusterPins();
 const sources = openSourcePool();
 const outputs = new OutputPool(clock);
+const pullRequestPool = new PullRequestPool();
 const previewSources = openSourcePool();
 const previewRepositories = new PreviewRepositories();
 /** The embedded cluster, which is started on first use. */
@@ -358,6 +366,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
               forgeToken: tokenOf(stack.reports.pullRequest),
             })
           : undefined,
+      pullRequests: openPullRequests(request),
       promotion: stack.promote && openPromotion(stack.source, options),
       external: createExternalClient({ findServer }),
       clock,
@@ -428,14 +437,28 @@ function openPreviewPorts(
   };
 }
 
+function rootOf({ config, stack, stacks }: OpenStackOptions): StackConfig {
+  const configured = stacks?.current.all ?? config.stacks;
+  return configured.find(({ name }) => name === stack.parent?.lineage[0]) ?? stack;
+}
+
+function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefined {
+  const { config, configFolder, preview } = request;
+  const root = rootOf(request);
+  if (preview.adHoc !== undefined || root.parent !== undefined) return undefined;
+  return pullRequestPool.join(root, () => ({
+    authorship: chooseCommitter(config, root, configFolder),
+    options: { ...sourceOptionsOf(config, root, configFolder), forgeToken: tokenOf(forgeOf(root)) },
+  }));
+}
+
 /** The report branch and the receivers of the configured stack, which its children share. */
 function openOutputs(request: OpenStackOptions): Outputs {
-  const { config, stack, configFolder, preview, stacks } = request;
+  const { config, stack, configFolder, preview } = request;
   if (preview.adHoc !== undefined) {
     return { reportBranch: NO_REPORT_BRANCH, receivers: openReceivers(request) };
   }
-  const configured = stacks?.current.all ?? config.stacks;
-  const root = configured.find(({ name }) => name === stack.parent?.lineage[0]) ?? stack;
+  const root = rootOf(request);
   return outputs.join(stack, root, () => ({
     reportBranch: openReportBranch(
       root.source,

@@ -22,11 +22,17 @@ export interface ProposalTip {
   readonly isOurs: boolean;
 }
 
+/**
+ * A file's new text, or `null` to delete it. With `from`, it gets the content and mode that it has
+ * in that commit, and is deleted if that has no such file.
+ */
+export type FileChange = string | null | { readonly from: string };
+
 export interface ProposalChange {
-  /** The parent commit, which is the source branch's tip. */
+  /** The parent commit. For the drift pull request, it must be the source branch's tip. */
   readonly base: string;
-  /** Text by path from the repository's root. */
-  readonly files: ReadonlyMap<string, string>;
+  /** By path from the repository's root. */
+  readonly files: ReadonlyMap<string, FileChange>;
   readonly message: string;
   /** The branch's expected tip, or `undefined` if it must not exist. */
   readonly expected: string | undefined;

@@ -390,6 +390,7 @@ export class Reconciler {
       ...(ports.receivers ?? []),
       ports.proposals?.forge,
       ports.proposals?.branch,
+      ports.pullRequests,
       this.otherStacks,
       ports.promotion,
     ];

@@ -13,6 +13,7 @@ const SERVICES = {
   cluster: "cluster",
   reports: "reports",
   forge: "forge",
+  branchPullRequest: "forge",
   chart: "chart",
 } as const;
 

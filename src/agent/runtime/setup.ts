@@ -29,6 +29,7 @@ import type { MetricsPort } from "../../ports/metrics-port.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
 import type { PromotionPort } from "../../ports/promotion-port.ts";
 import type { ProposalPorts } from "../../ports/proposal-ports.ts";
+import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -55,6 +56,8 @@ export interface StackPorts {
   readonly contentKeys: ContentKeysPort;
   /** The forge and the branch for pull requests. Absent if the stack opens none. */
   readonly proposals?: ProposalPorts | undefined;
+  /** For reverts and hot-fixes. Absent if the configured stack has no forge. */
+  readonly pullRequests?: PullRequestPorts | undefined;
   readonly promotion?: PromotionPort | undefined;
   readonly receivers?: readonly NotificationPort[];
 }

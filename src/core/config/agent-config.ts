@@ -102,6 +102,12 @@ interface NormalisedStackKeys {
   readonly fights: FightRules;
   /** The forge whose pull requests are previewed; `undefined` if previews are off. */
   readonly previews?: (PullRequestConfig & { readonly commitStatus: boolean }) | undefined;
+  readonly onFailure?:
+    | (Immutable<NonNullable<ConfigFileStack["onFailure"]>> & {
+        /** Set with `pullRequest`. */
+        readonly forge?: PullRequestConfig | undefined;
+      })
+    | undefined;
   readonly secrets: RestartSettings;
   readonly reports: ReportsConfig;
 }
@@ -233,6 +239,11 @@ export interface PullRequestConfig
   /** The head branch. Its name includes the cluster and the stack, so no other stack uses it. */
   readonly branch: string;
   readonly githubApp?: GitHubAppConfig | undefined;
+}
+
+/** The forge on which a configured stack opens pull requests, also for its children. */
+export function forgeOf({ reports, onFailure }: StackConfig): PullRequestConfig | undefined {
+  return reports.pullRequest ?? onFailure?.forge;
 }
 
 /** `source.githubApp`, with the repository on which the app is installed. */

@@ -31,11 +31,12 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
   error: ForgeError | undefined;
   /** Called before each request. */
   onRequest: (name: string) => void | Promise<void> = () => undefined;
-  readonly #source: FakeSource;
+  readonly #source: FakeSource | undefined;
   readonly #newestStatuses = new Map<string, CommitStatus>();
   #commitCount = 0;
 
-  constructor(source: FakeSource) {
+  /** @param source Without it, any commit may be the base. */
+  constructor(source?: FakeSource) {
     this.#source = source;
   }
 
@@ -108,7 +109,8 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
   async rebuild(change: ProposalChange): Promise<RebuildResult> {
     await this.#recordRequest("rebuild");
     const { branchTip } = this;
-    const hasMoved = change.base !== this.#source.tip || change.expected !== branchTip?.commit;
+    const { tip = change.base } = this.#source ?? {};
+    const hasMoved = change.base !== tip || change.expected !== branchTip?.commit;
     // `lost` means that a concurrent push won the race.
     if (hasMoved) return { kind: "lost" };
     const isSame =
@@ -132,6 +134,6 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
   }
 }
 
-function serializeFiles(files: ReadonlyMap<string, string>): string {
+function serializeFiles(files: ProposalChange["files"]): string {
   return JSON.stringify([...files]);
 }

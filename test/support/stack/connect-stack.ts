@@ -4,6 +4,7 @@ import { createCryptography } from "../../../src/adapters/cryptography/cryptogra
 import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { createExternalClient } from "../../../src/adapters/external/client.ts";
 import { openProposalPorts } from "../../../src/adapters/forge/connection.ts";
+import { PullRequestPool } from "../../../src/adapters/forge/pull-request-pool.ts";
 import { openReportBranch } from "../../../src/adapters/git/branches/report-branch.ts";
 import { chooseCommitter } from "../../../src/adapters/git/signing/commit-signer.ts";
 import { openSource } from "../../../src/adapters/git/source.ts";
@@ -121,6 +122,10 @@ export function connectStack(settings: ConnectStackOptions): {
           ...environment,
           forgeToken: undefined,
         }),
+        pullRequests: new PullRequestPool().join(stackConfig, () => ({
+          authorship: committer,
+          options: { ...environment, forgeToken: undefined },
+        })),
         clock: settings.clock,
         log: settings.log,
         metrics: {

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import pLimit from "p-limit";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
@@ -8,12 +9,15 @@ import type {
   ProposalTip,
   RebuildResult,
 } from "../../../ports/proposal-branch-port.ts";
+import type { PullRequestPorts } from "../../../ports/pull-request-ports.ts";
 import type { RemoteClone } from "../remote/clone.ts";
 import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { locateRepository } from "../remote/location.ts";
 import type { Authorship } from "../signing/commit-signer.ts";
 import { parseGitCommit } from "../store/commit-format.ts";
 import { commitTree, stageFiles } from "../store/commit-writer.ts";
+
+type Options = RepositoryOptions & { readonly clock: ClockPort };
 
 /**
  * Opens the branch of a stack's pull request, with its own clone. Sends no request.
@@ -24,20 +28,50 @@ import { commitTree, stageFiles } from "../store/commit-writer.ts";
 export function openProposalBranch(
   config: SourceConfig,
   proposal: Authorship & { readonly branch: string },
-  options: RepositoryOptions & { readonly clock: ClockPort },
+  options: Options,
 ): ProposalBranchPort {
-  const { clock, configFolder, workDir } = options;
-  const location = locateRepository(config.url, configFolder);
+  // `offer` is the folder's name on disk for the pull request's clone.
+  const clone = openClone(config, "offer", options);
+  return new RemoteProposalBranch({ ...proposal, clone, clock: options.clock, needsTip: true });
+}
+
+/**
+ * Opens any number of pull request branches with one clone. Their base may be any commit of the
+ * source branch. Sends no request.
+ *
+ * @throws {SourceError} as `openProposalBranch` does.
+ */
+export function openProposalBranches(
+  config: SourceConfig,
+  authorship: Authorship,
+  options: Options,
+): Pick<PullRequestPorts, "branchOf" | "close"> {
+  const clone = openClone(config, "pull-requests", options);
+  // A fetch may replace the clone, which would lose another branch's staged objects.
+  const inTurn = pLimit(1);
+  return {
+    branchOf(branch) {
+      const { clock } = options;
+      const port = new RemoteProposalBranch({ ...authorship, branch, clone, clock });
+      return {
+        findTip: async () => await inTurn(async () => await port.findTip()),
+        rebuild: async (change) => await inTurn(async () => await port.rebuild(change)),
+      };
+    },
+    close: async () => await clone.close(),
+  };
+}
+
+function openClone(config: SourceConfig, folder: string, options: Options): RemoteClone {
+  const location = locateRepository(config.url, options.configFolder);
   if (location.kind === "folder") {
     throw new SourceError("unsupported", `${config.url}: pull requests need a remote repository`);
   }
-  const clone = openRemoteClone(
+  return openRemoteClone(
     config,
     { url: location.url, ref: { branch: config.branch } },
-    // `offer` is the folder's name on disk for the pull request's clone.
-    { ...options, workDir: join(workDir, "offer") },
+    { ...options, workDir: join(options.workDir, folder) },
   );
-  return new RemoteProposalBranch({ ...proposal, clone, clock });
 }
 
 interface ProposalBranchOptions extends Authorship {
@@ -45,6 +79,8 @@ interface ProposalBranchOptions extends Authorship {
   readonly clone: RemoteClone;
   readonly branch: string;
   readonly clock: ClockPort;
+  /** Whether the base must be the source branch's tip. */
+  readonly needsTip?: true;
 }
 
 class RemoteProposalBranch implements ProposalBranchPort {
@@ -68,10 +104,16 @@ class RemoteProposalBranch implements ProposalBranchPort {
    * either branch has moved, `empty` if `base` has the files, and `same` if the branch does.
    */
   async rebuild(change: ProposalChange): Promise<RebuildResult> {
-    const { clone, branch, clock, committer, sign } = this.#options;
+    const { clone, branch, clock, committer, needsTip, sign } = this.#options;
     const { base, files, expected } = change;
-    if ((await clone.findTip()) !== base) return { kind: "lost" };
-    const staged = await clone.withRepair(async () => await stageFiles(clone.store, base, files));
+    if ((await clone.findTip()) !== base && needsTip) return { kind: "lost" };
+    const copied = [...files.values()].flatMap((each) =>
+      typeof each === "string" ? [] : (each?.from ?? []),
+    );
+    const staged = await clone.withRepair(async () => {
+      for (const commit of new Set([base, ...copied])) await clone.fetchCommit(commit);
+      return await stageFiles(clone.store, base, files);
+    });
     if (staged.isUnchanged) return { kind: "empty" };
     const current = expected === undefined ? undefined : await this.#readCommit(expected);
     const isUpToDate = current?.tree === staged.tree && current.parents.join() === base;

@@ -1,6 +1,7 @@
 import { writeBlob, writeObject } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import type { ReportBranchChange } from "../../../ports/report-branch-port.ts";
+import { groupBy } from "../../../core/model/base/group-by.ts";
+import type { FileChange } from "../../../ports/proposal-branch-port.ts";
 import { atomicFs } from "./atomic-fs.ts";
 import { parseGitCommit } from "./commit-format.ts";
 import { isTree, parseGitTree, renderGitTree, type StoredEntry, TREE_MODE } from "./git-tree.ts";
@@ -8,6 +9,7 @@ import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 
 const FILE_MODE = "100644";
 const EXECUTABLE_MODE = "100755";
+const SUBMODULE_MODE = "160000";
 const EMPTY_TREE = "4b825dc642cb6eb9a060e54bf8d69288fbee4904";
 const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -21,11 +23,13 @@ export interface Committer {
 /** Signs the text of a commit object that has no signature yet. @returns the signature, armored. @throws {SourceError} */
 export type SignCommit = (text: string) => Promise<string>;
 
+type Files = ReadonlyMap<string, FileChange>;
+
 /** A commit to write. Without a parent, it is a root commit. */
 interface CommitRequest {
   readonly store: ObjectStore;
   readonly parent: string | undefined;
-  readonly change: ReportBranchChange;
+  readonly change: { readonly files: Files; readonly message: string };
   readonly committer: Committer;
   readonly sign: SignCommit | undefined;
   /** The commit time in epoch milliseconds. */
@@ -53,8 +57,11 @@ interface ObjectWriter {
   readonly newObjectIds: Set<string>;
 }
 
-/** Entries by name: a string is a file's text, `null` deletes a file, and a map is a folder. */
-type FileTree = ReadonlyMap<string, string | null | FileTree>;
+/** A file's text, or an entry that is copied from another tree. `null` deletes the file. */
+type Leaf = string | StoredEntry | null;
+
+/** The changes of a folder by name. A name can be a file before the change and a folder after it. */
+type FileTree = ReadonlyMap<string, { readonly leaf: Leaf | undefined; readonly below: FileTree }>;
 
 /**
  * Commits the files on top of the parent's tree.
@@ -70,11 +77,11 @@ export async function writeCommit(request: CommitRequest): Promise<WrittenCommit
 export async function stageFiles(
   store: ObjectStore,
   parent: string | undefined,
-  files: ReportBranchChange["files"],
+  files: Files,
 ): Promise<StagedTree> {
   const previousTree = parent === undefined ? undefined : await readRootTree(store, parent);
   const writer: ObjectWriter = { store, newObjectIds: new Set() };
-  const tree = await writeFolder(writer, previousTree, toFileTree(files));
+  const tree = await writeFolder(writer, previousTree, await toFileTree(store, files));
   return { tree, isUnchanged: tree === previousTree, newObjectIds: writer.newObjectIds };
 }
 
@@ -170,12 +177,12 @@ async function writeFolder(
   const previousEntries =
     previousTree === undefined ? [] : await readEntries(writer.store, previousTree);
   const entries = new Map(previousEntries.map((entry) => [entry.name, entry]));
-  for (const [segment, content] of fileTree) {
+  for (const [segment, change] of fileTree) {
     const name = toStoredName(segment);
     const existing = entries.get(name);
-    const entry = content === null ? null : await writeEntry(writer, { name, existing, content });
+    const entry = await writeEntry(writer, { name, existing, ...change });
     // Git stores no empty folders.
-    if (entry === null || entry.oid === EMPTY_TREE) entries.delete(name);
+    if (entry === undefined || entry.oid === EMPTY_TREE) entries.delete(name);
     else entries.set(name, entry);
   }
   return await write(writer, "tree", renderGitTree([...entries.values()]));
@@ -186,19 +193,27 @@ async function writeEntry(
   entry: {
     readonly name: string;
     readonly existing: StoredEntry | undefined;
-    readonly content: string | FileTree;
+    readonly leaf: Leaf | undefined;
+    readonly below: FileTree;
   },
-): Promise<StoredEntry> {
-  const { name, existing, content } = entry;
-  if (typeof content === "string") {
-    const blob = Buffer.from(content, "utf8");
+): Promise<StoredEntry | undefined> {
+  const { name, existing, leaf, below } = entry;
+  if (typeof leaf === "string") {
+    const blob = Buffer.from(leaf, "utf8");
     const oid = await writeBlob({ fs: atomicFs, gitdir: writer.store.gitdir, blob });
     writer.newObjectIds.add(oid);
     return { mode: modeOf(existing), name, oid };
   }
+  if (leaf) {
+    // The server may have dropped the blob, if its commit is no longer on a branch.
+    const isNewBlob = leaf.oid !== existing?.oid && leaf.mode !== SUBMODULE_MODE;
+    if (isNewBlob) writer.newObjectIds.add(leaf.oid);
+    return leaf;
+  }
+  if (below.size === 0) return undefined;
   // A file at the path of our folder is replaced. It remains in the history.
   const previousTree = existing !== undefined && isTree(existing) ? existing.oid : undefined;
-  return { mode: TREE_MODE, name, oid: await writeFolder(writer, previousTree, content) };
+  return { mode: TREE_MODE, name, oid: await writeFolder(writer, previousTree, below) };
 }
 
 /** The mode for a rewritten file. It keeps the executable bit. */
@@ -212,23 +227,56 @@ async function readEntries(store: ObjectStore, tree: string): Promise<readonly S
   return entries;
 }
 
-function toFileTree(files: ReportBranchChange["files"]): FileTree {
-  return groupBySegment([...files].map(([path, text]) => ({ segments: segmentsOf(path), text })));
+interface PathChange {
+  readonly segments: readonly string[];
+  readonly leaf: Leaf;
 }
 
-function groupBySegment(
-  files: readonly { readonly segments: readonly string[]; readonly text: string | null }[],
-): FileTree {
-  const firstSegments = new Set(files.map(({ segments }) => segments[0] ?? ""));
+async function toFileTree(store: ObjectStore, files: Files): Promise<FileTree> {
+  const folders = new Map<string, ReadonlyMap<string, StoredEntry>>();
+  /** The entries of a folder in a commit. Each folder is read once. */
+  async function list(
+    commit: string,
+    segments: readonly string[],
+  ): Promise<ReadonlyMap<string, StoredEntry>> {
+    const key = [commit, ...segments].join("/");
+    const known = folders.get(key);
+    if (known !== undefined) return known;
+    const folder =
+      segments.length === 0
+        ? { mode: TREE_MODE, name: "", oid: await readRootTree(store, commit) }
+        : await find(commit, segments);
+    const entries = folder && isTree(folder) ? await readEntries(store, folder.oid) : [];
+    const byName = new Map(entries.map((entry) => [entry.name, entry]));
+    folders.set(key, byName);
+    return byName;
+  }
+  async function find(
+    commit: string,
+    segments: readonly string[],
+  ): Promise<StoredEntry | undefined> {
+    return (await list(commit, segments.slice(0, -1))).get(toStoredName(segments.at(-1) ?? ""));
+  }
+  const changes: PathChange[] = [];
+  for (const [path, change] of files) {
+    const segments = segmentsOf(path);
+    if (change === null || typeof change === "string") changes.push({ segments, leaf: change });
+    else {
+      const entry = await find(change.from, segments);
+      changes.push({ segments, leaf: entry === undefined || isTree(entry) ? null : entry });
+    }
+  }
+  return groupBySegment(changes);
+}
+
+function groupBySegment(changes: readonly PathChange[]): FileTree {
   return new Map(
-    [...firstSegments].map((first) => {
-      const matchingFiles = files.filter(({ segments }) => segments[0] === first);
-      const file = matchingFiles.find(({ segments }) => segments.length === 1);
-      const childFiles = matchingFiles.map(({ segments, text }) => ({
-        segments: segments.slice(1),
-        text,
-      }));
-      return [first, file === undefined ? groupBySegment(childFiles) : file.text] as const;
+    [...groupBy(changes, ({ segments }) => segments[0] ?? "")].map(([first, group]) => {
+      const leaf = group.find(({ segments }) => segments.length === 1)?.leaf;
+      const below = group.flatMap((each) =>
+        each.segments.length === 1 ? [] : [{ ...each, segments: each.segments.slice(1) }],
+      );
+      return [first, { leaf, below: groupBySegment(below) }] as const;
     }),
   );
 }

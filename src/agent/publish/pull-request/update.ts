@@ -16,13 +16,13 @@ import {
   markReported,
   setOpenedNumber,
 } from "../../../core/drift/proposals/tracking.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
 import type { PullRequestStatus } from "../../../core/report/documents/status-document.ts";
 import { reportPaths } from "../../../core/report/plan.ts";
 import type { ForgePort, PullRequest } from "../../../ports/forge-port.ts";
 import type { ProposalChange, RebuildResult } from "../../../ports/proposal-branch-port.ts";
 import type { ProposalPorts } from "../../../ports/proposal-ports.ts";
 import { nextAttemptAtMs } from "../../runtime/backoff.ts";
+import { takenBranchError, updateContent } from "./content.ts";
 import {
   assertLeader,
   currentInputs,
@@ -263,10 +263,7 @@ async function pushEdit(
     latest?.state === "merged" ? latest.headCommit : "",
   ];
   if (tip !== undefined && !tip.isOurs && !ownCommits.includes(tip.commit)) {
-    throw new SourceError(
-      "push-refused",
-      `branch ${branches.head} has commits that Lockstep did not push and will not overwrite; merge or close its pull request and delete the branch to get a new one`,
-    );
+    throw takenBranchError(branches.head);
   }
   const rebuildResult = await ports.branch.rebuild({ ...edit, expected: tip?.commit });
   if ("commit" in rebuildResult && rebuildResult.commit !== pullRequestState.notes.pushed) {
@@ -274,13 +271,6 @@ async function pushEdit(
   }
   return rebuildResult.kind;
 }
-
-/**
- * The title prefixes that mark a draft. Gitea's defaults are `WIP:` and `[WIP]`.
- *
- * @see https://docs.gitlab.com/user/project/merge_requests/drafts/
- */
-const DRAFT = /^\s*(?:\[(?:draft|wip)\]|\(draft\)|(?:draft|wip):)\s*/i;
 
 async function createOrUpdate(
   { ports, latest, branches }: Update,
@@ -293,13 +283,7 @@ async function createOrUpdate(
       isChanged: true,
     };
   }
-  // Gitea and GitLab store the draft state in the title, so a prefix that a user added is kept.
-  const fullTitle = (DRAFT.exec(latest.title)?.[0] ?? "") + title;
-  if (latest.title === fullTitle && latest.body.trim() === body.trim()) {
-    return { pullRequest: latest, isChanged: false };
-  }
-  await forge.updatePullRequest(latest.number, { title: fullTitle, body });
-  return { pullRequest: latest, isChanged: true };
+  return { pullRequest: latest, isChanged: await updateContent(forge, latest, { title, body }) };
 }
 
 /** Passes replace the proposals while edits are rendered, so they are matched by id. */

@@ -1,7 +1,7 @@
 import { stringify } from "yaml";
 import { hasAllPermissionsOfRole } from "../../../agent/operations/install/grants.ts";
 import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
-import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { type AgentConfig, forgeOf, type StackConfig } from "../../../core/config/agent-config.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { installName } from "../../../core/config/install/manifests.ts";
@@ -185,7 +185,7 @@ async function checkRepository(
   config: AgentConfig,
   commandContext: CommandContext,
 ): Promise<readonly Finding[]> {
-  const { name, parent, source, reports } = stack;
+  const { name, parent, source } = stack;
   if (parent?.sharesCommit === true) return [];
   const git = await runCheck({ check: "git", stack: name }, async () => {
     const repository = commandContext.openSource(config, stack);
@@ -206,7 +206,7 @@ async function checkRepository(
     const message = `drift reports cannot be pushed: ${push.message}`;
     findings.push(push.result === "ok" ? push : { ...push, result: "warning", message });
   }
-  const { pullRequest } = reports;
+  const pullRequest = forgeOf(stack);
   if (pullRequest === undefined) return findings;
   const forge = await runCheck({ check: "forge", stack: name }, async () => {
     const api = commandContext.openForge(pullRequest);

@@ -137,6 +137,9 @@ function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
     },
     ownership: { ...ownership, ...(strict && { isStrict: true }) },
     previews: normalisePreviews(input, cluster),
+    ...(input.onFailure?.pullRequest === true && {
+      onFailure: { ...input.onFailure, forge: normaliseForge(input, cluster) },
+    }),
     fights: normaliseFights(input.fights),
     secrets: normaliseSecrets(input.secrets),
     reports: {
@@ -186,19 +189,24 @@ function normalisePullRequest(
   };
 }
 
-/**
- * Previews use the forge settings of `reports.pullRequest`. If the stack has no such section, the
- * settings come from `previews`.
- */
 function normalisePreviews(stack: ConfigFileStack, cluster: string): StackConfig["previews"] {
   if (stack.previews?.enabled !== true) return undefined;
-  const { enabled: _, commitStatus, ...keys } = stack.previews;
-  const pullRequest = stack.reports.pullRequest ?? { ...keys, labels: [], includeRights: false };
-  const forge = normalisePullRequest(
-    { ...stack, reports: { ...stack.reports, pullRequest } },
-    cluster,
-  );
-  return forge && { ...forge, commitStatus };
+  const forge = normaliseForge(stack, cluster);
+  return forge && { ...forge, commitStatus: stack.previews.commitStatus };
+}
+
+/**
+ * The forge settings of `reports.pullRequest`, or else those of enabled previews. What neither sets
+ * is inferred from the source.
+ */
+function normaliseForge(stack: ConfigFileStack, cluster: string): PullRequestConfig | undefined {
+  const { enabled, commitStatus: _, ...keys } = stack.previews ?? {};
+  const pullRequest = stack.reports.pullRequest ?? {
+    ...(enabled === true && keys),
+    labels: [],
+    includeRights: false,
+  };
+  return normalisePullRequest({ ...stack, reports: { ...stack.reports, pullRequest } }, cluster);
 }
 
 function normaliseGitHubApp(stack: ConfigFileStack): GitHubAppConfig | undefined {

@@ -14,8 +14,9 @@ export function findPullRequestConflicts(
     const section = objectAt(stack, "reports", "pullRequest");
     const stackBranches = branches[index];
     if (section === undefined || stackBranches === undefined) {
-      return isPreviewed(stack)
-        ? findPreviewConflicts(stack, index)
+      if (isPreviewed(stack)) return findPreviewConflicts(stack, index);
+      return valueAt(stack, "onFailure", "pullRequest") === true
+        ? findOnFailureConflicts(stack, index)
         : findGitHubAppConflicts(stack, index);
     }
     return [
@@ -77,6 +78,32 @@ function findPreviewConflicts(stack: Json, index: number): readonly Conflict[] {
     { ...objectAt(stack), reports: { pullRequest: keys } },
     { index, path, action: "commenting on" },
   ).map((conflict) => ({ ...conflict, path }));
+}
+
+/** Checks `onFailure.pullRequest` in a stack whose forge settings must all come from the source. */
+function findOnFailureConflicts(stack: Json, index: number): readonly Conflict[] {
+  const path = ["stacks", index, "onFailure", "pullRequest"];
+  if (hasSourceKey(stack, "tag", "semver", "commit", "revision", "artifact")) {
+    return [
+      conflictAt(
+        path,
+        "needs a source that follows a branch",
+        "no tag, semver, commit or artifact in source",
+      ),
+    ];
+  }
+  const local = findSourceUrlConflicts(stack, path);
+  if (!isRemoteUrl(textAt(stack, "source", "url") ?? "")) return local;
+  const appConflicts = findGitHubAppConflicts(stack, index);
+  if (appConflicts.length > 0) return appConflicts;
+  if (findForgeConflicts(stack, { index, path, action: "opening" }).length === 0) return [];
+  return [
+    conflictAt(
+      path,
+      "needs a forge and a token, which cannot be inferred from source",
+      "forge, and tokenFile or tokenEnv, in reports.pullRequest",
+    ),
+  ];
 }
 
 function forgeAddressOf(stack: Json): ForgeAddress {

@@ -1,0 +1,279 @@
+import { dequal } from "dequal";
+import { followsBranch } from "../../core/config/git/ref.ts";
+import { repositoryOrFolderKey } from "../../core/config/values/git.ts";
+import { AgentError, SourceError } from "../../core/model/base/errors.ts";
+import { truncate } from "../../core/model/base/text.ts";
+import type { PullRequest } from "../../ports/forge-port.ts";
+import type { ProposalChange } from "../../ports/proposal-branch-port.ts";
+import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";
+import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { Timer } from "../runtime/timers.ts";
+import type { PublisherContext } from "./context.ts";
+import { takenBranchError, updateContent } from "./pull-request/content.ts";
+
+const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 120_000 };
+
+/** The longest time between two reads of an open pull request. */
+const POLL_MS_MAX = 30_000;
+
+export interface Proposal extends Pick<ProposalChange, "base" | "files" | "message"> {
+  readonly title: string;
+  readonly body: string;
+}
+
+/** What the forge says about a branch's pull request. */
+export type PullRequestSighting =
+  | { readonly state: "none" }
+  | Pick<PullRequest, "state" | "number" | "url">;
+
+type Goal =
+  | { readonly kind: "watch"; readonly key: "" }
+  | { readonly kind: "close"; readonly key: ""; readonly comment: string }
+  | {
+      readonly kind: "propose";
+      readonly key: string;
+      readonly build: () => Promise<Proposal | undefined>;
+    };
+
+type Parts = Pick<PublisherContext, "setup" | "elector" | "errors" | "queue">;
+
+/** Whether the stack has a forge, and its files are on the branch that pull requests target. */
+export function mayOpenPullRequests({
+  config: { source },
+  ports: { pullRequests },
+}: Pick<StackSetup, "config" | "ports">): boolean {
+  return (
+    pullRequests !== undefined &&
+    followsBranch(source) &&
+    source.branch === pullRequests.base.branch &&
+    repositoryOrFolderKey(source.url) === repositoryOrFolderKey(pullRequests.base.url)
+  );
+}
+
+/** A branch that no other cluster or stack uses. `subject` must be valid in a branch name. */
+export function incidentBranchOf({ clusterName, config }: StackSetup, subject: string): string {
+  return `lockstep/${clusterName}/${config.name}.${subject}`;
+}
+
+/**
+ * One branch and its one pull request, kept up to date in the background. The branch's name
+ * identifies the pull request, so nothing is stored. Once it is merged or closed, no other is opened.
+ * Repeating a call sends no request, so every pass may state what it wants.
+ */
+export class BranchPullRequest {
+  readonly branch: string;
+  readonly #parts: Parts;
+  readonly #timer: Timer;
+  #goal: Goal | undefined;
+  #reachedGoal: Goal | undefined;
+  #current: PullRequestSighting | undefined;
+  #delivery: Promise<void> | undefined;
+  #isDue = false;
+  #isStopped = false;
+  #needsLabels = false;
+  #failureCount = 0;
+
+  constructor(parts: Parts, branch: string) {
+    this.branch = branch;
+    this.#parts = parts;
+    this.#timer = new Timer(parts.setup.ports.clock);
+  }
+
+  /** `undefined` until the forge has been read. A change requests a pass. */
+  get current(): PullRequestSighting | undefined {
+    return this.#current;
+  }
+
+  /** Whether the last call of `propose`, `close` or `watch` has been carried out. */
+  get isDone(): boolean {
+    return this.#goal !== undefined && isSameGoal(this.#goal, this.#reachedGoal);
+  }
+
+  /**
+   * Opens the pull request, or updates it if `key` differs from the last call's.
+   *
+   * @param build Returns `undefined` if there is nothing to propose. May throw an `AgentError`.
+   */
+  propose(key: string, build: () => Promise<Proposal | undefined>): void {
+    this.#pursue({ kind: "propose", key, build });
+  }
+
+  /** Closes the pull request if it is open. */
+  close(comment: string): void {
+    this.#pursue({ kind: "close", key: "", comment });
+  }
+
+  /** Follows the pull request without changing it. */
+  watch(): void {
+    this.#pursue({ kind: "watch", key: "" });
+  }
+
+  /** Reads the forge at once, unless it is failing. */
+  refresh(): void {
+    this.#isDue = true;
+    if (this.#failureCount === 0) this.#start();
+  }
+
+  /** Waits until the current attempt has ended. */
+  async settle(): Promise<void> {
+    while (this.#delivery !== undefined) await this.#delivery;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer.stop();
+    this.#clearError();
+  }
+
+  #pursue(goal: Goal): void {
+    this.#isDue ||= !isSameGoal(goal, this.#goal);
+    this.#goal = goal;
+    if (this.#failureCount === 0) this.#start();
+  }
+
+  #start(): void {
+    const goal = this.#goal;
+    const ports = this.#parts.setup.ports.pullRequests;
+    if (goal === undefined || ports === undefined || this.#isStopped) return;
+    if (!this.#isDue || this.#delivery !== undefined) return;
+    if (!this.#parts.elector.isLeader) return this.#clearError();
+    this.#isDue = false;
+    this.#timer.stop();
+    this.#delivery = this.#deliver(ports, goal)
+      .catch((error: unknown) => this.#handleError(error))
+      .finally(() => {
+        this.#delivery = undefined;
+        if (this.#failureCount === 0) this.#start();
+      });
+  }
+
+  async #deliver(ports: PullRequestPorts, goal: Goal): Promise<void> {
+    const { queue, setup } = this.#parts;
+    const found = await ports.forge.findPullRequest({ head: this.branch, base: ports.base.branch });
+    this.#see(found);
+    const isReached = isSameGoal(goal, this.#reachedGoal);
+    const isFinal = found !== undefined && found.state !== "open";
+    if (goal.kind === "close" && found?.state === "open") await this.#close(ports, found, goal);
+    if (goal.kind === "propose" && !isFinal && !isReached) {
+      const proposal = await goal.build();
+      if (proposal !== undefined) await this.#publish(ports, found, proposal);
+    }
+    if (this.#needsLabels && this.#current?.state === "open") {
+      await ports.forge.addLabels(this.#current.number, ports.labels);
+      this.#needsLabels = false;
+    }
+    this.#reachedGoal = goal;
+    this.#clearError();
+    if (!isReached) queue.requestPass();
+    // A user may merge or close it without a webhook.
+    if (this.#current?.state === "open") {
+      this.#schedule(Math.min(setup.config.reports.everyMs, POLL_MS_MAX));
+    }
+  }
+
+  async #publish(
+    { base, branchOf, forge, labels }: PullRequestPorts,
+    open: PullRequest | undefined,
+    { title, body, ...change }: Proposal,
+  ): Promise<void> {
+    const branch = branchOf(this.branch);
+    const tip = await branch.findTip();
+    if (tip?.isOurs === false) {
+      // The pull request is now that user's, and our text may no longer describe it.
+      if (open !== undefined) return;
+      throw takenBranchError(this.branch);
+    }
+    this.#assertLeader();
+    const { kind } = await branch.rebuild({ ...change, expected: tip?.commit });
+    if (kind === "empty") return;
+    if (kind === "lost") throw new SourceError("lost-race", "its branch changed during the update");
+    // The title leaves room for a user's draft prefix.
+    const content = {
+      title: truncate(title, forge.limits.title - 10),
+      body: truncate(body, forge.limits.body - 1_000),
+    };
+    this.#assertLeader();
+    if (open === undefined) {
+      this.#needsLabels = labels.length > 0;
+      this.#see(
+        await forge.createPullRequest({ head: this.branch, base: base.branch, ...content }),
+      );
+    } else await updateContent(forge, open, content);
+  }
+
+  /**
+   * A comment cannot be posted exactly once, so it is posted at most once, and the reason also goes
+   * into the body.
+   */
+  async #close(
+    { forge }: PullRequestPorts,
+    open: PullRequest,
+    { comment }: { readonly comment: string },
+  ): Promise<void> {
+    const note = `> ${comment}\n\n`;
+    this.#assertLeader();
+    if (!open.body.startsWith(note.trim())) {
+      const body = truncate(note + open.body, forge.limits.body);
+      await forge.updatePullRequest(open.number, { title: open.title, body });
+    }
+    await forge.closePullRequest(open.number);
+    this.#see({ ...open, state: "closed" });
+    await forge.comment(open.number, comment);
+  }
+
+  #see(found: PullRequest | undefined): void {
+    const seen: PullRequestSighting =
+      found === undefined
+        ? { state: "none" }
+        : { state: found.state, number: found.number, url: found.url };
+    if (dequal(seen, this.#current)) return;
+    this.#current = seen;
+    this.#parts.queue.requestPass();
+  }
+
+  #assertLeader(): void {
+    if (!this.#parts.elector.isLeader || this.#isStopped) throw new Abandoned();
+  }
+
+  #handleError(error: unknown): void {
+    this.#isDue = true;
+    if (error instanceof Abandoned) return;
+    if (!(error instanceof AgentError)) throw error;
+    if (this.#isStopped) return;
+    const { errors, queue, setup } = this.#parts;
+    const message = `${this.#errorPrefix}${error.message}`;
+    if (errors.set("branchPullRequest", { code: error.code, message })) queue.requestPass();
+    this.#failureCount += 1;
+    const atMs = setup.ports.clock.now();
+    this.#schedule(nextAttemptAtMs(BACKOFF, { atMs, count: this.#failureCount, error }) - atMs);
+  }
+
+  get #errorPrefix(): string {
+    return `cannot update the pull request of branch ${this.branch}: `;
+  }
+
+  /** A stack may have several of these pull requests, so only this one's error is cleared. */
+  #clearError(): void {
+    const { errors, queue } = this.#parts;
+    this.#failureCount = 0;
+    if (errors.get("branchPullRequest")?.message.startsWith(this.#errorPrefix) !== true) return;
+    errors.clear("branchPullRequest");
+    queue.requestPass();
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#isStopped) return;
+    this.#timer.set(delayMs, () => {
+      this.#isDue = true;
+      this.#start();
+    });
+  }
+}
+
+/** Ends an attempt after the Lease was lost, or the publisher was stopped. */
+class Abandoned extends Error {}
+
+function isSameGoal(goal: Goal, other: Goal | undefined): boolean {
+  return goal.kind === other?.kind && goal.key === other.key;
+}

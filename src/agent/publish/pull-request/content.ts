@@ -1,0 +1,30 @@
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { ForgePort, PullRequest } from "../../../ports/forge-port.ts";
+
+/**
+ * The title prefixes that mark a draft. Gitea's defaults are `WIP:` and `[WIP]`.
+ *
+ * @see https://docs.gitlab.com/user/project/merge_requests/drafts/
+ */
+const DRAFT = /^\s*(?:\[(?:draft|wip)\]|\(draft\)|(?:draft|wip):)\s*/i;
+
+/** Sets the title and body of an open pull request. @returns whether they changed. @throws {ForgeError} */
+export async function updateContent(
+  forge: ForgePort,
+  current: PullRequest,
+  { title, body }: { readonly title: string; readonly body: string },
+): Promise<boolean> {
+  // Gitea and GitLab store the draft state in the title, so a prefix that a user added is kept.
+  const fullTitle = (DRAFT.exec(current.title)?.[0] ?? "") + title;
+  if (current.title === fullTitle && current.body.trim() === body.trim()) return false;
+  await forge.updatePullRequest(current.number, { title: fullTitle, body });
+  return true;
+}
+
+/** The error for a branch that a user has pushed to. */
+export function takenBranchError(branch: string): SourceError {
+  return new SourceError(
+    "push-refused",
+    `branch ${branch} has commits that Lockstep did not push and will not overwrite; merge or close its pull request and delete the branch to get a new one`,
+  );
+}

@@ -1,0 +1,15 @@
+import type { ForgePort } from "./forge-port.ts";
+import type { ProposalBranchPort } from "./proposal-branch-port.ts";
+
+/**
+ * The ports for pull requests that have a branch each, such as reverts and hot-fixes. A configured
+ * stack shares them with all stacks below it.
+ */
+export interface PullRequestPorts {
+  readonly forge: ForgePort;
+  /** The configured stack's source, which the pull requests target. */
+  readonly base: { readonly url: string; readonly branch: string };
+  readonly labels: readonly string[];
+  branchOf(name: string): Omit<ProposalBranchPort, "close">;
+  close(): Promise<void>;
+}

@@ -1,0 +1,67 @@
+import type { ForgeError } from "../../../src/core/model/base/errors.ts";
+import type { ForgePort } from "../../../src/ports/forge-port.ts";
+import type { PullRequestPorts } from "../../../src/ports/pull-request-ports.ts";
+import { FakeForge } from "./fake-forge.ts";
+
+/** A forge in memory on which each branch has its own `FakeForge`. */
+export class FakePullRequests implements PullRequestPorts {
+  readonly base: PullRequestPorts["base"];
+  readonly branches = new Map<string, FakeForge>();
+  labels: readonly string[] = [];
+  /** While set, every request throws it. */
+  error: ForgeError | undefined;
+  /** Called before each request. */
+  onRequest: FakeForge["onRequest"] = () => undefined;
+  readonly #byNumber: FakeForge[] = [];
+  readonly forge: ForgePort = {
+    limits: { body: 10_000, title: 200, description: 140 },
+    findPullRequest: async (query) =>
+      this.#renumber(query.head, await this.branchOf(query.head).findPullRequest(query)),
+    createPullRequest: async (request) => {
+      const branch = this.branchOf(request.head);
+      const created = await branch.createPullRequest(request);
+      return { ...created, number: this.#byNumber.push(branch) };
+    },
+    updatePullRequest: async (number, content) => this.#of(number).updatePullRequest(1, content),
+    addLabels: async (number, labels) => this.#of(number).addLabels(1, labels),
+    comment: async (number) => this.#of(number).comment(1),
+    closePullRequest: async (number) => this.#of(number).closePullRequest(1),
+    findFilePage: async () => undefined,
+    setCommitStatus: async () => undefined,
+    findCommitStatus: async () => undefined,
+    close: async () => undefined,
+  };
+
+  constructor(base: PullRequestPorts["base"]) {
+    this.base = base;
+  }
+
+  /** The write requests of all branches. */
+  get writes(): readonly string[] {
+    return [...this.branches.values()].flatMap(({ writes }) => writes);
+  }
+
+  readonly branchOf = (name: string): FakeForge => {
+    const branch = this.branches.get(name) ?? new FakeForge();
+    this.branches.set(name, branch);
+    branch.onRequest = async (request) => {
+      await this.onRequest(request);
+      if (this.error !== undefined) throw this.error;
+    };
+    return branch;
+  };
+
+  async close(): Promise<void> {
+    await Promise.resolve();
+  }
+
+  #renumber<Found extends object>(head: string, found: Found | undefined): Found | undefined {
+    return found && { ...found, number: this.#byNumber.indexOf(this.branchOf(head)) + 1 };
+  }
+
+  #of(number: number): FakeForge {
+    const branch = this.#byNumber[number - 1];
+    if (branch === undefined) throw new Error(`no pull request ${number}`);
+    return branch;
+  }
+}
