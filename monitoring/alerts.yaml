@@ -46,7 +46,8 @@ groups:
       - alert: LockstepOutOfSync
         expr: >-
           max without (instance, pod) (
-            lockstep_stack_in_sync and lockstep_stack_lease_held == 1 unless lockstep_stack_suspended == 1
+            lockstep_stack_in_sync and lockstep_stack_lease_held == 1
+            unless (lockstep_stack_suspended == 1 or lockstep_stack_on_hold == 1)
           ) == 0
         for: 30m
         labels: { severity: warning }
@@ -75,6 +76,22 @@ groups:
         annotations:
           summary: Another field manager keeps changing {{ $labels.object }}.
           description: Run "lockstep status" to see the ownership.allow entry that would end the fight.
+
+      - alert: LockstepRolledBack
+        expr: max without (instance, pod) (lockstep_stack_rolled_back and lockstep_stack_lease_held == 1) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Stack {{ $labels.stack }} is rolled back.
+          description: Git has a commit that the cluster does not run. Revert or fix it; see "lockstep history".
+
+      - alert: LockstepHotfix
+        expr: max without (instance, pod) (lockstep_stack_hotfixes and lockstep_stack_lease_held == 1) > 0
+        for: 30m
+        labels: { severity: info }
+        annotations:
+          summary: Stack {{ $labels.stack }} has a hot-fix that is not in Git.
+          description: It is reverted when it expires. Run "lockstep status" to see its pull request.
 
       - alert: LockstepSuspended
         expr: max without (instance, pod) (lockstep_stack_suspended and lockstep_stack_lease_held == 1) == 1

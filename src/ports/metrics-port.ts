@@ -1,3 +1,5 @@
+import type { StatusHealth } from "../core/report/status/health.ts";
+
 /**
  * Metric names and labels are stable. Except in the gauges for fights, label values come from the
  * configuration or from fixed lists.
@@ -71,10 +73,7 @@ export interface NotificationMetrics {
 }
 
 /** The state of a stack at the time of a scrape. */
-export interface StackHealth {
-  readonly name: string;
-  readonly isInSync: boolean;
-  readonly isSuspended: boolean;
+export interface StackHealth extends StatusHealth {
   readonly isLeader: boolean;
   readonly isCommitRejected: boolean;
   readonly isFetchFailing: boolean;

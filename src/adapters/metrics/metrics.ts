@@ -215,6 +215,9 @@ type GaugeReader = (stack: StackHealth) => boolean | number | undefined;
 const GAUGES: readonly (readonly [name: string, help: string, read: GaugeReader])[] = [
   ["in_sync", "1 if the stack is in sync", (stack) => stack.isInSync],
   ["suspended", "1 if the stack is suspended", (stack) => stack.isSuspended],
+  ["on_hold", "1 if the stack is out of sync only on purpose", (stack) => stack.isOnHold],
+  ["rolled_back", "1 if the stack is rolled back", (stack) => stack.isRolledBack],
+  ["hotfixes", "Objects with a live hot-fix", (stack) => stack.hotfixCount],
   ["lease_held", "1 if this replica holds the stack's Lease", (stack) => stack.isLeader],
   ["commit_rejected", "1 if the newest commit is invalid", (stack) => stack.isCommitRejected],
   ["fetch_failing", "1 if the last fetch from Git failed", (stack) => stack.isFetchFailing],

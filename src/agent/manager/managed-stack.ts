@@ -2,6 +2,8 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { healthOfStatus } from "../../core/report/status/health.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
@@ -69,9 +71,7 @@ export class ManagedStack {
     return (
       (this.#reconciler &&
         this.#parts.registry.children.healthOf(this.config, this.#reconciler)) ?? {
-        name: this.config.name,
-        isInSync: false,
-        isSuspended: false,
+        ...healthOfStatus(emptyStatus(this.config.name)),
         isLeader: false,
         isCommitRejected: false,
         isFetchFailing: false,

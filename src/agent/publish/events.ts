@@ -17,6 +17,7 @@ import { explainRestart, explainSkip } from "../../core/report/messages/outcomes
 import type { PassResult, PassSummary } from "../../core/report/status/summary.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { findIncidentEvents, type ObjectEvent } from "./incident-events.ts";
 
 /** The maximum number of Events per pass. The status shows the rest. */
 const EVENTS_MAX = 200;
@@ -25,8 +26,8 @@ const EVENTS_MAX = 200;
 const PATHS_MAX = 5;
 
 /**
- * Records Kubernetes Events for what is new in this pass: holds, stalls, API errors, skips, drift
- * and restarts. A failure to write one is only logged.
+ * Records Kubernetes Events for what is new in this pass: holds, stalls, API errors, skips, drift,
+ * restarts, rollbacks and hot-fixes. A failure to write one is only logged.
  */
 export async function recordEvents(
   setup: StackSetup,
@@ -72,8 +73,9 @@ export async function recordEvents(
       };
       return eventsOf({ object, before: before.get(id), ...objectChanges }, nameObject);
     });
+  const allEvents = [...findIncidentEvents(previous, status), ...events];
   await Promise.all(
-    events.slice(0, EVENTS_MAX).map(async ({ id, ...event }) => {
+    allEvents.slice(0, EVENTS_MAX).map(async ({ id, ...event }) => {
       const objectPlan = plan.objects[positions.get(id) ?? -1];
       if (objectPlan !== undefined) {
         await recordEvent(setup, { regarding: regardingOf(objectPlan), ...event });
@@ -81,9 +83,6 @@ export async function recordEvents(
     }),
   );
 }
-
-/** An Event, with the id of its object. */
-type ObjectEvent = Omit<ClusterEvent, "regarding"> & { readonly id: string };
 
 interface ObjectChange {
   readonly object: ObjectStatus;

@@ -7,6 +7,7 @@ import { Planner } from "../../core/plan/planner.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { isAtRest } from "../../core/report/status/at-rest.ts";
+import { healthOfStatus } from "../../core/report/status/health.ts";
 import type { StatusSummarizer } from "../../core/report/status/summary.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
@@ -248,9 +249,7 @@ export class Reconciler {
 
   get health(): StackHealth {
     return {
-      name: this.setup.config.name,
-      isInSync: this.status.inSync,
-      isSuspended: this.status.suspended !== undefined && this.status.suspended.manual !== true,
+      ...healthOfStatus(this.status),
       isLeader: this.elector.isLeader,
       isCommitRejected: this.source.problems.length > 0,
       isFetchFailing: this.errors.has("source"),

@@ -3,6 +3,7 @@ import { type WaitProgress, waitForCommit } from "../../agent/operations/wait.ts
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { countText, durationText, shortCommit } from "../../core/model/base/text.ts";
 import { haveSameCommits } from "../../core/plan/stacks/stack-set.ts";
+import { findHold } from "../../core/report/documents/holds.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import {
@@ -10,7 +11,7 @@ import {
   groupStacks,
   STACK_GROUPS,
 } from "../../core/report/messages/overview.ts";
-import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
+import { describeState, explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { topStacks } from "../context/children/selection.ts";
@@ -134,6 +135,9 @@ function describeFailure(status: StackStatus, hasCommit: boolean | undefined): s
   if (hasCommit === undefined) return `${unknownPrefix}: the repository did not respond`;
   if (status.suspended?.manual === true) return `is not rolled out: ${status.suspended.reason}`;
   if (status.suspended !== undefined) return "is not rolled out: the stack is suspended";
+  if ((status.rollback ?? status.window ?? findHold(status)) !== undefined) {
+    return `is not rolled out: ${describeState(status).text}`;
+  }
   if (hasCommit) return "did not finish rolling out in time";
   return status.revision === ""
     ? "is not rolled out: the stack has no active revision"

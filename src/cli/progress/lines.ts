@@ -1,5 +1,6 @@
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import { findHold } from "../../core/report/documents/holds.ts";
 import type {
   DriftStatus,
   ObjectStatus,
@@ -13,6 +14,11 @@ import {
   isStackOff,
   withoutReady,
 } from "../../core/report/documents/status-predicates.ts";
+import {
+  explainRollback,
+  listIncidentNotes,
+  noteText,
+} from "../../core/report/messages/incidents.ts";
 import { describeVersion, groupByTier, nameObjects } from "../../core/report/messages/objects.ts";
 import { explainSkip } from "../../core/report/messages/outcomes.ts";
 import { findNewActions } from "../../core/report/status/required-actions.ts";
@@ -61,6 +67,7 @@ export function progressLines(
     ...describeNewDrift(previous, next, times).map((text) => `drift: ${text}`),
     ...tierLines(transition, findDeniedObjects(next)),
     ...orphanLines(transition),
+    ...incidentLines(transition),
   ]
     .map((text) => paintLine([`${next.name}: ${text}`], PLAIN))
     .concat(inSyncLines(transition), waitLines(transition));
@@ -123,6 +130,7 @@ function outageLines(transition: StatusTransition): readonly string[] {
 function commitLines({ previous, next }: StatusTransition): readonly string[] {
   const before = previous?.revision ?? "";
   if (next.revision === "" || next.revision === before || isStackOff(next)) return [];
+  if (next.rollback !== undefined) return [explainRollback(next.rollback, false)];
   const previousSuffix = before === "" ? "" : ` (previously ${shortCommit(before)})`;
   return [`syncing commit ${shortCommit(next.revision)}${previousSuffix}`];
 }
@@ -133,6 +141,13 @@ function errorLines({ previous, next }: StatusTransition): readonly string[] {
     previous && listErrorsAndCycles(previous),
     plainText,
   ).map(plainText);
+}
+
+/** The new notes. The next step after a stall is left to the final status, which has the cause. */
+function incidentLines({ previous, next }: StatusTransition): readonly string[] {
+  return findNew(listIncidentNotes(next), previous && listIncidentNotes(previous), noteText)
+    .filter(({ label }) => label !== "next")
+    .map((note) => `${note.label}: ${noteText(note)}`);
 }
 
 function plainText(line: Parameters<typeof paintLine>[0]): string {
@@ -323,12 +338,16 @@ function orphanKey({ id, action }: OrphanStatus): string {
   return JSON.stringify([id, action]);
 }
 
-/** The summary, when the stack begins to wait for a manual sync or for another health check. */
+/** The summary, when the stack begins to wait for a manual sync or another health check, or is on hold. */
 function waitLines({ previous, next }: StatusTransition): readonly string[] {
-  const [before, now] = [previous, next].map((each) =>
-    each?.suspended?.manual === true ? `sync ${each.revision}` : each?.healthChecks?.[0]?.target,
-  );
+  const [before, now] = [previous, next].map((each) => each && waitKey(each));
   return now === undefined || now === before ? [] : [paintLine(summarizeStack(next), PLAIN)];
+}
+
+function waitKey(status: StackStatus): string | undefined {
+  if (status.suspended?.manual === true) return `sync ${status.revision}`;
+  const hold = findHold(status);
+  return hold === undefined ? status.healthChecks?.[0]?.target : `${hold} ${status.tip}`;
 }
 
 function inSyncLines({ previous, next }: StatusTransition): readonly string[] {

@@ -4,6 +4,7 @@ import { findChangedObjects } from "../../core/report/documents/status-predicate
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
 import { explainEdit } from "../../core/report/messages/drift.ts";
 import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
+import { listIncidentNotes, noteText } from "../../core/report/messages/incidents.ts";
 import { explainDataLoss } from "../../core/report/messages/outcomes.ts";
 import {
   describeMissingPermissions,
@@ -60,6 +61,13 @@ export function logPass(
   logRejection(log, pass);
   logFindings(log, pass);
   logObjects(log, pass, deniedIds);
+  for (const note of findNew(
+    listIncidentNotes(next),
+    previous && listIncidentNotes(previous),
+    noteText,
+  )) {
+    log.info(`${note.label}: ${noteText(note)}`, logFields);
+  }
   const wasInSync = previous?.inSync === true && previous.revision === next.revision;
   if (next.inSync && !wasInSync) log.info("the stack is in sync", logFields);
 }

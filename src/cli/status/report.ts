@@ -20,6 +20,7 @@ import {
   findingLine,
   listChildren,
   listErrorsAndCycles,
+  listIncidents,
   summarizeStack,
   withoutRepeatedErrors,
 } from "./summary.ts";
@@ -35,6 +36,7 @@ export function renderStatus({ stacks }: StatusDocument, { nowMs, palette }: Vie
       [...summarizeStack(stack), statusAgeText(stack, nowMs)],
       ...listLivenessWarning(stack),
       ...listErrorsAndCycles(stack),
+      ...listIncidents(stack, nowMs),
       ...listChildren(stack, "done"),
       ...listTiers(stack, nowMs),
       ...listFindings(stack, { nowMs, tense: "done" }),

@@ -1,6 +1,11 @@
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { nameChild } from "../../core/report/messages/child-names.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
+import {
+  listChildHolds,
+  listIncidentNotes,
+  noteText,
+} from "../../core/report/messages/incidents.ts";
 import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { isMissingPermission } from "../../core/report/messages/permissions.ts";
 import { describeState } from "../../core/report/messages/stack-state.ts";
@@ -69,6 +74,13 @@ export function listErrors(
   ];
 }
 
+/** The stack's rollback, window, hot-fixes and revert pull request, and the next step after a stall. */
+export function listIncidents(stack: StackStatus, nowMs?: number): readonly Line[] {
+  return listIncidentNotes(stack, nowMs).map((note) =>
+    findingLine(note.label, noteText(note), "wait"),
+  );
+}
+
 /** The most children that a parent's summary names. */
 const CHILD_NAMES_MAX = 5;
 
@@ -91,7 +103,7 @@ export function listChildren(
     ...warnings.map(({ where, what }) => findingLine("warning", `${where}: ${what}`, "wait")),
     findingLine(
       "children",
-      `${inSync} of ${total} ${good}${suffix}`,
+      `${inSync} of ${total} ${good}${listChildHolds(children)}${suffix}`,
       suffix === "" ? "good" : "wait",
     ),
   ];

@@ -27,6 +27,19 @@ export function linkPullRequest(sentence: string, stack: LinkedStack, number: nu
   return joinWith(element("a", { href }, words), sentence.split(words));
 }
 
+/** A link to a pull request at the address that the forge reported. */
+export function pullRequestLink({
+  number,
+  url,
+}: {
+  readonly number: number;
+  readonly url: string;
+}): Content {
+  const href = webUrl(url);
+  const words = `pull request ${number}`;
+  return href === undefined ? words : element("a", { href }, words);
+}
+
 /** A sentence in which `url`, which a forge reported, is a link. */
 export function linkUrl(sentence: string, url: string | undefined): Content {
   const href = webUrl(url ?? "");

@@ -1,5 +1,6 @@
 import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
+import { findHold } from "../../core/report/documents/holds.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
 import { describeState, type StateSummary } from "../../core/report/messages/stack-state.ts";
@@ -10,6 +11,7 @@ import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "
 import { renderBoard } from "./board.ts";
 import { renderFindings } from "./findings.ts";
 import { commitLink } from "./forge-links.ts";
+import { renderIncidents } from "./incidents.ts";
 import { renderPasses } from "./passes.ts";
 import { stackPath } from "./route.ts";
 import { createStackContext, objectLink, type StackContext } from "./stack-context.ts";
@@ -34,10 +36,11 @@ export function stackState({ status, lastPassAt }: PageStack): StateSummary {
 /** The state with its icon. */
 export function stateLine(stack: PageStack): Content {
   const { text, tone } = stackState(stack);
+  const isOnHold = tone === "wait" && findHold(stack.status) !== undefined;
   return element(
     "span",
-    { class: "state", "data-tone": tone },
-    icon(ICONS[tone]),
+    { class: "state", "data-tone": isOnHold ? "held" : tone },
+    icon(isOnHold ? "clock" : ICONS[tone]),
     element("span", {}, text),
   );
 }
@@ -62,6 +65,7 @@ export function renderStack(
       renderFacts(stack),
     ),
     renderErrors(context),
+    renderIncidents(stack),
     unsyncedChildren,
     renderObjects(context),
     syncedChildren,
@@ -140,6 +144,9 @@ function renderEmpty({ status, source, lastPassAt }: PageStack): PageNode {
       "Loading",
       `Lockstep is fetching ${describeRef(source)} of ${source.url} and listing the objects in the cluster. They appear here when both are done.`,
     );
+  }
+  if (status.window !== undefined && status.revision === "") {
+    return emptyNote("No active revision yet", "The first rollout begins when the window opens.");
   }
   if (status.revision === "") {
     return emptyNote(

@@ -12,6 +12,7 @@ const LEADER = {
   stack_lease_held: 1,
   stack_in_sync: 1,
   stack_suspended: 0,
+  stack_on_hold: 0,
   stack_fetch_failing: 0,
   stack_commit_rejected: 0,
 };
@@ -37,6 +38,9 @@ const CASES = [
   ["LockstepOutOfSync", 30, { stack_in_sync: 0 }],
   ["LockstepStalled", 5, { 'objects phase="Stalled"': 2 }],
   ["LockstepFight", 15, { 'contested_reverts object="web",path="/a",manager="m"': 5 }],
+  ["LockstepRolledBack", 5, { stack_rolled_back: 1, stack_on_hold: 1, stack_in_sync: 0 }],
+  // It lasts as long as LockstepOutOfSync waits, which must stay silent for a stack on hold.
+  ["LockstepHotfix", 30, { stack_hotfixes: 2, stack_on_hold: 1, stack_in_sync: 0 }],
   ["LockstepSuspended", 1440, { stack_suspended: 1, stack_in_sync: 0 }],
 ] as const;
 

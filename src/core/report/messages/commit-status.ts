@@ -1,10 +1,12 @@
 import { maskCredentials } from "../../model/base/masking.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { countText, truncate } from "../../model/base/text.ts";
+import { countText, shortCommit, truncate } from "../../model/base/text.ts";
+import { findHold } from "../documents/holds.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isSettled, isTipRejected } from "../documents/status-predicates.ts";
 import { explainHeld } from "./blockers.ts";
 import { listNames, nameChild } from "./child-names.ts";
+import { explainWindow, listChildHolds } from "./incidents.ts";
 import { groupByTier, nameObjects } from "./objects.ts";
 import { describeState, type StateSummary } from "./stack-state.ts";
 
@@ -17,22 +19,37 @@ export interface CommitState {
 }
 
 /**
- * The commit statuses of the active revision and of a newer commit that was rejected.
+ * The commit statuses of the active revision and of newer commits that were rejected, rolled back or
+ * wait for a window.
  *
  * @param lengthMax The length limit of a description, in UTF-16 units.
  */
 export function describeCommits(stack: StackStatus, lengthMax: number): readonly CommitState[] {
-  const rejected: readonly CommitState[] = isTipRejected(stack)
-    ? [
-        {
-          commit: stack.tip,
-          state: "failure",
-          description: toDescription(problemText(stack.problems), lengthMax),
-        },
-      ]
-    : [];
-  if (stack.revision === "") return rejected;
-  return [describeActiveCommit(stack, lengthMax), ...rejected];
+  const { revision, rollback, tip } = stack;
+  const verdicts = new Map<string, Verdict>();
+  if (revision !== "") verdicts.set(revision, judgeActiveCommit(stack));
+  if (rollback !== undefined) {
+    const reason = rollback.reason === "" ? "" : `: ${rollback.reason}`;
+    const target = shortCommit(rollback.to);
+    if (tip !== revision) {
+      const text = `not applied: the stack is rolled back to ${target}${reason}`;
+      verdicts.set(tip, { state: "failure", text });
+    }
+    if (rollback.from !== revision) {
+      verdicts.set(rollback.from, { state: "failure", text: `rolled back to ${target}${reason}` });
+    }
+  }
+  if (stack.window !== undefined && tip !== revision) {
+    verdicts.set(tip, { state: "pending", text: explainWindow(stack.window, stack) });
+  }
+  if (isTipRejected(stack)) {
+    verdicts.set(tip, { state: "failure", text: problemText(stack.problems) });
+  }
+  return [...verdicts].map(([commit, { state, text }]) => ({
+    commit,
+    state,
+    description: toDescription(text, lengthMax),
+  }));
 }
 
 /**
@@ -40,8 +57,8 @@ export function describeCommits(stack: StackStatus, lengthMax: number): readonly
  * (the errors in `refusals` without an object id) are ignored, because the commit did not cause
  * them.
  */
-function describeActiveCommit(stack: StackStatus, lengthMax: number): CommitState {
-  const { notEnforcing: _, children: __, ...withoutOutage } = stack;
+function judgeActiveCommit(stack: StackStatus): Verdict {
+  const { notEnforcing: _, children: __, window: ___, ...withoutOutage } = stack;
   const { revision } = stack;
   const revisionStatus: StackStatus = {
     ...withoutOutage,
@@ -50,12 +67,16 @@ function describeActiveCommit(stack: StackStatus, lengthMax: number): CommitStat
     refusals: stack.refusals.filter(({ id }) => id !== ""),
   };
   const { text, tone } = describeState(revisionStatus);
-  const own = {
-    state: stateOf(revisionStatus, tone),
-    text: [text, ...describeHeldTiers(revisionStatus)].join("; "),
-  };
-  const { state, text: line } = stack.children ? withChildren(own, stack.children) : own;
-  return { commit: revision, state, description: toDescription(line, lengthMax) };
+  // A hold concerns what comes after this commit.
+  const held = { ...revisionStatus, ...(stack.window && { window: stack.window }) };
+  const own: Verdict =
+    findHold(held) === undefined
+      ? {
+          state: stateOf(revisionStatus, tone),
+          text: [text, ...describeHeldTiers(revisionStatus)].join("; "),
+        }
+      : { state: "success", text: `rolled out ${shortCommit(revision)}` };
+  return stack.children ? withChildren(own, stack.children) : own;
 }
 
 interface Verdict {
@@ -65,7 +86,8 @@ interface Verdict {
 
 /**
  * A commit succeeds once all children have rolled it out and pruned, and fails once the others cannot
- * progress. A prune may wait for a confirmation, so it keeps the commit pending.
+ * progress. A prune may wait for a confirmation, and a child for its window, so they keep the commit
+ * pending.
  */
 function withChildren(own: Verdict, children: NonNullable<StackStatus["children"]>): Verdict {
   const { total, inSync, rolledOut, progressing, notInSync, rejected } = children;
@@ -75,10 +97,13 @@ function withChildren(own: Verdict, children: NonNullable<StackStatus["children"
     return { ...own, text: `${own.text}; ${inSync} of ${total} children in sync` };
   }
   const names = listNames(notInSync.map(nameChild), total - inSync);
-  const text = `${total - inSync} of ${total} children not in sync: ${names}${ownText}`;
+  const text = `${total - inSync} of ${total} children not in sync${listChildHolds(children)}: ${names}${ownText}`;
   if (own.state !== "success") return { ...own, text };
   if (progressing > 0) return { state: "pending", text };
-  if (rolledOut < total) return { state: "failure", text };
+  if (rolledOut < total) {
+    const waitsForWindows = rolledOut + (children.onHold?.window ?? 0) >= total;
+    return { state: waitsForWindows ? "pending" : "failure", text };
+  }
   return children.pruning === undefined
     ? { state: "success", text: `rolled out; ${text}` }
     : { state: "pending", text: `waiting to prune; ${text}` };

@@ -1,6 +1,7 @@
 import type { Mode } from "../../model/base/mode.ts";
 import { compareUtf16, countText, truncate } from "../../model/base/text.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
+import { findHold, findOwnHold } from "../documents/holds.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
   isOpenDrift,
@@ -24,13 +25,21 @@ export const DETAILED_STACKS_MAX = 8;
  * The groups of an overview, the most urgent first. Each stack is in exactly one. A parent is `waiting`
  * if only its children keep it out of sync, so that their problems count once.
  */
-export const STACK_GROUPS = ["failing", "progressing", "waiting", "paused", "in-sync"] as const;
+export const STACK_GROUPS = [
+  "failing",
+  "progressing",
+  "waiting",
+  "on-hold",
+  "paused",
+  "in-sync",
+] as const;
 export type StackGroup = (typeof STACK_GROUPS)[number];
 
 export const GROUP_NAMES: Readonly<Record<StackGroup, string>> = {
   failing: "failing",
   progressing: "in progress",
   waiting: "waiting for children",
+  "on-hold": "on hold",
   paused: "suspended or off",
   "in-sync": "in sync",
 };
@@ -60,10 +69,8 @@ export function assessStack(listed: ListedStack): Assessment {
   if (isPaused(listed, tone)) return { group: "paused", state, cause: "" };
   const name = nameObjects(stack);
   const fault = findFault(stack, name);
-  if (fault === undefined && tone === "good") return { group: "in-sync", state, cause: "" };
-  if (fault === undefined && stack.notEnforcing === undefined && waitsOnlyForChildren(stack)) {
-    return { group: "waiting", state, cause: "" };
-  }
+  const quietGroup = fault === undefined ? findQuietGroup(stack, tone) : undefined;
+  if (quietGroup !== undefined) return { group: quietGroup, state, cause: "" };
   // The objects of a stack that is not enforced are as last seen, so they explain nothing.
   const cause = fault ?? (stack.notEnforcing === undefined ? findDelay(stack, name) : "") ?? "";
   return {
@@ -71,6 +78,13 @@ export function assessStack(listed: ListedStack): Assessment {
     state,
     cause: truncate(cause.replaceAll(/\s+/g, " "), CAUSE_LENGTH_MAX),
   };
+}
+
+/** The group of a stack without faults, if its state says all that is known. */
+function findQuietGroup(stack: StackStatus, tone: StateSummary["tone"]): StackGroup | undefined {
+  if (tone === "good") return "in-sync";
+  if (findOwnHold(stack) !== undefined && findHold(stack) !== undefined) return "on-hold";
+  return stack.notEnforcing === undefined && waitsOnlyForChildren(stack) ? "waiting" : undefined;
 }
 
 function isPaused({ status, mode }: ListedStack, tone: StateSummary["tone"]): boolean {
@@ -87,6 +101,7 @@ export function groupStacks<Stack extends ListedStack>(
     failing: [],
     progressing: [],
     waiting: [],
+    "on-hold": [],
     paused: [],
     "in-sync": [],
   };

@@ -1,4 +1,5 @@
 import { countText, shortCommit } from "../../model/base/text.ts";
+import { countOnHold, findHold, findOwnHold } from "../documents/holds.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
   isOpenDrift,
@@ -8,6 +9,7 @@ import {
   withoutReady,
 } from "../documents/status-predicates.ts";
 import { explainFailedRequests } from "./errors.ts";
+import { countHotfixes, explainRollback, explainWindow, listChildHolds } from "./incidents.ts";
 import { nameObjects } from "./objects.ts";
 
 export interface StateSummary {
@@ -23,12 +25,18 @@ export function describeState(stack: StackStatus): StateSummary {
     findRejectedTip(stack) ??
     findStall(stack) ??
     findErrors(stack) ??
-    findUnmetCheck(stack) ??
-    withMode(summarizeProgress(stack), stack);
-  const { suspended } = stack;
-  return suspended?.manual === true
-    ? { ...state, text: `${state.text}; ${suspended.reason}` }
-    : state;
+    findUnmetCheck(stack);
+  const { hotfixes = [], rollback, suspended, window } = stack;
+  const { text, tone } = state ?? withMode(summarizeProgress(stack), stack);
+  const parts = [
+    text,
+    // The progress includes a rollback, but the more severe states do not.
+    state && rollback && explainRollback(rollback, withoutReady(stack.objects).every(isSettled)),
+    window && explainWindow(window, stack),
+    hotfixes.length === 0 ? undefined : `${countHotfixes(hotfixes.length)} live`,
+    suspended?.manual === true ? suspended.reason : undefined,
+  ];
+  return { text: parts.filter((part) => part !== undefined).join("; "), tone };
 }
 
 function findUnmetCheck({ healthChecks = [], revision }: StackStatus): StateSummary | undefined {
@@ -131,7 +139,7 @@ function withMode(state: StateSummary, { objects, otherAgent }: StackStatus): St
 }
 
 function summarizeProgress(stack: StackStatus): StateSummary {
-  const { objects, inSync, revision } = stack;
+  const { objects, inSync, revision, rollback } = stack;
   if (revision === "") return { text: "no active revision yet", tone: "wait" };
   const commit = shortCommit(revision);
   const skippedNote = skippedText(objects);
@@ -158,22 +166,45 @@ function summarizeProgress(stack: StackStatus): StateSummary {
     const readyCount = objects.filter((each) => isSettled(each) && each.phase !== "Skipped").length;
     const counts = `${readyCount} of ${countText(objects.length, "object")} ready${heldText}${skippedNote}`;
     const verb = stack.suspended?.manual === true ? "is not rolled out" : "is rolling out";
-    return { text: `${commit} ${verb}, ${counts}`, tone: "wait" };
+    const subject = rollback === undefined ? `${commit} ${verb}` : explainRollback(rollback, false);
+    return { text: `${subject}, ${counts}`, tone: "wait" };
   }
-  if (stack.children !== undefined && waitsOnlyForChildren(stack)) {
-    const { inSync: inSyncCount, progressing, total } = stack.children;
-    const text = `out of sync at ${commit}, ${inSyncCount} of ${total} children in sync`;
-    return { text, tone: inSyncCount + progressing === total ? "wait" : "bad" };
-  }
-  return summarizeRest(stack);
+  return findOnHold(stack) ?? findUnsyncedChildren(stack) ?? summarizeRest(stack);
+}
+
+/** A stack whose own rollback, window or hot-fix is all that keeps it from being in sync. */
+function findOnHold(stack: StackStatus): StateSummary | undefined {
+  if (findOwnHold(stack) === undefined || findHold(stack) === undefined) return undefined;
+  const { children, revision, rollback } = stack;
+  if (rollback !== undefined) return { text: explainRollback(rollback, true), tone: "wait" };
+  const childHolds = children === undefined ? "" : listChildHolds(children);
+  const suffix = childHolds === "" ? "" : `; children: ${childHolds.slice(", ".length)}`;
+  return { text: `on hold at ${shortCommit(revision)}${suffix}`, tone: "wait" };
+}
+
+function findUnsyncedChildren(stack: StackStatus): StateSummary | undefined {
+  const { children, revision, rollback } = stack;
+  if (children === undefined || !waitsOnlyForChildren(stack)) return undefined;
+  const { inSync, progressing, total } = children;
+  const onHold = countOnHold(children);
+  const text =
+    rollback === undefined
+      ? `out of sync at ${shortCommit(revision)}, ${inSync} of ${total} children in sync${listChildHolds(children)}`
+      : `${explainRollback(rollback, false)}, ${inSync + onHold} of ${total} children done`;
+  return { text, tone: inSync + progressing + onHold === total ? "wait" : "bad" };
 }
 
 /** A stack whose objects are settled, but that is not in sync. */
-function summarizeRest({ objects, drift, reconciling, revision }: StackStatus): StateSummary {
+function summarizeRest(stack: StackStatus): StateSummary {
+  const { objects, drift, reconciling, revision, rollback } = stack;
   const openDriftCount = drift.filter(isOpenDrift).length;
   const why =
     openDriftCount === 0 ? "" : ` with ${countText(openDriftCount, "unresolved difference")}`;
   const tone = reconciling === true && openDriftCount === 0 ? "wait" : "bad";
+  if (rollback !== undefined) {
+    const isFinished = openDriftCount > 0;
+    return { text: explainRollback(rollback, isFinished) + why, tone: isFinished ? "bad" : "wait" };
+  }
   return { text: `out of sync at ${shortCommit(revision)}${why}${skippedText(objects)}`, tone };
 }
 

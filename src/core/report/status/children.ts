@@ -2,6 +2,7 @@ import type { Warning } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type ChildrenStatus, LISTED_CHILDREN_MAX } from "../documents/children-status.ts";
+import { findHold, type Hold } from "../documents/holds.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isAtRest } from "./at-rest.ts";
 
@@ -12,6 +13,8 @@ export interface ChildState {
   readonly isRolledOut: boolean;
   readonly isPruning: boolean;
   readonly isProgressing: boolean;
+  /** Set if it is out of sync only on purpose. */
+  readonly hold?: Hold | undefined;
   /** The first stacks below it that are not in sync. */
   readonly below: readonly string[];
 }
@@ -34,12 +37,14 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
   const isAssessed = revision === tip && rollout !== undefined;
   const isFailing =
     problems.length > 0 || refusals.some(({ id, code }) => id === "" && code !== "throttled");
+  const hold = findHold(status);
   return {
     name,
+    ...(hold && { hold }),
     isInSync: inSync,
     isRolledOut: isAssessed && rollout !== "incomplete" && problems.length === 0,
     isPruning: rollout === "pruning" || status.removed === true,
-    isProgressing: !inSync && !isFailing && !(isAssessed && isAtRest(status)),
+    isProgressing: !inSync && !isFailing && hold === undefined && !(isAssessed && isAtRest(status)),
     // The deepest come first, because they are why the stacks above them are not in sync.
     below: (status.children?.notInSync ?? [])
       .flatMap((each) => [...(each.below ?? []), each.name])
@@ -54,14 +59,17 @@ export function summarizeChildren(
 ): ChildrenStatus {
   const notInSync = states.filter(({ isInSync }) => !isInSync);
   const pruning = states.filter(({ isPruning }) => isPruning).length;
+  const onHold: Partial<Record<Hold, number>> = {};
+  for (const { hold } of notInSync) if (hold !== undefined) onHold[hold] = (onHold[hold] ?? 0) + 1;
   return {
     total: states.length,
     inSync: states.length - notInSync.length,
     rolledOut: states.filter(({ isRolledOut }) => isRolledOut).length,
     ...(pruning > 0 && { pruning }),
     progressing: notInSync.filter(({ isProgressing }) => isProgressing).length,
+    ...(Object.keys(onHold).length > 0 && { onHold }),
     notInSync: notInSync
-      .toSorted((a, b) => Number(a.isProgressing) - Number(b.isProgressing))
+      .toSorted((a, b) => rankOf(a) - rankOf(b))
       .slice(0, LISTED_CHILDREN_MAX)
       .map(({ name, isProgressing, below }) => ({
         name,
@@ -73,6 +81,11 @@ export function summarizeChildren(
       .map(({ where, what, expected }) => ({ where, what, expected })),
     ...(warnings.length > 0 && { warnings: warnings.slice(0, LISTED_CHILDREN_MAX) }),
   };
+}
+
+/** Failing children come first, then those on hold, then those in progress. */
+function rankOf({ hold, isProgressing }: ChildState): number {
+  return isProgressing ? 2 : Number(hold !== undefined);
 }
 
 /** A parent is in sync, or rolled out, only if its own objects and all its children are. */

@@ -255,6 +255,7 @@ test("colours follow the phase", () => {
   expect(renderStatus({ stacks: [stackStatus({ objects })] }, { nowMs: NOW_MS, palette })).toBe(
     [
       "\u001B[1mshop\u001B[0m: \u001B[31mstalled at 1a2b3c4, A/stuck is making no progress\u001B[0m",
+      "  \u001B[33mnext\u001B[0m: see what changed with lockstep history shop; undo the last rollout with lockstep rollback shop",
       "  tier 0",
       "    A/ready  \u001B[32mReady\u001B[0m",
       "    A/stuck  \u001B[31mStalled\u001B[0m",

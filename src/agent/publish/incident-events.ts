@@ -1,0 +1,56 @@
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { findChangedObjects } from "../../core/report/documents/status-predicates.ts";
+import {
+  explainRollback,
+  noteHotfix,
+  noteRollback,
+  noteText,
+} from "../../core/report/messages/incidents.ts";
+import { nameObjects } from "../../core/report/messages/objects.ts";
+import type { ClusterEvent } from "../../ports/cluster-port.ts";
+
+/** An Event, with the id of its object. */
+export type ObjectEvent = Omit<ClusterEvent, "regarding"> & { readonly id: string };
+
+/**
+ * The Events for objects that a rollback has applied, and for hot-fixes that begin, are extended or
+ * end. There are none for a whole stack, because the roles allow Events only beside its objects.
+ */
+export function findIncidentEvents(
+  previous: StackStatus,
+  status: StackStatus,
+): readonly ObjectEvent[] {
+  return [...findRollbackEvents(previous, status), ...findHotfixEvents(previous, status)];
+}
+
+function findRollbackEvents(previous: StackStatus, status: StackStatus): readonly ObjectEvent[] {
+  const { name, revision, rollback } = status;
+  if (rollback === undefined) return [];
+  const { changed, replaced } = findChangedObjects(previous, status);
+  const before = new Map(replaced.map(({ id, appliedRevision }) => [id, appliedRevision]));
+  const note = `${explainRollback(rollback, true)}: ${noteText(noteRollback(rollback, name))}`;
+  return changed
+    .filter(
+      ({ id, appliedRevision }) => appliedRevision === revision && before.get(id) !== revision,
+    )
+    .map(({ id }) => ({ id, type: "Warning", reason: "RolledBack", note }));
+}
+
+function findHotfixEvents(
+  { hotfixes: before = [] }: StackStatus,
+  status: StackStatus,
+): readonly ObjectEvent[] {
+  const { hotfixes = [] } = status;
+  const name = nameObjects(status);
+  const started = hotfixes
+    .filter(({ id, until }) => !before.some((each) => each.id === id && each.until === until))
+    .map((each): ObjectEvent => {
+      const note = noteText(noteHotfix(each, name(each.id)));
+      return { id: each.id, type: "Warning", reason: "HotfixStarted", note };
+    });
+  const note = "it is kept in sync with Git again";
+  const ended = before
+    .filter(({ id }) => !hotfixes.some((each) => each.id === id))
+    .map(({ id }): ObjectEvent => ({ id, type: "Normal", reason: "HotfixEnded", note }));
+  return [...started, ...ended];
+}

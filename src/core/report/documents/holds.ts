@@ -1,0 +1,48 @@
+import type { ChildrenStatus } from "./children-status.ts";
+import type { StackStatus } from "./status-document.ts";
+import { isOpenDrift, isSettled, withoutReady } from "./status-predicates.ts";
+
+/** The deliberate reasons for a stack to differ from Git, the most notable first. */
+export const HOLDS = ["rollback", "window", "hotfix"] as const;
+export type Hold = (typeof HOLDS)[number];
+
+/**
+ * Why a stack is out of sync on purpose, if nothing else is wrong or in progress, in it or in its
+ * children.
+ */
+export function findHold(stack: StackStatus): Hold | undefined {
+  if (stack.inSync) return undefined;
+  const { children } = stack;
+  const hold = findOwnHold(stack) ?? HOLDS.find((each) => (children?.onHold?.[each] ?? 0) > 0);
+  if (hold === undefined || hasErrors(stack) || hasWorkLeft(stack)) return undefined;
+  return children === undefined || children.inSync + countOnHold(children) === children.total
+    ? hold
+    : undefined;
+}
+
+/** The stack's own rollback, window or hot-fix, whatever else is going on. */
+export function findOwnHold({ rollback, window, hotfixes = [] }: StackStatus): Hold | undefined {
+  if (rollback !== undefined) return "rollback";
+  if (window !== undefined) return "window";
+  return hotfixes.length > 0 ? "hotfix" : undefined;
+}
+
+export function countOnHold({ onHold }: Pick<ChildrenStatus, "onHold">): number {
+  return HOLDS.reduce((sum, hold) => sum + (onHold?.[hold] ?? 0), 0);
+}
+
+function hasErrors({ children, notEnforcing, problems, refusals }: StackStatus): boolean {
+  const count = problems.length + refusals.length + (children?.rejected.length ?? 0);
+  return count > 0 || notEnforcing !== undefined;
+}
+
+function hasWorkLeft(stack: StackStatus): boolean {
+  const { drift, healthChecks, hotfixes = [], objects, orphans, rollback } = stack;
+  return (
+    healthChecks !== undefined ||
+    !withoutReady(objects).every(isSettled) ||
+    drift.some((each) => isOpenDrift(each) && !hotfixes.some(({ id }) => id === each.id)) ||
+    // A rollback leaves the objects that hold data.
+    orphans.some(({ action }) => (rollback === undefined ? action !== "keep" : action === "prune"))
+  );
+}

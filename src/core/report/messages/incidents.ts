@@ -1,0 +1,170 @@
+import { WINDOW_TRAILER } from "../../config/windows/calendar.ts";
+import { durationText, shortCommit } from "../../model/base/text.ts";
+import type { ChildrenStatus } from "../documents/children-status.ts";
+import { HOLDS, type Hold } from "../documents/holds.ts";
+import type {
+  HotfixStatus,
+  RollbackStatus,
+  WindowHoldStatus,
+} from "../documents/incident-status.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+import { withoutReady } from "../documents/status-predicates.ts";
+import { nameObjects } from "./objects.ts";
+
+/** A line below a stack's state. */
+export interface IncidentNote {
+  readonly label: "rollback" | "window" | "hot-fix" | "revert" | "next";
+  /** Commands and trailers are separate parts, so that the page can set them as code. */
+  readonly parts: readonly (string | { readonly code: string })[];
+  /** The pull request whose name ends the note. */
+  readonly pullRequest?: HotfixStatus["pullRequest"] | undefined;
+}
+
+/** The most hot-fixes that get a note. The stack's state counts all of them. */
+const HOTFIXES_MAX = 20;
+
+/**
+ * Explains a stack's rollback, window, hot-fixes and revert pull request, and what to do about a
+ * stall.
+ *
+ * @param nowMs Adds the time left to each deadline.
+ */
+export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly IncidentNote[] {
+  const { hotfixes = [], revertPullRequest, rollback, window } = stack;
+  const name = nameObjects(stack);
+  const notes: readonly (IncidentNote | undefined)[] = [
+    rollback && noteRollback(rollback, stack.name),
+    window && noteWindow(window, stack.name, nowMs),
+    ...hotfixes.slice(0, HOTFIXES_MAX).map((each) => noteHotfix(each, name(each.id), nowMs)),
+    revertPullRequest && {
+      label: "revert",
+      parts: ["to restore the last good files in Git, merge "],
+      pullRequest: revertPullRequest,
+    },
+    noteStall(stack),
+  ];
+  return notes.filter((each) => each !== undefined);
+}
+
+/** A note as plain text, without its label. */
+export function noteText({ parts, pullRequest }: IncidentNote): string {
+  const text = parts.map((part) => (typeof part === "string" ? part : part.code)).join("");
+  return pullRequest === undefined
+    ? text
+    : `${text}pull request ${pullRequest.number}: ${pullRequest.url}`;
+}
+
+export function noteRollback(rollback: RollbackStatus, stack: string): IncidentNote {
+  const { automatic, inheritedFrom, reason, since } = rollback;
+  const origin =
+    inheritedFrom === undefined
+      ? `${automatic === true ? "started automatically" : "requested"} at ${timeText(since)}`
+      : `follows stack ${inheritedFrom} above it`;
+  return {
+    label: "rollback",
+    parts: [
+      origin,
+      reason === "" ? "" : ` (${reason})`,
+      "; it lasts until a commit changes the stack, or you run ",
+      { code: `lockstep resume ${inheritedFrom ?? stack}` },
+    ],
+  };
+}
+
+function noteWindow(
+  { mayOverride, opensAt }: WindowHoldStatus,
+  stack: string,
+  nowMs?: number,
+): IncidentNote {
+  const opening =
+    opensAt === "" ? "none opens within a year" : `opens at ${deadlineText(opensAt, nowMs)}`;
+  const override = [
+    "; to deploy now, push a commit with the trailer ",
+    { code: `${WINDOW_TRAILER}: ${stack}` },
+  ];
+  return {
+    label: "window",
+    parts: [`${opening}; drift is still reverted`, ...(mayOverride ? override : [])],
+  };
+}
+
+export function noteHotfix(hotfix: HotfixStatus, name: string, nowMs?: number): IncidentNote {
+  const { pullRequest, reason, state, until } = hotfix;
+  const end = state === "merged" ? "its merged commit is applied" : deadlineText(until, nowMs);
+  const advice = state === "merged" ? "; see" : "; to keep them, merge";
+  return {
+    label: "hot-fix",
+    parts: [
+      `edits of ${name} stay live until ${end}`,
+      reason === "" ? "" : ` (${reason})`,
+      pullRequest === undefined ? "" : `${advice} `,
+    ],
+    pullRequest,
+  };
+}
+
+/** An error of the API server names its own next step, such as granting a permission. */
+function noteStall(stack: StackStatus): IncidentNote | undefined {
+  const { name, notEnforcing, objects, refusals, rollback } = stack;
+  if (rollback !== undefined || notEnforcing !== undefined) return undefined;
+  const refused = new Set(refusals.map(({ id }) => id));
+  const hasStall = withoutReady(objects).some(
+    ({ id, phase }) => phase === "Stalled" && !refused.has(id),
+  );
+  if (!hasStall) return undefined;
+  return {
+    label: "next",
+    parts: [
+      "see what changed with ",
+      { code: `lockstep history ${name}` },
+      "; undo the last rollout with ",
+      { code: `lockstep rollback ${name}` },
+    ],
+  };
+}
+
+/** `rolled back to 1a2b3c4 from 5d6e7f8`. The commits are the same if only the inputs differ. */
+export function explainRollback({ from, to }: RollbackStatus, isFinished: boolean): string {
+  const verb = isFinished ? "rolled" : "rolling";
+  return from === to
+    ? `${verb} back to earlier inputs of ${shortCommit(to)}`
+    : `${verb} back to ${shortCommit(to)} from ${shortCommit(from)}`;
+}
+
+/** `5d6e7f8 waits for the deployment window at …`. The change may also be one of inputs. */
+export function explainWindow(
+  { opensAt }: WindowHoldStatus,
+  { revision, tip }: Pick<StackStatus, "revision" | "tip">,
+): string {
+  const subject = tip === revision ? "a change of inputs" : shortCommit(tip);
+  return opensAt === ""
+    ? `${subject} waits for a deployment window, but none opens within a year`
+    : `${subject} waits for the deployment window at ${timeText(opensAt)}`;
+}
+
+/** `2 hot-fixes`. */
+export function countHotfixes(count: number): string {
+  return count === 1 ? "1 hot-fix" : `${count} hot-fixes`;
+}
+
+const HOLD_TEXTS: Readonly<Record<Hold, string>> = {
+  rollback: "rolled back",
+  window: "waiting for a window",
+  hotfix: "hot-fixed",
+};
+
+/** The end of a parent's count of its children: `, 1 rolled back, 2 waiting for a window`. */
+export function listChildHolds({ onHold }: Pick<ChildrenStatus, "onHold">): string {
+  return HOLDS.map((hold) =>
+    onHold?.[hold] === undefined ? "" : `, ${onHold[hold]} ${HOLD_TEXTS[hold]}`,
+  ).join("");
+}
+
+function timeText(time: string): string {
+  return time.replace(/\.\d+Z$/, "Z");
+}
+
+function deadlineText(time: string, nowMs: number | undefined): string {
+  const leftMs = Date.parse(time) - (nowMs ?? Number.NaN);
+  return leftMs > 0 ? `${timeText(time)}, in ${durationText(leftMs)}` : timeText(time);
+}

@@ -1,0 +1,26 @@
+import { findHold } from "../documents/holds.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+
+/** The part of a stack's gauges that its status decides. */
+export interface StatusHealth {
+  readonly name: string;
+  readonly isInSync: boolean;
+  readonly isSuspended: boolean;
+  /** Only a rollback, a window or a hot-fix keeps it, or its children, from being in sync. */
+  readonly isOnHold: boolean;
+  /** It has a rollback of its own, so that an ancestor's raises only one alert. */
+  readonly isRolledBack: boolean;
+  readonly hotfixCount: number;
+}
+
+export function healthOfStatus(status: StackStatus): StatusHealth {
+  const { hotfixes = [], inSync, name, rollback, suspended } = status;
+  return {
+    name,
+    isInSync: inSync,
+    isSuspended: suspended !== undefined && suspended.manual !== true,
+    isOnHold: findHold(status) !== undefined,
+    isRolledBack: rollback !== undefined && rollback.inheritedFrom === undefined,
+    hotfixCount: hotfixes.length,
+  };
+}

@@ -1,0 +1,190 @@
+import { describe, expect, test } from "vitest";
+import { findIncidentEvents } from "../../../../../src/agent/publish/incident-events.ts";
+import { findHold } from "../../../../../src/core/report/documents/holds.ts";
+import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
+import { describeCommits } from "../../../../../src/core/report/messages/commit-status.ts";
+import { listIncidentNotes, noteText } from "../../../../../src/core/report/messages/incidents.ts";
+import { assessStack } from "../../../../../src/core/report/messages/overview.ts";
+import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
+import {
+  childStateOf,
+  summarizeChildren,
+  withChildren,
+} from "../../../../../src/core/report/status/children.ts";
+import {
+  BAD,
+  FIX,
+  GOOD,
+  HOTFIX,
+  ROLLBACK,
+  WINDOW,
+} from "../../../../support/documents/incidents.ts";
+import {
+  driftStatus,
+  NOW_MS,
+  objectStatus,
+  stackStatus,
+} from "../../../../support/documents/status-builder.ts";
+
+const WEB = HOTFIX.id;
+const ready = objectStatus(WEB);
+const rolling = objectStatus(WEB, { phase: "ApplyingChanges" });
+const stalled = objectStatus(WEB, { phase: "Stalled" });
+const otherDrift = driftStatus("ConfigMap/shop/a", { action: "open" });
+
+function shop(overrides: Partial<StackStatus>): StackStatus {
+  return stackStatus({ objects: [ready], inSync: false, rollout: "complete", ...overrides });
+}
+
+function parentOf(own: Partial<StackStatus>, ...children: readonly StackStatus[]): StackStatus {
+  const states = children.map((each, index) => childStateOf(`child-${index}`, each));
+  return withChildren(shop({ inSync: true, ...own }), summarizeChildren(states, []));
+}
+
+const rolledBack = shop({ rollback: ROLLBACK, tip: BAD });
+const waiting = shop({ window: WINDOW, tip: FIX });
+const WAITS = "f1f1f1f waits for the deployment window at 2026-03-02T08:00:00Z";
+
+test.each<readonly [StackStatus, string, string]>([
+  [rolledBack, "on-hold", "rolled back to 1a2b3c4 from badbadb"],
+  [
+    { ...rolledBack, objects: [rolling] },
+    "progressing",
+    "rolling back to 1a2b3c4 from badbadb, 0 of 1 object ready",
+  ],
+  [
+    { ...rolledBack, objects: [stalled] },
+    "failing",
+    "stalled at 1a2b3c4, Deployment/shop/web is making no progress; rolling back to 1a2b3c4 from badbadb",
+  ],
+  [
+    { ...rolledBack, drift: [otherDrift] },
+    "failing",
+    "rolled back to 1a2b3c4 from badbadb with 1 unresolved difference",
+  ],
+  [
+    shop({ rollback: { ...ROLLBACK, from: GOOD } }),
+    "on-hold",
+    "rolled back to earlier inputs of 1a2b3c4",
+  ],
+  [{ ...waiting, rollback: ROLLBACK }, "on-hold", `rolled back to 1a2b3c4 from badbadb; ${WAITS}`],
+  [waiting, "on-hold", `on hold at 1a2b3c4; ${WAITS}`],
+  [
+    { ...waiting, objects: [rolling] },
+    "progressing",
+    `1a2b3c4 is rolling out, 0 of 1 object ready; ${WAITS}`,
+  ],
+  [{ ...waiting, revision: "", objects: [] }, "on-hold", `no active revision yet; ${WAITS}`],
+  [
+    shop({ window: { ...WINDOW, opensAt: "" } }),
+    "on-hold",
+    "on hold at 1a2b3c4; a change of inputs waits for a deployment window, but none opens within a year",
+  ],
+  [
+    shop({ hotfixes: [HOTFIX], drift: [driftStatus(WEB, { action: "open" })] }),
+    "on-hold",
+    "on hold at 1a2b3c4; 1 hot-fix live",
+  ],
+  [
+    shop({ hotfixes: [HOTFIX], drift: [otherDrift] }),
+    "failing",
+    "out of sync at 1a2b3c4 with 1 unresolved difference; 1 hot-fix live",
+  ],
+  [
+    parentOf({}, waiting, rolledBack, shop({ inSync: true })),
+    "waiting",
+    "out of sync at 1a2b3c4, 1 of 3 children in sync, 1 rolled back, 1 waiting for a window",
+  ],
+  [
+    parentOf(rolledBack, rolledBack, { ...rolledBack, objects: [rolling] }),
+    "waiting",
+    "rolling back to 1a2b3c4 from badbadb, 1 of 2 children done",
+  ],
+  [parentOf(rolledBack, rolledBack), "on-hold", "rolled back to 1a2b3c4 from badbadb"],
+])("the group and state of row %#", (status, group, state) => {
+  expect(assessStack({ status })).toMatchObject({ group, state });
+  expect(describeState(status).tone).toBe(group === "failing" ? "bad" : "wait");
+});
+
+test("a parent is on hold only while no child fails, and lists failing children first", () => {
+  expect(findHold(parentOf({}, parentOf({}, waiting)))).toBe("window");
+  const parent = parentOf({}, waiting, shop({ objects: [stalled] }));
+  expect(findHold(parent)).toBeUndefined();
+  expect(parent.children?.notInSync.map(({ name }) => name)).toEqual(["child-1", "child-0"]);
+});
+
+test("the notes say why, until when, and what to do", () => {
+  const status = shop({
+    rollback: { ...ROLLBACK, inheritedFrom: "apps" },
+    window: WINDOW,
+    hotfixes: [HOTFIX, { ...HOTFIX, state: "merged", reason: "" }],
+    revertPullRequest: { number: 8, url: "https://git.example/pulls/8" },
+  });
+  expect(listIncidentNotes(status, NOW_MS).map(noteText)).toEqual([
+    "follows stack apps above it (INC-42); it lasts until a commit changes the stack, or you run lockstep resume apps",
+    "opens at 2026-03-02T08:00:00Z, in 20h; drift is still reverted; to deploy now, push a commit with the trailer Lockstep-Override-Window: shop",
+    "edits of Deployment/shop/web stay live until 2026-03-01T14:00:00Z, in 2h (INC-43); to keep them, merge pull request 7: https://git.example/pulls/7",
+    "edits of Deployment/shop/web stay live until its merged commit is applied; see pull request 7: https://git.example/pulls/7",
+    "to restore the last good files in Git, merge pull request 8: https://git.example/pulls/8",
+  ]);
+});
+
+test("a stall names the next step, unless the stack is already rolling back", () => {
+  expect(listIncidentNotes(shop({ objects: [stalled] })).map(noteText)).toEqual([
+    "see what changed with lockstep history shop; undo the last rollout with lockstep rollback shop",
+  ]);
+  expect(listIncidentNotes({ ...rolledBack, objects: [stalled] })).toHaveLength(1);
+});
+
+describe("commit statuses", () => {
+  test.each<readonly [string, StackStatus, readonly string[]]>([
+    [
+      "a commit that waits for a window is pending",
+      waiting,
+      ["1a2b success rolled out 1a2b3c4", `f1f1 pending ${WAITS}`],
+    ],
+    [
+      "a rolled-back commit fails, and so does a later one that leaves the stack there",
+      { ...rolledBack, tip: FIX },
+      [
+        "1a2b success rolled out 1a2b3c4",
+        "f1f1 failure not applied: the stack is rolled back to 1a2b3c4: INC-42",
+        "badb failure rolled back to 1a2b3c4: INC-42",
+      ],
+    ],
+    [
+      "a child's window keeps the commit pending",
+      parentOf({}, waiting),
+      ["1a2b pending 1 of 1 children not in sync, 1 waiting for a window: child-0"],
+    ],
+    [
+      "a child's rollback fails the commit",
+      parentOf({}, rolledBack),
+      ["1a2b failure 1 of 1 children not in sync, 1 rolled back: child-0"],
+    ],
+  ])("%s", (_, status, expected) => {
+    const lines = describeCommits(status, 500).map(
+      ({ commit, state, description }) => `${commit.slice(0, 4)} ${state} ${description}`,
+    );
+    expect(lines).toEqual(expected);
+  });
+});
+
+test("an object gets one Event when it is rolled back, and when its hot-fix starts and ends", () => {
+  const before = shop({ objects: [{ ...stalled, appliedRevision: BAD }] });
+  const statuses = [
+    before,
+    { ...before, rollback: ROLLBACK },
+    { ...rolledBack, objects: [rolling] },
+    rolledBack,
+    shop({ hotfixes: [HOTFIX] }),
+    shop({ hotfixes: [{ ...HOTFIX, state: "merged" }] }),
+    shop({}),
+  ];
+  const reasons = statuses.map((status, index) =>
+    findIncidentEvents(statuses[index - 1] ?? status, status)
+      .map(({ reason }) => reason)
+      .join(","),
+  );
+  expect(reasons).toEqual(["", "", "RolledBack", "", "HotfixStarted", "", "HotfixEnded"]);
+});
