@@ -147,7 +147,7 @@ function convert(object: ToolObject, { tool, objects, parent }: Surroundings): C
   const findings = [...used].flatMap((each) =>
     each.findings.map((finding) => describeFinding(finding, each.id)),
   );
-  return { settings: mapping.spec, notes: [...findings, ...notes] };
+  return { settings: mapping.spec, notes: [...findings, ...new Set(notes)] };
 }
 
 function parseDraft(settings: JsonObject): ReturnType<typeof parseConfig> {

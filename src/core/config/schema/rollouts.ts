@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { checkDuration } from "../values/duration.ts";
+import { checkWindowDuration } from "../values/duration.ts";
 import { parseWindowSchedule } from "../values/schedule.ts";
 import { checkTimeZone } from "../values/time-zone.ts";
 import { boundedList, section, text } from "./fields.ts";
@@ -18,7 +18,7 @@ export const windowsConfig = boundedList(
       const parsed = parseWindowSchedule(written);
       return parsed.ok ? { ok: true, value: parsed.value.text } : parsed;
     }),
-    duration: text(checkDuration("1s", "366d")),
+    duration: text(checkWindowDuration),
     timeZone: text(checkTimeZone).optional(),
     /** Whether a commit trailer may override the window. */
     allowOverride: z.boolean().optional(),

@@ -39,3 +39,5 @@ export function checkDuration(min: string, max: string): (text: string) => Check
       : { ok: true, value: ms };
   };
 }
+
+export const checkWindowDuration = checkDuration("1s", "366d");

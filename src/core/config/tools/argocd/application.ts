@@ -4,7 +4,7 @@ import { denyInProject, type ProjectLimits } from "../../values/project-limits.t
 import { describeToolObject, type Mapping, type MappingContext, type ToolObject } from "../tool.ts";
 import { findOtherCluster } from "./destination.ts";
 import { mapIgnoreDifferences } from "./ignore-differences.ts";
-import { checkProject } from "./project.ts";
+import { checkProject, projectId, projectNameOf } from "./project.ts";
 import { Remarks } from "./remarks.ts";
 import { isNamespaceManagedBySibling } from "./shared-namespace.ts";
 import { mapSources } from "./source-settings.ts";
@@ -15,6 +15,7 @@ import {
   prunesOnRemoval,
   respectsIgnoreDifferences,
 } from "./sync-policy.ts";
+import { mapSyncWindows } from "./sync-windows.ts";
 import { compact, nonEmptyAt } from "./values.ts";
 import { findPreviousWave } from "./waves.ts";
 
@@ -53,6 +54,11 @@ export function mapApplication(
     // The Namespace can belong to only one of the stacks.
     namespaceMetadata: part === parts[0] ? namespaceMetadata : undefined,
     allow: project && { projects: [{ ...project }] },
+    windows: mapSyncWindows(
+      application,
+      context.find(projectId(projectNameOf(application))),
+      remarks,
+    ),
     dependsOn: findPreviousWave(application, context),
     ignore: listAt(body, "spec", "ignoreDifferences").flatMap((each) =>
       mapIgnoreDifferences(each, respectsIgnoreDifferences(body), remarks),

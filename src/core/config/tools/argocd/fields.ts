@@ -128,5 +128,13 @@ export const PROJECT_FIELDS: FieldTable = {
   "spec.sourceIntegrity": SIGNATURES,
   "spec.sourceNamespaces": honoured("checked for each Application; no regular expressions"),
   "spec.sourceRepos": honoured("checked for each Application"),
-  "spec.syncWindows": unsupported("Lockstep syncs at any time"),
+  ...members(
+    "spec.syncWindows",
+    ["andOperator", "applications", "clusters", "namespaces"],
+    honoured("selects the Applications"),
+  ),
+  ...members("spec.syncWindows", ["duration", "kind", "schedule", "timeZone"], honoured("windows")),
+  "spec.syncWindows.description": NO_EFFECT,
+  "spec.syncWindows.manualSync": honoured("windows[].allowOverride"),
+  "spec.syncWindows.syncOverrun": honoured("a rollout that has begun always finishes"),
 };

@@ -22,6 +22,10 @@ export function projectId(name: string): ObjectId {
   return { group: "argoproj.io", kind: "AppProject", namespace: "*", name };
 }
 
+export function projectNameOf({ body }: ToolObject): string {
+  return nonEmptyAt(body, "spec", "project") ?? "default";
+}
+
 /**
  * Checks an Application against its project.
  *
@@ -33,7 +37,7 @@ export function checkProject(
   remarks: Remarks,
 ): ProjectLimits | undefined {
   const { body } = application;
-  const name = nonEmptyAt(body, "spec", "project") ?? "default";
+  const name = projectNameOf(application);
   const project = context.find(projectId(name));
   const home = checkNamespace(application, project, context, remarks);
   if (project === undefined) {

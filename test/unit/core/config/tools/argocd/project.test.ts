@@ -17,6 +17,8 @@ const OPEN = {
 };
 const SHOP_ONLY = { destinations: [{ server: "*", namespace: "sh*" }] };
 
+const WINDOW = { kind: "deny", schedule: "0 0 1 7 *", duration: "1h" };
+
 function object(kind: string, name: string, namespace?: string): string {
   return JSON.stringify({ apiVersion: "v1", kind, metadata: { name, namespace } });
 }
@@ -99,12 +101,64 @@ test.each([
     { destinations: [...OPEN.destinations, { server: "!https://kube*", namespace: "shop" }] },
     "has a destination",
   ],
-  [{ syncWindows: [{ kind: "deny" }] }, "spec.syncWindows of AppProject argocd/team"],
+  [
+    { syncWindows: [{ ...WINDOW, applications: ["*"], timeZone: "Europe/Berlim" }] },
+    "spec.syncWindows[0].timeZone of AppProject argocd/team is not a known time zone",
+  ],
   [{ signatureKeys: [{ keyID: "A" }] }, "spec.signatureKeys of AppProject argocd/team"],
 ])("the project %j holds the Application", async (spec, error) => {
   const agent = await runInProject(spec);
   expect(agent.problemsOf("web")).toEqual([expect.stringContaining(error)]);
   expect(agent.values()).toEqual({});
+});
+
+test("a sync window applies to the Applications that it selects", async () => {
+  const selectors = [
+    [{}, false],
+    [{ andOperator: true }, false],
+    [{ applications: ["w*"] }, true],
+    [{ applications: ["!db"] }, false],
+    [{ applications: ["db"], namespaces: ["sh*"] }, true],
+    [{ applications: ["db"], namespaces: ["sh*"], andOperator: true }, false],
+    [{ applications: ["web"], namespaces: ["shop"], andOperator: true }, true],
+    [{ clusters: ["in-cluster"] }, true],
+    // Argo CD compares only what the destination states.
+    [{ clusters: ["https://*"] }, false],
+  ] as const;
+  const syncWindows = selectors.map(([keys], index) => ({
+    ...WINDOW,
+    ...keys,
+    duration: `${index + 1}s`,
+  }));
+  const windows = (await runInProject({ syncWindows })).configOf("web")?.windows ?? [];
+  const selected = windows.map(({ durationMs }) => selectors[durationMs / 1000 - 1]);
+  expect(selected).toEqual(selectors.filter(([, isSelected]) => isSelected));
+});
+
+test("a sync window keeps its meaning, and is not passed on to another Application", async () => {
+  const window = {
+    kind: "deny",
+    schedule: "5/20 0 1 7 ?",
+    duration: "1.5h",
+    timeZone: "Asia/Tokyo",
+    manualSync: true,
+    applications: ["web"],
+  };
+  const agent = await runInProject({ syncWindows: [window] }, application("inner"), {
+    settings: { windows: [WINDOW] },
+  });
+  const inherited = expect.objectContaining({ inheritedFrom: "prod" });
+  expect(agent.configOf("web")?.windows).toEqual([
+    inherited,
+    {
+      kind: "deny",
+      schedule: "5-59/20 0 1 7 *",
+      durationMs: 5_400_000,
+      timeZone: "Asia/Tokyo",
+      allowOverride: true,
+    },
+  ]);
+  expect(agent.configOf("inner")?.windows).toEqual([inherited]);
 });
 
 const NAMESPACES = { clusterResourceWhitelist: [{ group: "", kind: "Namespace", name: "team-*" }] };

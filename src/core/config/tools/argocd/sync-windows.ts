@@ -1,0 +1,96 @@
+// Source: SyncWindows in pkg/apis/application/v1alpha1/types.go in github.com/argoproj/argo-cd.
+
+import { matchesGlob } from "../../../model/base/glob.ts";
+import {
+  type Json,
+  type JsonObject,
+  listAt,
+  textAt,
+  textsAt,
+  valueAt,
+} from "../../../model/object/json.ts";
+import { type Checked, invalid } from "../../values/checked.ts";
+import { checkWindowDuration } from "../../values/duration.ts";
+import { parseWindowSchedule } from "../../values/schedule.ts";
+import { checkTimeZone } from "../../values/time-zone.ts";
+import { describeToolObject, type ToolObject } from "../tool.ts";
+import type { Remarks } from "./remarks.ts";
+import { compact, nonEmptyAt } from "./values.ts";
+
+/** The project's sync windows that select the Application, as `windows`. `undefined` if there are none. */
+export function mapSyncWindows(
+  application: ToolObject,
+  project: ToolObject | undefined,
+  remarks: Remarks,
+): readonly JsonObject[] | undefined {
+  if (project === undefined) return undefined;
+  const windows = listAt(project.body, "spec", "syncWindows").flatMap((window, index) => {
+    if (!selects(window, application)) return [];
+    const kind = textAt(window, "kind") ?? "";
+    const schedule = toSchedule(textAt(window, "schedule") ?? "");
+    const duration = toDuration(textAt(window, "duration") ?? "");
+    const timeZone = nonEmptyAt(window, "timeZone");
+    const checks: Readonly<Record<string, Checked<unknown>>> = {
+      kind: ["allow", "deny"].includes(kind) ? VALID : invalid("is not valid", "allow or deny"),
+      schedule: parseWindowSchedule(schedule),
+      duration: checkWindowDuration(duration),
+      timeZone: checkTimeZone(timeZone ?? "UTC"),
+    };
+    for (const [key, checked] of Object.entries(checks)) {
+      if (checked.ok) continue;
+      const what = `spec.syncWindows[${index}].${key} of ${describeToolObject(project.id)} ${checked.what}`;
+      remarks.problems.push({ where: project.where, what, expected: checked.expected });
+    }
+    const allowOverride = valueAt(window, "manualSync") === true || undefined;
+    return [compact({ kind, schedule, duration, timeZone, allowOverride })];
+  });
+  return windows.length === 0 ? undefined : windows;
+}
+
+const VALID: Checked<true> = { ok: true, value: true };
+
+/** One of the lists must match, or with `andOperator` all that are not empty. Without lists, it selects nothing. */
+function selects(window: Json, { id, body }: ToolObject): boolean {
+  const destination = valueAt(body, "spec", "destination");
+  const subjects = {
+    applications: [id.name],
+    clusters: ["name", "server"].flatMap((key) => nonEmptyAt(destination, key) ?? []),
+    namespaces: [textAt(destination, "namespace") ?? ""],
+  };
+  const results = Object.entries(subjects).flatMap(([key, texts]) => {
+    const patterns = textsAt(window, key);
+    if (patterns.length === 0) return [];
+    return [patterns.some((pattern) => texts.some((text) => matchesGlob(pattern, text)))];
+  });
+  const needsAll = valueAt(window, "andOperator") === true;
+  return results.includes(true) && !(needsAll && results.includes(false));
+}
+
+/** The highest value of each field. */
+const FIELD_MAXIMUMS = [59, 23, 31, 12, 6];
+
+/** Argo CD also reads `?` as `*`, and `5/10` as a range from 5 to the highest value. */
+function toSchedule(text: string): string {
+  return text
+    .trim()
+    .split(/\s+/)
+    .map((field, index) =>
+      field
+        .replaceAll("?", "*")
+        .replaceAll(/(?<=^|,)(\w+)\//g, `$1-${FIELD_MAXIMUMS[index] ?? ""}/`),
+    )
+    .join(" ");
+}
+
+const UNIT_SECONDS: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1 };
+
+/** Go's durations may have fractions, and units in any order. */
+function toDuration(text: string): string {
+  if (text.length > 100 || !/^(?:\d+(?:\.\d+)?[hms])+$/.test(text)) return "";
+  if (/^(?:\d+h)?(?:\d+m)?(?:\d+s)?$/.test(text)) return text;
+  const seconds = [...text.matchAll(/([\d.]+)(\D)/g)].reduce(
+    (sum, [, count, unit = ""]) => sum + Number(count) * (UNIT_SECONDS[unit] ?? 0),
+    0,
+  );
+  return `${Math.round(seconds)}s`;
+}

@@ -1,0 +1,119 @@
+import { describe, expect, test } from "vitest";
+import { assessWindows } from "../../../../../src/core/config/windows/calendar.ts";
+import type { DeploymentWindow } from "../../../../../src/core/config/windows/window.ts";
+import { configWithStackLines, summarizeConfig } from "../../../../support/cli/config-text.ts";
+
+function window(
+  kind: "allow" | "deny",
+  schedule: string,
+  hours: number,
+  keys: Partial<DeploymentWindow> = {},
+): DeploymentWindow {
+  return { kind, schedule, durationMs: hours * 3_600_000, ...keys };
+}
+
+/** The verdict, or for a closed one the time at which it opens. Times are in UTC. */
+function verdictAt(windows: readonly DeploymentWindow[], time: string, message = "Fix"): string {
+  const stack = { name: "shop", windows, parent: { lineage: ["prod"] } };
+  const verdict = assessWindows(stack, Date.parse(`${time}Z`), message);
+  if (verdict.kind !== "closed") return verdict.kind;
+  const { opensAtMs, mayOverride } = verdict;
+  const opening =
+    opensAtMs === undefined ? "never" : new Date(opensAtMs).toISOString().slice(0, 16);
+  return mayOverride ? `${opening} or override` : opening;
+}
+
+const OFFICE = window("allow", "0 9 * * mon-fri", 8);
+const DECEMBER = window("deny", "0 0 1 12 *", 31 * 24);
+
+// 2026-06-05 is a Friday.
+test.each([
+  ["no windows", [], "2026-06-05T03:00", "open"],
+  ["just before the start", [OFFICE], "2026-06-05T08:59:59.999", "2026-06-05T09:00"],
+  ["at the start", [OFFICE], "2026-06-05T09:00", "open"],
+  ["just before the end", [OFFICE], "2026-06-05T16:59:59.999", "open"],
+  ["at the end", [OFFICE], "2026-06-05T17:00", "2026-06-08T09:00"],
+  ["a second allow", [OFFICE, window("allow", "0 0 * * 7", 1)], "2026-06-07T00:30", "open"],
+  ["deny over allow", [OFFICE, DECEMBER], "2026-12-01T10:00", "2027-01-01T09:00"],
+  [
+    "adjacent denies",
+    [DECEMBER, window("deny", "0 0 1 1 *", 24)],
+    "2026-12-24T10:00",
+    "2027-01-02T00:00",
+  ],
+  ["overlapping starts", [window("deny", "* * * 6 *", 1)], "2026-06-05T10:00", "2026-07-01T00:59"],
+  [
+    "the 13th or Monday",
+    [window("allow", "0 0 13 * 1", 1)],
+    "2026-06-09T00:00",
+    "2026-06-13T00:00",
+  ],
+  ["a permanent deny", [window("deny", "* * * * *", 1 / 60)], "2026-06-05T10:00", "never"],
+  ["a leap day", [window("allow", "0 0 29 2 *", 1)], "2026-06-05T10:00", "never"],
+  [
+    "denies that take turns",
+    [window("deny", "*/2 * * * *", 1 / 60), window("deny", "1-59/2 * * * *", 1 / 60)],
+    "2026-06-05T10:00",
+    "never",
+  ],
+  [
+    "a child's allow outside its parent's",
+    [{ ...OFFICE, inheritedFrom: "prod" }, window("allow", "0 16 * * *", 4)],
+    "2026-06-05T18:00",
+    "2026-06-08T16:00",
+  ],
+])("%s", (_, windows, time, expected) => {
+  expect(verdictAt(windows, time)).toBe(expected);
+});
+
+// Berlin skips 02:00 to 03:00 on 2026-03-29, and repeats it on 2026-10-25, both at 01:00 UTC.
+test.each([
+  [
+    "opens at the change if its start is skipped",
+    "allow",
+    "30 2 * * *",
+    1,
+    "03-29T00:00",
+    "03-29T01:00",
+  ],
+  ["keeps its end if its start is skipped", "allow", "30 2 * * *", 1, "03-29T01:30", "03-30T00:30"],
+  ["is left out if all of it is skipped", "allow", "0 2 * * *", 1, "03-29T00:00", "03-30T00:00"],
+  ["opens twice in the repeated hour", "allow", "30 2 * * *", 0.25, "10-25T00:50", "10-25T01:30"],
+  ["ends at its local time in spring", "deny", "0 17 * * fri", 64, "03-28T00:00", "03-30T07:00"],
+  ["ends at its local time in autumn", "deny", "0 17 * * fri", 64, "10-24T00:00", "10-26T08:00"],
+  ["leaves no gap on a day of 25 hours", "deny", "0 0 * 10 *", 24, "10-25T22:30", "10-31T23:00"],
+] as const)("across daylight saving, a window %s", (...[, kind, schedule, hours, time, opens]) => {
+  const windows = [window(kind, schedule, hours, { timeZone: "Europe/Berlin" })];
+  expect(verdictAt(windows, `2026-${time}`)).toBe(`2026-${opens}`);
+});
+
+describe("the trailer", () => {
+  const soft = { ...DECEMBER, allowOverride: true };
+  test.each([
+    [[soft], "shop", "overridden"],
+    [[soft], "prod", "overridden"],
+    [[soft], "other", "2027-01-01T00:00 or override"],
+    [[DECEMBER], "shop", "2027-01-01T00:00"],
+    [[soft, OFFICE], "shop", "2026-12-07T09:00"],
+    [[soft, OFFICE], "other", "2027-01-01T09:00"],
+    [[{ ...OFFICE, allowOverride: true }, OFFICE], "shop", "2026-12-07T09:00"],
+    [[], "shop", "open"],
+  ])("with %j for %s: %s", (windows, name, expected) => {
+    const message = `Fix\n\nLockstep-Override-Window: ${name}\n`;
+    expect(verdictAt(windows, "2026-12-05T10:00", message)).toBe(expected);
+  });
+});
+
+test.each([
+  ["timeZone", "Europe/Berlim", "is not a known time zone"],
+  ["timeZone", "+01:00", "is not a known time zone"],
+  ["schedule", "0 0 9 * * *", "is not a valid cron expression"],
+  ["schedule", "0 0 30 2 *", "never runs"],
+  ["duration", "367d", "is out of range"],
+])("the %s %s is one error with its line", (key, value, what) => {
+  const valid = { kind: "deny", schedule: "0 0 30 2 mon", duration: "31d", timeZone: "Etc/GMT+1" };
+  const text = configWithStackLines(`windows: [${JSON.stringify({ ...valid, [key]: value })}]`);
+  expect(summarizeConfig(text)).toEqual([
+    expect.stringMatching(new RegExp(`^\\d+:\\d+ stacks.0..windows.0..${key} ${what}`)),
+  ]);
+});
