@@ -11,6 +11,7 @@ import { releaseObjects } from "./commands/release/command.ts";
 import { runUntilStopped } from "./commands/run.ts";
 import { showStatus } from "./commands/status.ts";
 import { suspendStacks } from "./commands/suspend.ts";
+import { suspendAll } from "./commands/suspend-all.ts";
 import { syncStacks } from "./commands/sync/command.ts";
 import { validateManifests } from "./commands/validate/command.ts";
 import { waitForStacks } from "./commands/wait.ts";
@@ -169,7 +170,7 @@ async function runOnStacks(
         return showGraph(command, loaded, context);
       case "suspend":
       case "resume":
-        return suspendStacks(command, loaded, context);
+        return (command.stack === undefined ? suspendAll : suspendStacks)(command, loaded, context);
     }
   });
 }

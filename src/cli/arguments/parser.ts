@@ -278,6 +278,9 @@ function findConflicts(command: Program, values: OptionValues): readonly Problem
       ];
     case "sync":
       return findSourceConflicts(command, values);
+    case "suspend":
+    case "resume":
+      return findAllConflicts(command, values);
     case "validate":
       return findToolConflicts(command, values, ["path", "ref", "tokenEnv"]);
     case "init":
@@ -300,6 +303,15 @@ function findConflicts(command: Program, values: OptionValues): readonly Problem
     default:
       return [];
   }
+}
+
+/** `suspend` and `resume` need either a stack or `--all`. */
+function findAllConflicts(command: Program, values: OptionValues): readonly Problem[] {
+  const [name, stack] = [command.name(), command.args[0]];
+  if (stack !== undefined) return findExcludedOptions(values, ["all"], `the stack ${stack}`);
+  if (values["all"] === true) return findExcludedOptions(values, ["stack"], "--all");
+  const what = `${name} is missing the argument <stack>`;
+  return [{ where: "arguments", what, expected: `${name} <stack>` }];
 }
 
 function findSourceConflicts(command: Program, values: OptionValues): readonly Problem[] {

@@ -255,7 +255,8 @@ function addControlCommands(program: Program): void {
   program
     .command("suspend")
     .description("suspend a stack: keep watching it, but apply no changes")
-    .argument("<stack>", "the name of the stack")
+    .argument("[stack]", "the name of the stack")
+    .option("--all", "suspend every stack")
     .option("--reason <text>", "the reason, shown in the stack's status", "")
     .option(
       "--until <time>",
@@ -264,7 +265,8 @@ function addControlCommands(program: Program): void {
   program
     .command("resume")
     .description("resume a suspended stack")
-    .argument("<stack>", "the name of the stack");
+    .argument("[stack]", "the name of the stack")
+    .option("--all", "resume every configured stack, but end no rollback");
   program
     .command("release")
     .description("stop managing an object or a stack, without deleting it")

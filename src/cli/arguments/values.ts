@@ -39,12 +39,12 @@ export function commandOf(command: Program, values: OptionValues): Command {
       return {
         ...options,
         name,
-        stack: argument,
+        stack: command.args[0],
         reason: stringOption(values, "reason") ?? "",
         until: stringOption(values, "until"),
       };
     case "resume":
-      return { ...options, name, stack: argument };
+      return { ...options, name, stack: command.args[0] };
     case "release":
       return { ...options, name, target: argument, isDryRun, timeoutMs: timeoutOf(values) };
     case "init":

@@ -37,7 +37,8 @@ export async function suspendStacks(
   return EXIT_CODES.success;
 }
 
-function resolveEndTime(until: string | undefined, nowMs: number): string {
+/** The RFC 3339 time for `--until`, or empty without it. */
+export function resolveEndTime(until: string | undefined, nowMs: number): string {
   if (until === undefined) return "";
   const durationMs = parseDuration(until);
   return new Date(durationMs === undefined ? Date.parse(until) : nowMs + durationMs).toISOString();

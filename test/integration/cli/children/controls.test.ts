@@ -28,6 +28,25 @@ test("a parent's suspension holds a child that is synced alone, and its release 
   expect(await runJson("status")).toMatchObject({ names: ["prod"] });
 }, 60_000);
 
+test("a freeze of all stacks ends neither a rollback nor a child's own suspension", async () => {
+  const { commit, run } = await openFamilyWorkspace();
+  await run("sync");
+  await commit({ "apps/shop/settings.yaml": settings("2") });
+  await run("sync");
+  await run("suspend web --reason INC-7");
+  expect((await run("suspend --all --until 30d --reason freeze")).stdout).toMatch(
+    /^prod: suspended until \S+\n$/,
+  );
+  expect(JSON.parse((await run("suspend --all --until 1h -o json")).stdout)).toMatchObject({
+    stacks: [{ name: "prod", suspended: { reason: "freeze" } }],
+  });
+  expect((await run("resume --all")).stdout.split("\n")).toEqual([
+    expect.stringMatching(/^prod: resumed; it was suspended until \S+: freeze$/),
+    "web: still suspended: INC-7",
+    "",
+  ]);
+}, 60_000);
+
 test("plan shows a removed child, and sync removes it once the prune is confirmed", async () => {
   const { commit, run, runJson } = await openFamilyWorkspace({
     prune: { limit: { objects: 0, percent: 0 } },

@@ -123,6 +123,15 @@ describe("an invalid command line", () => {
       problem: "arguments: blame is missing the argument <id>; expected blame <id>",
     },
     {
+      commandLine: ["resume", "shop", "--all"],
+      problem: "--all: cannot be combined with the stack shop; expected the command without this option",
+    },
+    {
+      commandLine: ["sync", "--timeout", "25d"],
+      problem:
+        '--timeout: invalid duration "25d"; expected a positive duration of up to 24 days, such as 30s, 10m or 1h30m',
+    },
+    {
       commandLine: ["suspend"],
       problem: "arguments: suspend is missing the argument <stack>; expected suspend <stack>",
     },
@@ -267,8 +276,8 @@ Commands:
                              restart when it changes
   adopt [options] [ids...]   copy drift from the cluster into the manifests of a Git working tree
   validate [options] [path]  check the configuration and the manifests; needs no cluster
-  suspend [options] <stack>  suspend a stack: keep watching it, but apply no changes
-  resume <stack>             resume a suspended stack
+  suspend [options] [stack]  suspend a stack: keep watching it, but apply no changes
+  resume [options] [stack]   resume a suspended stack
   release [options] <id>     stop managing an object or a stack, without deleting it
   disown [options] <id>      remove the owner references that Wave added to a Secret or ConfigMap
   cluster                    run only the embedded cluster, for kubectl, until it is stopped

@@ -1,0 +1,122 @@
+import { suspendStack } from "../../agent/operations/controls.ts";
+import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
+import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import {
+  activeSuspension,
+  readStoredState,
+  type StoredState,
+  type Suspension,
+} from "../../core/plan/inventory/state-config-map.ts";
+import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import type { CommandOf } from "../arguments/command.ts";
+import { topStacks } from "../context/children/selection.ts";
+import type { CommandContext } from "../context/command-context.ts";
+import type { LoadedConfig } from "../context/config.ts";
+import { printContext } from "../context/kube-context.ts";
+import { withAllStacks } from "../context/stacks.ts";
+import { renderJson } from "../output/document.ts";
+import { EXIT_CODES } from "../output/exit-code.ts";
+import { printable } from "../terminal/line.ts";
+import { resolveEndTime } from "./suspend.ts";
+
+type Request = Pick<Suspension, "reason" | "until">;
+
+/** A stack after the command. */
+interface Result {
+  readonly name: string;
+  readonly suspended: Request | null;
+  /** The commit that it stays rolled back to. */
+  readonly rolledBackTo?: string;
+  readonly text: string;
+}
+
+/**
+ * Suspends or resumes every configured stack, and so their children. Neither undoes a decision about
+ * one stack: a longer suspension, a child's own suspension and a rollback all remain, and are listed.
+ * @throws {ClusterError} after the text output has listed the stacks that were changed.
+ */
+export async function suspendAll(
+  command: CommandOf<"suspend" | "resume">,
+  loaded: LoadedConfig,
+  context: CommandContext,
+): Promise<number> {
+  const nowMs = context.now();
+  const request =
+    command.name === "resume"
+      ? undefined
+      : { reason: command.reason, until: resolveEndTime(command.until, nowMs) };
+  await printContext(loaded.config, context);
+  const top = { ...loaded, stacks: topStacks(loaded.stacks) };
+  const outcomes = await withAllStacks(top, context, async (opened) => {
+    await requireStackInCluster(opened.map(({ stack }) => identityOfStack(stack.setup)));
+    return Promise.allSettled(opened.map(async ({ stack }) => change(stack, request)));
+  });
+  const results = outcomes.flatMap((each) => (each.status === "fulfilled" ? each.value : []));
+  const failure = outcomes.find((each) => each.status === "rejected");
+  if (failure !== undefined) {
+    if (command.output !== "json") context.stdout(renderLines(results));
+    throw failure.reason;
+  }
+  if (request === undefined) results.push(...findHeldChildren(loaded, top, nowMs));
+  const stacks = results.map(({ text: _, ...fields }) => fields);
+  context.stdout(command.output === "json" ? renderJson({ stacks }) : renderLines(results));
+  return EXIT_CODES.success;
+}
+
+async function change(stack: Reconciler, request: Request | undefined): Promise<Result> {
+  const { name } = stack.setup.config;
+  await stack.state.read();
+  const before = stack.state.suspension;
+  const state = stack.state.current?.content;
+  if (request !== undefined && before !== undefined && endOf(before) >= endOf(request)) {
+    return resultOf(name, before, state, `already ${describe(before)}`);
+  }
+  if (request !== undefined || before !== undefined) await suspendStack(stack, request);
+  if (request !== undefined) {
+    return resultOf(name, request, state, describe({ ...request, reason: "" }));
+  }
+  const remaining = stack.state.suspension;
+  if (remaining) return resultOf(name, remaining, state, `still ${describe(remaining)}`);
+  const text = before === undefined ? "not suspended" : `resumed; it was ${describe(before)}`;
+  return resultOf(name, undefined, state, text);
+}
+
+function findHeldChildren(
+  { stacks, childStates }: LoadedConfig,
+  top: LoadedConfig,
+  nowMs: number,
+): readonly Result[] {
+  return stacks.flatMap((stack) => {
+    const live = top.stacks.includes(stack) ? undefined : childStates?.get(stack.name)?.live;
+    const state = live && readStoredState(live);
+    const own = activeSuspension(state, nowMs);
+    const result = resultOf(stack.name, own, state, own ? `still ${describe(own)}` : "");
+    return result.text === "" ? [] : [result];
+  });
+}
+
+function resultOf(
+  name: string,
+  suspension: Request | undefined,
+  state: StoredState | undefined,
+  text: string,
+): Result {
+  const suspended = suspension ? { reason: suspension.reason, until: suspension.until } : null;
+  const to = parseRollback(state?.rollback)?.to;
+  if (to === undefined) return { name, suspended, text };
+  const note = `stays rolled back to ${shortCommit(to)} (to end that: lockstep resume ${name})`;
+  return { name, suspended, rolledBackTo: to, text: text === "" ? note : `${text}; ${note}` };
+}
+
+function endOf({ until }: Request): number {
+  return Date.parse(until) || Number.POSITIVE_INFINITY;
+}
+
+function describe({ reason, until }: Request): string {
+  return `suspended${until === "" ? "" : ` until ${until}`}${reason === "" ? "" : `: ${reason}`}`;
+}
+
+function renderLines(results: readonly Result[]): string {
+  return results.map(({ name, text }) => `${printable(`${name}: ${text}`)}\n`).join("");
+}
