@@ -43,6 +43,8 @@ export interface RenderContext {
 export interface Release {
   /** `.Release.Revision`. Revision 1 is the install, and all others are upgrades. */
   readonly revision: number;
+  /** For `helm.versionCounter`: the one that the release had when it was taken over. */
+  readonly counter?: number | undefined;
   /** If absent, `lookup` finds nothing. */
   readonly lookups?: LookupPort | undefined;
 }

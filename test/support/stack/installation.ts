@@ -113,13 +113,16 @@ export class Installation {
         lookups: this.#chartReads.get(stack.name)?.lookups ?? [],
         hasHelmRecords: secrets.some((each) => each["type"] === "helm.sh/release.v1"),
       });
-      const { revision, lookups } = await chooseRelease(chartsKey);
-      if (lookups === undefined) return { revision };
+      const { lookups, ...release } = await chooseRelease(chartsKey);
+      if (lookups === undefined) return release;
       const read = async (request: LookupRequest) => {
         await grant({ lookups: [...(this.#chartReads.get(stack.name)?.lookups ?? []), request] });
         return lookups.read(request);
       };
-      return { revision, lookups: { id: lookups.id, read, isOwn: (each) => lookups.isOwn(each) } };
+      return {
+        ...release,
+        lookups: { id: lookups.id, read, isOwn: (each) => lookups.isOwn(each) },
+      };
     };
   }
 

@@ -1,11 +1,15 @@
-import { gunzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
+import { Header } from "tar/header";
 import { Parser } from "tar/parse";
+import { Pax } from "tar/pax";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 
 /** Helm's own limit for an unpacked chart. */
 const UNPACKED_MIB_MAX = 100;
 
 const ARTIFACT_FILES_MAX = 50_000;
+
+const BLOCK_BYTES = 512;
 
 const DEPENDENCY_ARCHIVE = /\/charts\/[^/]+\.tgz$/;
 
@@ -25,6 +29,39 @@ export function unpackCharts(
     return [...unpackCharts(new Map(content), depth + 1)];
   });
   return new Map(entries);
+}
+
+/** Replaces each file with this name, also inside the archives in `charts/` folders. */
+export async function replaceChartFiles(
+  files: ReadonlyMap<string, Buffer>,
+  name: string,
+  replace: (bytes: Buffer) => Promise<Buffer>,
+  depth = 0,
+): Promise<ReadonlyMap<string, Buffer>> {
+  const result = new Map(files);
+  for (const [path, bytes] of files) {
+    if (`/${path}`.endsWith(`/${name}`)) result.set(path, await replace(bytes));
+    else if (DEPENDENCY_ARCHIVE.test(`/${path}`) && depth < NESTING_MAX) {
+      const content = await replaceChartFiles(unpackChart(bytes, path), name, replace, depth + 1);
+      result.set(path, packChart(content));
+    }
+  }
+  return result;
+}
+
+/** The inverse of `unpackChart`. */
+export function packChart(files: ReadonlyMap<string, Buffer>): Buffer {
+  const blocks = [...files].flatMap(([name, bytes]) => {
+    const path = `chart/${name}`;
+    const header = new Header({ path, type: "File", mode: 0o644, size: bytes.length });
+    const block = Buffer.alloc(BLOCK_BYTES);
+    const isPathTooLong = header.encode(block);
+    const padding = Buffer.alloc(
+      Math.ceil(bytes.length / BLOCK_BYTES) * BLOCK_BYTES - bytes.length,
+    );
+    return [...(isPathTooLong ? [new Pax({ path }).encode()] : []), block, bytes, padding];
+  });
+  return gzipSync(Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK_BYTES)]));
 }
 
 /** The regular files of a chart archive, by their path below its top folder. */

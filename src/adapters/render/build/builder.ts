@@ -48,6 +48,8 @@ interface Build {
   readonly hasTemplates: boolean;
   /** Whether the inputs are the output of a build that had secrets. */
   readonly holdsSecrets?: boolean;
+  /** Edits the inputs once they are loaded. */
+  readonly editFiles?: ((files: Files) => Promise<Files>) | undefined;
   /** The file and line that an error message of the program names. */
   readonly locate?: (message: string) => string | undefined;
   /**
@@ -109,7 +111,7 @@ export class Builder {
 
   async build(build: Build): Promise<RenderedFile> {
     return this.#queue(async () => {
-      const { lfsPointers, ...loaded } = await build.inputs.load(this.#sops);
+      const { lfsPointers, ...loaded } = await this.#load(build);
       const { results, connection } = await this.#runConnected({ ...build, ...loaded }, false);
       if (connection?.error !== undefined) throw connection.error;
       const secrecy = describeSecrets(loaded, connection);
@@ -139,6 +141,11 @@ export class Builder {
         ...secrecy,
       };
     });
+  }
+
+  async #load({ inputs, editFiles }: Build): ReturnType<BuildInputs["load"]> {
+    const loaded = await inputs.load(this.#sops);
+    return editFiles === undefined ? loaded : { ...loaded, files: await editFiles(loaded.files) };
   }
 
   /**
@@ -251,8 +258,11 @@ function describeSecrets(
 /** How Helm reports a template's `fail` or `required`, whose message says what the chart needs. */
 const CHART_REFUSAL = /^execution error at \(/;
 
-/** How Helm reports a schema that it could not load through `UNREACHABLE_PROXY`. */
-const REMOTE_SCHEMA = /specifications of the schema.*proxyconnect/s;
+/** How Helm reports a schema that it could not load, as happens with `UNREACHABLE_PROXY`. */
+const REMOTE_SCHEMA = /specifications of the schema.*\bGet "https?:\/\//s;
+
+/** A values schema refers to a URL. A build cannot download it. */
+export class RemoteSchemaError extends RenderError {}
 
 function buildError(build: Build, message: string, isShown: boolean): RenderError {
   const name = basename(build.program);
@@ -261,9 +271,9 @@ function buildError(build: Build, message: string, isShown: boolean): RenderErro
     : "the message is hidden because it may contain secret values";
   const where = build.locate?.(message) ?? build.where;
   if (REMOTE_SCHEMA.test(message)) {
-    return new RenderError({
+    return new RemoteSchemaError({
       where,
-      what: "the chart's values.schema.json refers to a URL, which is not fetched",
+      what: "the chart's values.schema.json refers to a URL that cannot be resolved",
       expected:
         "helm.skipSchemaValidation: true, or install.disableSchemaValidation in a HelmRelease",
     });

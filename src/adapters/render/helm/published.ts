@@ -4,6 +4,7 @@ import { checkExternalHost } from "../../../core/config/values/network.ts";
 import type { SelectedFile } from "../../../core/manifests/files/selection.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import {
+  gitUrlOf,
   hasVersionRange,
   PUBLISHED_CHART_FOLDER,
   parseVersionRange,
@@ -12,12 +13,14 @@ import {
 import type { PublishedChart, RemoteSettings } from "../../../core/manifests/render/settings.ts";
 import type { Json } from "../../../core/model/object/json.ts";
 import type { RenderContext } from "../../../ports/renderer.ts";
-import { unpackChart } from "../build/archive.ts";
 import { readMappings } from "../build/document.ts";
 import type { BuildInputs } from "../build/inputs.ts";
+import type { TreeFile } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
+import type { Repositories } from "../remote/repositories.ts";
+import { packGitChart, resolveGitVersion } from "./git-chart.ts";
 import { isInRange } from "./version-range.ts";
-import { withVersionSuffix } from "./version-suffix.ts";
+import { chartFileOf, withVersionSuffix } from "./version-suffix.ts";
 
 /** Opens downloads that may use this repository's host, besides those of `source.allowHosts`. */
 export type DownloadsFrom = (repository: string) => Downloads;
@@ -31,12 +34,20 @@ export function withRepositoryHost(remotes: RemoteSettings, repository: string):
   return host.ok ? { ...remotes, allowHosts: [...remotes.allowHosts, host.value] } : remotes;
 }
 
+/** Where published charts and their dependencies come from. */
+export interface ChartSources {
+  readonly downloadsFrom: DownloadsFrom;
+  readonly downloads: Downloads;
+  readonly repositories: Repositories;
+}
+
 /** The exact version that Helm would install now, or `tag@digest` for a tag that is not a version. */
 export async function resolveVersion(
   chart: PublishedChart,
-  downloadsFrom: DownloadsFrom,
+  { downloadsFrom, repositories }: ChartSources,
 ): Promise<string> {
   if (!hasVersionRange(chart)) return chart.version;
+  if (gitUrlOf(chart.repository) !== undefined) return resolveGitVersion(chart, repositories);
   const where = PUBLISHED_CHART_FOLDER;
   const downloads = downloadsFrom(chart.repository);
   async function resolveTag(): Promise<string> {
@@ -86,10 +97,7 @@ async function resolveRange(chart: PublishedChart, downloads: Downloads): Promis
  * @returns a function that reads its Chart.yaml, and may have to download it.
  */
 export async function addPublishedChart(
-  {
-    inputs,
-    downloadsFrom,
-  }: { readonly inputs: BuildInputs; readonly downloadsFrom: DownloadsFrom },
+  { inputs, ...sources }: ChartSources & { readonly inputs: BuildInputs },
   {
     addedTemplate,
     ...chart
@@ -97,19 +105,17 @@ export async function addPublishedChart(
   buildPath: string,
   { helm, commit = "" }: Pick<RenderContext, "helm" | "commit">,
 ): Promise<() => Promise<Json>> {
-  const downloads = downloadsFrom(chart.repository);
-  let version = await resolveVersion(chart, downloadsFrom);
-  if (helm.versionSuffix === "digest" && splitDigest(version).digest === undefined) {
-    version += `@${await downloads.resolveDigest({ ...chart, version }, PUBLISHED_CHART_FOLDER)}`;
-  }
-  const archive = downloads.chart({ ...chart, version }, PUBLISHED_CHART_FOLDER);
+  let version = await resolveVersion(chart, sources);
+  let archive: TreeFile;
+  if (gitUrlOf(chart.repository) === undefined) {
+    const downloads = sources.downloadsFrom(chart.repository);
+    if (helm.versionSuffix === "digest" && splitDigest(version).digest === undefined) {
+      version += `@${await downloads.resolveDigest({ ...chart, version }, PUBLISHED_CHART_FOLDER)}`;
+    }
+    archive = downloads.chart({ ...chart, version }, PUBLISHED_CHART_FOLDER);
+  } else archive = packGitChart({ ...chart, version }, sources);
   inputs.add(buildPath, archive, "unpack");
-  const chartFile = {
-    path: posix.join(PUBLISHED_CHART_FOLDER, "Chart.yaml"),
-    id: archive.id,
-    read: async () =>
-      unpackChart(await archive.read(), archive.path).get("Chart.yaml") ?? Buffer.alloc(0),
-  };
+  const chartFile = chartFileOf(archive);
   if (helm.versionSuffix !== undefined) {
     const hash = helm.versionSuffix === "digest" ? splitDigest(version).digest : commit;
     inputs.add(posix.join(buildPath, "Chart.yaml"), withVersionSuffix(chartFile, hash ?? ""));

@@ -11,20 +11,17 @@ import { sha256Hex } from "../../digest/digests.ts";
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs, REPOSITORY_FOLDER } from "../build/inputs.ts";
 import { Tree } from "../build/tree.ts";
-import type { Downloads } from "../remote/downloads.ts";
 import { addChart } from "./chart.ts";
 import { CrdApis } from "./crds.ts";
 import { renderGeneratedChart } from "./generated-chart.ts";
 import { assumeCapabilities, withOverrides } from "./program.ts";
-import { addPublishedChart, type DownloadsFrom, resolveVersion } from "./published.ts";
+import { addPublishedChart, type ChartSources, resolveVersion } from "./published.ts";
 import { type ChartBuild, TemplateRun, type TemplateTools } from "./template.ts";
 import { addValues } from "./values.ts";
-import { addVersionSuffix } from "./version-suffix.ts";
+import { addVersionCounter, addVersionSuffix } from "./version-suffix.ts";
 
-interface Tools {
+interface Tools extends ChartSources {
   readonly builder: Builder;
-  readonly downloads: Downloads;
-  readonly downloadsFrom: DownloadsFrom;
   readonly postRender: (
     files: readonly RenderedFile[],
     settings: HelmSettings,
@@ -39,7 +36,7 @@ export function helmRenderer(tools: Tools): Renderer {
     markers: ["Chart.yaml"],
     prepare: async (file, context) => prepare(file, context, { ...tools, crdApis }),
     renderChart: async (files, where) => renderGeneratedChart(tools.builder, files, where),
-    resolveVersion: async (chart) => resolveVersion(chart, tools.downloadsFrom),
+    resolveVersion: async (chart) => resolveVersion(chart, tools),
   };
 }
 
@@ -147,8 +144,14 @@ function argumentsOf(
 
 /** The settings that change the output without being arguments. Empty if unset, so that stored keys stay valid. */
 function describeOtherSettings(settings: HelmSettings): readonly string[] {
-  const { postRenderers, postRenderStrategy, crds, templateOnly } = settings;
-  const text = JSON.stringify({ postRenderers, postRenderStrategy, crds, templateOnly });
+  const { postRenderers, postRenderStrategy, crds, templateOnly, versionCounter } = settings;
+  const text = JSON.stringify({
+    postRenderers,
+    postRenderStrategy,
+    crds,
+    templateOnly,
+    versionCounter,
+  });
   return text === "{}" ? [] : [text];
 }
 
@@ -158,6 +161,7 @@ async function render(
   settings: HelmSettings,
   tools: Tools & TemplateTools,
 ): Promise<readonly RenderedFile[]> {
+  if (settings.versionCounter === true) addVersionCounter(build, release.counter ?? 1, settings);
   const crdPolicy = settings.crds?.[release.revision > 1 ? "upgrade" : "install"];
   const args = build.args.filter((each) => each !== "--include-crds" || crdPolicy !== "skip");
   // Helm takes its APIs from the server that answers lookups, so it cannot have both.

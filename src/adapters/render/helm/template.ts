@@ -4,12 +4,14 @@ import type { Capabilities, RenderedFile } from "../../../core/manifests/render/
 import { haveSameItems } from "../../../core/model/base/memoize.ts";
 import type { Release } from "../../../ports/renderer.ts";
 import { unpackCharts } from "../build/archive.ts";
-import type { Builder, Connection } from "../build/builder.ts";
+import { type Builder, type Connection, RemoteSchemaError } from "../build/builder.ts";
 import type { BuildInputs, Files } from "../build/inputs.ts";
+import type { Downloads } from "../remote/downloads.ts";
 import { HelmApiServer } from "./api-server.ts";
 import type { CrdApis } from "./crds.ts";
 import { splitByTemplate } from "./output.ts";
 import { HELM } from "./program.ts";
+import { embedRemoteSchemas } from "./remote-schemas.ts";
 
 /**
  * The template that sets `.Release.Revision`, which `helm template` has no flag for. All charts of
@@ -44,6 +46,7 @@ export interface ChartBuild {
 export interface TemplateTools {
   readonly builder: Builder;
   readonly crdApis: CrdApis;
+  readonly downloads: Downloads;
 }
 
 /** Runs `helm template` for one revision of a chart. */
@@ -53,6 +56,8 @@ export class TemplateRun {
   readonly #tools: TemplateTools;
   /** The files of the chart and its dependencies, if any of them reads the cluster. */
   #files: Files | undefined;
+  /** Set once Helm has asked for a schema by URL. Until then, none is downloaded. */
+  #hasRemoteSchemas = false;
 
   constructor(chart: ChartBuild, release: Release, tools: TemplateTools) {
     this.#chart = chart;
@@ -82,8 +87,16 @@ export class TemplateRun {
   }
 
   async #run(addedApis: readonly string[]): Promise<readonly RenderedFile[]> {
+    return this.#runHelm(addedApis).catch(async (error: unknown) => {
+      if (!(error instanceof RemoteSchemaError) || this.#hasRemoteSchemas) throw error;
+      this.#hasRemoteSchemas = true;
+      return this.#runHelm(addedApis);
+    });
+  }
+
+  async #runHelm(addedApis: readonly string[]): Promise<readonly RenderedFile[]> {
     const { where, inputs, buildPath, pathOf, locate } = this.#chart;
-    const { builder } = this.#tools;
+    const { builder, downloads } = this.#tools;
     const { revision } = this.#release;
     const { kubeVersion } = this.#chart.capabilities;
     const apiVersions = [...this.#chart.capabilities.apiVersions, ...addedApis];
@@ -103,6 +116,8 @@ export class TemplateRun {
       inputs,
       hasTemplates: true,
       locate,
+      editFiles: async (files) =>
+        this.#hasRemoteSchemas ? embedRemoteSchemas(files, { downloads, where }) : files,
       connect: async (files, hidesSecrets) =>
         this.#connect(files, { kubeVersion, apiVersions }, hidesSecrets),
     });

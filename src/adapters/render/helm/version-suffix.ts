@@ -1,12 +1,15 @@
 import { posix } from "node:path";
 import { isScalar, parseDocument } from "yaml";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { PUBLISHED_CHART_FOLDER } from "../../../core/manifests/render/published-chart.ts";
+import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import type { RenderContext } from "../../../ports/renderer.ts";
+import { unpackChart } from "../build/archive.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import type { Tree, TreeFile } from "../build/tree.ts";
 
 const SUFFIX_LENGTH = 12;
-const VERSION = /^v?(\d+)(?:\.(\d+))?(?:\.(\d+))?(-[^+]+)?(?:\+.+)?$/;
+const VERSION = /^v?(\d+)(?:\.(\d+))?(?:\.(\d+))?(-[^+]+)?(?:\+(\w+)?.*)?$/;
 
 /** Applies `helm.versionSuffix` to a chart in the stack's source, whose only hash is the commit. */
 export async function addVersionSuffix(
@@ -28,20 +31,55 @@ export async function addVersionSuffix(
  */
 export function withVersionSuffix(file: TreeFile, hash: string): TreeFile {
   const suffix = hash.replace(/^sha256:/, "").slice(0, SUFFIX_LENGTH);
+  return { ...withBuildMetadata(file, () => suffix), id: `${file.id}+${suffix}` };
+}
+
+/**
+ * Applies `helm.versionCounter`, after any `helm.versionSuffix`. It replaces an earlier counter.
+ *
+ * Source: `VersionMetadata` in helmchart_controller.go of github.com/fluxcd/source-controller.
+ */
+export function addVersionCounter(
+  { inputs, buildPath }: { readonly inputs: BuildInputs; readonly buildPath: string },
+  counter: number,
+  { versionSuffix }: HelmSettings,
+): void {
+  const path = posix.join(buildPath, "Chart.yaml");
+  const archive = inputs.fileAt(buildPath);
+  const file = inputs.fileAt(path) ?? (archive && chartFileOf(archive));
+  if (file === undefined) return;
+  inputs.replace(
+    path,
+    withBuildMetadata(file, (hash) => (versionSuffix ? `${hash}.${counter}` : String(counter))),
+  );
+}
+
+/** The Chart.yaml in a published chart. */
+export function chartFileOf(archive: TreeFile): TreeFile {
+  return {
+    path: posix.join(PUBLISHED_CHART_FOLDER, "Chart.yaml"),
+    id: archive.id,
+    read: async () =>
+      unpackChart(await archive.read(), archive.path).get("Chart.yaml") ?? Buffer.alloc(0),
+  };
+}
+
+/** @param metadataOf Receives the first part of the present build metadata. */
+function withBuildMetadata(file: TreeFile, metadataOf: (first: string) => string): TreeFile {
   async function read(): Promise<Buffer> {
     const document = parseDocument(String(await file.read()), {
       schema: "failsafe",
       uniqueKeys: false,
     });
     const node = document.errors.length === 0 ? document.get("version", true) : undefined;
-    const [, major, minor = 0, patch = 0, prerelease = ""] =
+    const [, major, minor = 0, patch = 0, prerelease = "", first = ""] =
       (isScalar(node) ? VERSION.exec(String(node.value)) : undefined) ?? [];
     if (major === undefined) {
       const what = "helm.versionSuffix cannot be added to the chart's version";
       throw new RenderError({ where: file.path, what, expected: "a version such as 1.2.3" });
     }
-    document.set("version", `${major}.${minor}.${patch}${prerelease}+${suffix}`);
+    document.set("version", `${major}.${minor}.${patch}${prerelease}+${metadataOf(first)}`);
     return Buffer.from(String(document));
   }
-  return { path: file.path, id: `${file.id}+${suffix}`, read };
+  return { path: file.path, id: file.id, read };
 }

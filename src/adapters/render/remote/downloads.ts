@@ -86,6 +86,12 @@ export class Downloads {
     return { ...this.#cached(url.href, async () => this.#http.read({ url, where })), path };
   }
 
+  /** A JSON schema. It changes no output, so it need not be pinned. */
+  schema(address: string, where: string): TreeFile {
+    const url = this.#allowedUrl(address, where);
+    return this.#cached(url.href, async () => this.#http.read({ url, where }));
+  }
+
   #chartAt(chart: RemoteChart, digest: string): TreeFile {
     const registry = this.#registryOf(chart);
     async function pull(): Promise<Buffer> {

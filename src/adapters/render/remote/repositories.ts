@@ -18,6 +18,8 @@ interface Revision {
   readonly ref: string;
 }
 
+type Location = Pick<SourceConfig, "url" | "commit" | "tag" | "revision">;
+
 interface RepositoriesOptions {
   /**
    * The stack's own source. Its SSH key is used for all hosts, and its token only for its own host.
@@ -28,7 +30,7 @@ interface RepositoriesOptions {
   readonly cache: DownloadCache;
 }
 
-/** Other Git repositories, each at a tag or a commit. A tag is resolved once and then remembered. */
+/** Other Git repositories that a build reads. */
 export class Repositories {
   readonly #options: RepositoriesOptions;
   readonly #openSources = new LRUCache<string, SourcePort>({ max: OPEN_REPOSITORIES_MAX });
@@ -37,45 +39,67 @@ export class Repositories {
     this.#options = options;
   }
 
+  /** Reads a tag or a commit. A tag is resolved once and then remembered. */
   async open(
     revision: Revision,
     where: string,
   ): Promise<{ readonly tree: Tree; readonly commit: string }> {
-    const { access, cache } = this.#options;
-    const server = serverOf(revision.url);
-    if (server === undefined) throw invalidUrlError(where, "an HTTPS or SSH");
-    access.check(server, where);
-    if (!checkTag(tagOf(revision.ref)).ok) {
-      throw new RenderError({ where, what: `${revision.url} is not pinned`, expected: PIN_ADVICE });
+    const { url, ref } = revision;
+    const server = this.#allowedServer(url, where);
+    if (!checkTag(tagOf(ref)).ok) {
+      throw new RenderError({ where, what: `${url} is not pinned`, expected: PIN_ADVICE });
     }
-    const key = `${revision.url}?ref=${revision.ref}`;
+    const key = `${url}?ref=${ref}`;
+    const pin = /^[0-9a-f]{40}$/.test(ref) ? { commit: ref } : { tag: tagOf(ref) };
     try {
-      const cloneOptions = {
-        workDir: await cache.folderFor(key),
-        token: await access.tokenFor(server),
-      };
-      const source = this.#openSources.get(key) ?? this.#connect(revision, server, cloneOptions);
-      this.#openSources.set(key, source);
-      const commit = String(await cache.get(key, async () => Buffer.from(await source.findTip())));
+      const source = await this.#sourceOf(key, { url, ...pin }, server);
+      const commit = String(
+        await this.#options.cache.get(key, async () => Buffer.from(await source.findTip())),
+      );
       return { tree: new Tree(await source.readRepositoryTree(commit), source), commit };
     } catch (error) {
-      if (!(error instanceof SourceError)) throw error;
-      if (error.retry === "after-wait") {
-        throw new SourceError(error.code, `${where}: ${error.message}`, error);
+      if (!(error instanceof SourceError) || error.code !== "no-such-tag") {
+        throw translateError(error, where);
       }
-      const problem =
-        error.code === "no-such-tag"
-          ? { what: `${revision.url} has no tag ${revision.ref}`, expected: PIN_ADVICE }
-          : {
-              what: error.message,
-              expected: "a repository that source.credentials gives access to",
-            };
-      throw new RenderError({ where, ...problem }, { isTransient: true });
+      const problem = { where, what: `${url} has no tag ${ref}`, expected: PIN_ADVICE };
+      throw new RenderError(problem, { isTransient: true });
     }
   }
 
-  #connect(
+  /** Runs `use` on a repository whose tip is a revision that may move, as in `source.revision`. */
+  async follow<Result>(
     { url, ref }: Revision,
+    where: string,
+    use: (source: SourcePort) => Promise<Result>,
+  ): Promise<Result> {
+    const server = this.#allowedServer(url, where);
+    try {
+      return await use(await this.#sourceOf(`${url} ${ref}`, { url, revision: ref }, server));
+    } catch (error) {
+      throw translateError(error, where);
+    }
+  }
+
+  #allowedServer(url: string, where: string): URL {
+    const server = serverOf(url);
+    if (server === undefined) throw invalidUrlError(where, "an HTTPS or SSH");
+    this.#options.access.check(server, where);
+    return server;
+  }
+
+  async #sourceOf(key: string, location: Location, server: URL): Promise<SourcePort> {
+    const { access, cache } = this.#options;
+    const cloneOptions = {
+      workDir: await cache.folderFor(key),
+      token: await access.tokenFor(server),
+    };
+    const source = this.#openSources.get(key) ?? this.#connect(location, server, cloneOptions);
+    this.#openSources.set(key, source);
+    return source;
+  }
+
+  #connect(
+    { url, ...pin }: Location,
     server: URL,
     cloneOptions: Pick<SourceOptions, "workDir" | "token">,
   ): SourcePort {
@@ -84,7 +108,6 @@ export class Repositories {
     const credentials = access.credentialsFor(server) ?? ownSource;
     const { username, tokenFile, tokenEnv, caFile } = credentials ?? {};
     const { sshKeyFile, knownHostsFile, branch } = source;
-    const pin = /^[0-9a-f]{40}$/.test(ref) ? { commit: ref } : { tag: tagOf(ref) };
     return openSource(
       {
         url,
@@ -114,6 +137,15 @@ export class Repositories {
       },
     );
   }
+}
+
+function translateError(error: unknown, where: string): unknown {
+  if (!(error instanceof SourceError)) return error;
+  if (error.retry === "after-wait") {
+    return new SourceError(error.code, `${where}: ${error.message}`, error);
+  }
+  const expected = "a repository that source.credentials gives access to";
+  return new RenderError({ where, what: error.message, expected }, { isTransient: true });
 }
 
 function tagOf(ref: string): string {

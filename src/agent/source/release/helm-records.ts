@@ -3,7 +3,7 @@ import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
 import { parseFile } from "../../../core/manifests/parsing/file.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
-import { type JsonObject, parseJson, textAt } from "../../../core/model/object/json.ts";
+import { type Json, type JsonObject, parseJson, textAt } from "../../../core/model/object/json.ts";
 import { labelOf } from "../../../core/model/object/live-object.ts";
 import { kindKey, type ObjectId } from "../../../core/model/object/object-id.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
@@ -16,6 +16,8 @@ export interface HelmRecord {
   readonly revision: number;
   /** Its objects, without hooks. */
   readonly ids: readonly ObjectId[];
+  /** For `helm.versionCounter`: the number that ends its chart's version, as in `1.2.3+4`. */
+  readonly counter?: number | undefined;
 }
 
 /**
@@ -40,21 +42,31 @@ export async function readHelmRecord(
     .map((secret) => ({ secret, revision: Number(labelOf(secret, "version")) }))
     .filter(({ revision }) => Number.isSafeInteger(revision) && revision > 0)
     .toSorted((a, b) => b.revision - a.revision);
-  return newest && { revision: newest.revision, ids: readIds(newest.secret) };
+  if (newest === undefined) return undefined;
+  const release = decodeRelease(newest.secret);
+  const version = textAt(release, "chart", "metadata", "version") ?? "";
+  const [, counter] = /\+(?:\w+\.)?(\d{1,9})$/.exec(version) ?? [];
+  const hasCounter = stack.helm.versionCounter === true && counter !== undefined;
+  return {
+    revision: newest.revision,
+    ids: readIds(release),
+    ...(hasCounter && { counter: Number(counter) }),
+  };
 }
 
-/** Helm stores a release as gzipped JSON in base64. A damaged record has no objects. */
-function readIds(secret: JsonObject): readonly ObjectId[] {
+/** Helm stores a release as gzipped JSON in base64. A damaged record is empty. */
+function decodeRelease(secret: JsonObject): Json | undefined {
   const encoded = Buffer.from(textAt(secret, "data", "release") ?? "", "base64").toString();
-  let json: string;
   try {
-    json = String(
-      gunzipSync(Buffer.from(encoded, "base64"), { maxOutputLength: UNPACKED_BYTES_MAX }),
-    );
+    const options = { maxOutputLength: UNPACKED_BYTES_MAX };
+    return parseJson(String(gunzipSync(Buffer.from(encoded, "base64"), options)));
   } catch {
-    return [];
+    return undefined;
   }
-  const text = textAt(parseJson(json), "manifest") ?? "";
+}
+
+function readIds(release: Json | undefined): readonly ObjectId[] {
+  const text = textAt(release, "manifest") ?? "";
   const parsed = parseFile({ path: "release.yaml", text, allowsRepeatedKeys: true });
   return (parsed.ok ? parsed.value.manifests : parsed.readableManifests).map(({ id }) => id);
 }

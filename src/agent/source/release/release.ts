@@ -13,6 +13,8 @@ const STORED_LOOKUPS_BYTES_MAX = 400_000;
 /** What is needed to render one revision of a Helm release again. */
 export interface StoredRelease {
   readonly revision: number;
+  /** See `Release`. */
+  readonly counter?: number | undefined;
   /** See `releaseIdOf`. */
   readonly id?: string | undefined;
   /** A digest of the charts and their values. */
@@ -25,6 +27,7 @@ export interface StoredRelease {
 
 export const releaseSchema = z.object({
   revision: z.int().positive(),
+  counter: z.int().optional(),
   id: z.string().optional(),
   key: z.string(),
   outputDigest: z.string().optional(),

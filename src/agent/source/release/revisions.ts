@@ -72,18 +72,25 @@ export class Revisions {
     return this.keep({
       key,
       revision,
+      counter: baseline.counter,
       lookups: new Lookups(options, [], String(this.#createdCount)),
     });
   }
 
   restore(stored: StoredRelease): ReleaseRevision {
-    const { revision, key, outputDigest, lookups } = stored;
+    const { revision, counter, key, outputDigest, lookups } = stored;
     const options = {
       reader: this.#reader,
       where: this.#stack.source.path,
       toleratesDenials: lacksRights(stored),
     };
-    return { revision, key, outputDigest, lookups: lookups && new Lookups(options, lookups) };
+    return {
+      revision,
+      counter,
+      key,
+      outputDigest,
+      lookups: lookups && new Lookups(options, lookups),
+    };
   }
 
   keep(release: ReleaseRevision): ReleaseRevision {

@@ -159,13 +159,15 @@ async function readSetContent(
   options: ContentOptions,
 ): Promise<Content> {
   const { files, setProblems, ...rendered } = await renderApplicationSet(commit, stack, options);
+  const toolDocuments = files.flatMap(objectsOf);
+  await options.cache.declarations.locateFields(commit, toolDocuments, [], options);
   return {
     ...NO_CONTENT,
     ...rendered,
     problems: [...rendered.problems, ...files.flatMap((each) => (each.ok ? [] : each.problems))],
     children: {
       ...NO_CONTENT.children,
-      toolDocuments: files.flatMap(objectsOf),
+      toolDocuments,
       problems: setProblems,
     },
   };

@@ -154,7 +154,9 @@ async function runCached(
 ): Promise<readonly RenderedFile[]> {
   const release = job.chartKey === undefined ? undefined : await getRelease();
   const inputKey = [job.key, ...secrets].join("\n");
-  const key = release ? `${inputKey} ${release.revision} ${release.lookups?.id}` : inputKey;
+  const key = release
+    ? `${inputKey} ${release.revision} ${release.counter} ${release.lookups?.id}`
+    : inputKey;
   return cache.renders.get(path, key, async () => {
     const files = await cache.failures.attempt(key, now, async () => job.run(release));
     return secrets.length === 0 ? files : files.map((file) => withSecrets(file, secrets));

@@ -155,8 +155,11 @@ function withFindings(
     id: object.id,
     prunesOnRemoval: stack?.prunesOnRemoval ?? false,
   };
+  const spec = stack?.spec ?? {};
+  // The errors of generated Applications point into the file with the set's template.
+  const file = ("applicationSet" in spec ? object.definitionFile : undefined) ?? declaration.file;
   return {
-    declaration: { ...declaration, spec: stack?.spec ?? {}, problems, tool },
+    declaration: { ...declaration, file, spec, problems, tool },
     warnings: [
       ...findings
         .filter(({ status }) => status === "warns")

@@ -1,4 +1,5 @@
 import { ancestorsOf, normalizeFolder, type TreeEntry } from "../../manifests/files/source-tree.ts";
+import { gitUrlOf } from "../../manifests/render/published-chart.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import {
   isJsonList,
@@ -49,7 +50,7 @@ export function findNeeds(
       const url = textAt(spec, ...section, key);
       if (url === undefined) return [];
       const hasSecret = valueAt(spec, ...section, "secretRef") !== undefined;
-      return { url, host: hostOf(url), hasSecret, isGit: section.length === 1 };
+      return { url, host: hostOf(gitUrlOf(url) ?? url), hasSecret, isGit: section.length === 1 };
     }),
   );
   const withheld = new Set(

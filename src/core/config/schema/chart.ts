@@ -1,9 +1,18 @@
 import { z } from "zod";
-import { OCI_TAG, parseVersionRange, splitDigest } from "../../manifests/render/published-chart.ts";
+import {
+  gitUrlOf,
+  OCI_TAG,
+  parseVersionRange,
+  splitCommit,
+  splitDigest,
+} from "../../manifests/render/published-chart.ts";
+import { isRemoteUrl } from "../git/address.ts";
 import { type Checked, invalid } from "../values/checked.ts";
+import { checkSourceUrl } from "../values/git.ts";
 import { checkExternalHost } from "../values/network.ts";
+import { STRING_CHECKS } from "../values/text.ts";
 import { section, text } from "./fields.ts";
-import { checkDigest, secretRefKeys } from "./sources.ts";
+import { checkDigest, checkRevision, secretRefKeys } from "./sources.ts";
 
 const VERSION_ERROR = {
   what: "is not a valid version or range",
@@ -13,19 +22,28 @@ const VERSION_ERROR = {
 /** `stacks[].helm.chart`. A digest becomes part of the version. */
 export const chartConfig = section({
   repository: text(checkRepository),
-  name: text(checkName),
+  name: text(STRING_CHECKS.folder),
   version: text(checkVersion).optional(),
   digest: text(checkDigest).optional(),
   insecure: z.boolean().optional(),
   ...secretRefKeys,
 })
+  .refine(({ repository, name }) => isInGit(repository) || /^\w[\w.+-]{0,200}$/.test(name), {
+    path: ["name"],
+    message: "is not a valid chart name",
+    params: { expected: "the name without a repository, such as podinfo" },
+  })
+  .refine(({ repository, version = "", digest }) => fitsRepository(version, digest, repository), {
+    path: ["version"],
+    message: VERSION_ERROR.what,
+    params: { expected: VERSION_ERROR.expected },
+  })
   .refine(
-    ({ repository, version = "", digest }) =>
-      repository.startsWith("oci:") ? version !== "" || digest !== undefined : isRange(version),
+    ({ repository, secretRef, certSecretRef }) =>
+      !isInGit(repository) || (secretRef ?? certSecretRef) === undefined,
     {
-      path: ["version"],
-      message: VERSION_ERROR.what,
-      params: { expected: VERSION_ERROR.expected },
+      message: "has a Secret for a Git repository",
+      params: { expected: "its credentials in source.credentials" },
     },
   )
   .refine(({ repository, digest }) => digest === undefined || repository.startsWith("oci:"), {
@@ -42,25 +60,38 @@ export const chartConfig = section({
 
 function checkRepository(url: string): Checked<string> {
   const [, host = ""] = /^(?:https?|oci):\/\/([^/]+)(?:\/[\w./~%+@:-]{0,1000})?$/.exec(url) ?? [];
-  if (checkExternalHost(host).ok) return { ok: true, value: url };
+  const gitUrl = gitUrlOf(url) ?? "";
+  const isGitUrl = isRemoteUrl(gitUrl) && checkSourceUrl(gitUrl).ok;
+  if (isGitUrl || checkExternalHost(host).ok) return { ok: true, value: url };
   return invalid(
     "is not a valid chart repository",
     "an https:// or oci:// URL without the chart's name, with credentials in source.credentials",
   );
 }
 
-function checkName(name: string): Checked<string> {
-  if (/^\w[\w.+-]{0,200}$/.test(name)) return { ok: true, value: name };
-  return invalid("is not a valid chart name", "the name without a repository, such as podinfo");
-}
-
 function checkVersion(version: string): Checked<string> {
   const trimmed = version.trim();
-  const { tag, digest } = splitDigest(trimmed);
-  if (isRange(tag) || OCI_TAG.test(tag) || (tag === "" && digest !== undefined)) {
-    return { ok: true, value: trimmed };
-  }
+  if (isRegistryVersion(trimmed) || isRevision(trimmed)) return { ok: true, value: trimmed };
   return invalid(VERSION_ERROR.what, VERSION_ERROR.expected);
+}
+
+function fitsRepository(version: string, digest: string | undefined, repository: string): boolean {
+  if (isInGit(repository)) return isRevision(version);
+  if (!repository.startsWith("oci:")) return isRange(version);
+  return version === "" ? digest !== undefined : isRegistryVersion(version);
+}
+
+function isInGit(repository: string): boolean {
+  return gitUrlOf(repository) !== undefined;
+}
+
+function isRevision(version: string): boolean {
+  return checkRevision(splitCommit(version).revision).ok;
+}
+
+function isRegistryVersion(version: string): boolean {
+  const { tag, digest } = splitDigest(version);
+  return isRange(tag) || OCI_TAG.test(tag) || (tag === "" && digest !== undefined);
 }
 
 function isRange(version: string): boolean {

@@ -21,6 +21,8 @@ export const helmRenderKeys = {
   ignoreMissingValuesFiles: z.boolean().optional(),
   /** The values files take the place of the chart's `values.yaml`. */
   replacesDefaultValues: z.boolean().optional(),
+  /** Appends a counter to the chart's version, as Flux does for a chart with values files. */
+  versionCounter: z.boolean().optional(),
   /** Helm's `--set` and `--set-string`. */
   parameters: entries(
     section({ name: plainString, value: parameterValue, forceString: z.boolean().optional() }),

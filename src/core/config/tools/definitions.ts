@@ -5,6 +5,7 @@ import {
   isJsonEqual,
   isJsonObject,
   type Json,
+  objectAt,
   type Step,
   textAt,
   valueAt,
@@ -14,7 +15,7 @@ import type { ToolObject } from "./tool.ts";
 /** A document in Git that may define a tool's object, before overlays and variables. */
 interface Definition {
   readonly file: string;
-  readonly document: YamlDocument;
+  readonly document: Pick<YamlDocument, "value" | "positionOf">;
 }
 
 /** A longer file would take seconds to parse, which a line number is not worth. */
@@ -26,8 +27,22 @@ export function findDefinitions(
 ): readonly Definition[] {
   if (text.length > LENGTH_MAX || !kinds.some((kind) => text.includes(kind))) return [];
   return [...parseManifestYaml(text)]
+    .flatMap((document) => [document, ...templatesOf(document)])
     .filter(({ value }) => kinds.includes(textAt(value, "kind") ?? ""))
     .map((document) => ({ file: path, document }));
+}
+
+/** The template of an ApplicationSet defines the Applications that it generates. */
+function templatesOf({ value, positionOf }: YamlDocument): readonly Definition["document"][] {
+  const template = objectAt(value, "spec", "template");
+  if (textAt(value, "kind") !== "ApplicationSet" || template === undefined) return [];
+  const apiVersion = textAt(value, "apiVersion") ?? "";
+  return [
+    {
+      value: { ...template, apiVersion, kind: "Application" },
+      positionOf: (steps) => positionOf(["spec", "template", ...steps]),
+    },
+  ];
 }
 
 /** Adds the file and line of the object and of each finding. One that no single definition has keeps the build's location. */
@@ -44,10 +59,12 @@ export function locateFindings(object: ToolObject, all: readonly Definition[]): 
     const where = locateIn(unchanged, steps) ?? locateIn(writers, steps) ?? object.where;
     return { ...finding, where };
   });
+  const closest = closestTo(object, definitions);
   return {
     ...object,
     findings,
-    where: locateIn(closestTo(object, definitions), []) ?? object.where,
+    where: locateIn(closest, []) ?? object.where,
+    ...(closest.length === 1 && { definitionFile: closest[0]?.file }),
   };
 }
 
@@ -93,7 +110,7 @@ function definitionsOf({ id }: ToolObject, all: readonly Definition[]): readonly
     named.filter(({ namespace }) => namespace === id.namespace),
     named,
     candidates.filter(({ name }) =>
-      name?.split(/\$\{[^}]*\}/).every((part) => id.name.includes(part)),
+      name?.split(/\$\{[^}]*\}|\{\{.*?\}\}/).every((part) => id.name.includes(part)),
     ),
   ];
   return matches.find((each) => each.length > 0) ?? [];

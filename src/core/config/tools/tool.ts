@@ -37,6 +37,8 @@ export interface ToolObject {
   readonly where: string;
   /** Set if `file` is a kustomization or template, so that the object's text is elsewhere. */
   readonly isBuilt?: true;
+  /** The file with its text, if that was searched for and found. */
+  readonly definitionFile?: string | undefined;
   /** The fields that are set, and that Lockstep does not honour. */
   readonly findings: readonly FieldFinding[];
   /** The secret values in its values, variables and patches. */

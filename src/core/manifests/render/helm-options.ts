@@ -16,6 +16,7 @@ interface Parameter {
 export interface HelmOptions {
   readonly ignoreMissingValuesFiles?: boolean | undefined;
   readonly replacesDefaultValues?: boolean | undefined;
+  readonly versionCounter?: boolean | undefined;
   readonly parameters?: readonly Parameter[] | undefined;
   readonly fileParameters?: readonly { readonly name: string; readonly path: string }[] | undefined;
   readonly postRenderers?: readonly PostRenderer[] | undefined;

@@ -21,9 +21,28 @@ export function splitDigest(version: string): { readonly tag: string; readonly d
   return DIGEST.test(digest) ? { tag, digest } : { tag: version };
 }
 
-/** Whether the version must be resolved: it is a range, or a tag that may move. */
+/** Starts the repository of a chart in Git. Its name is then a folder, and its version a revision. */
+export const GIT_PREFIX = "git+";
+
+export function gitUrlOf(repository: string): string | undefined {
+  return repository.startsWith(GIT_PREFIX) ? repository.slice(GIT_PREFIX.length) : undefined;
+}
+
+/** Splits the version of a chart in Git: a revision, a commit, or `revision@commit` once resolved. */
+export function splitCommit(version: string): {
+  readonly revision: string;
+  readonly commit: string | undefined;
+} {
+  const [, revision, commit] = /^(?:(.*)@)?([0-9a-f]{40})$/.exec(version) ?? [];
+  return { revision: revision ?? version, commit };
+}
+
+/** Whether the version must be resolved: it is a range, or a tag or branch that may move. */
 export function hasVersionRange(chart: PublishedChart | undefined): boolean {
   if (chart === undefined) return false;
+  if (gitUrlOf(chart.repository) !== undefined) {
+    return splitCommit(chart.version).commit === undefined;
+  }
   return semver.valid(chart.version) === null && splitDigest(chart.version).digest === undefined;
 }
 

@@ -1,7 +1,12 @@
 import { expect, test } from "vitest";
-import { admin, describeReal, realCluster } from "../../../support/cluster/real-cluster.ts";
+import {
+  admin,
+  describeReal,
+  freshNamespace,
+  realCluster,
+} from "../../../support/cluster/real-cluster.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { folderWith, runTool } from "../../../support/stack/render-stack.ts";
+import { configMap, folderWith, runTool } from "../../../support/stack/render-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 /** Objects that the API server fills with defaults, or stores in another form. */
@@ -62,6 +67,13 @@ const RELEASES = [
   { helm: "helm3", port: 30_003 },
 ] as const;
 
+function chartAt(version: string) {
+  return {
+    "Chart.yaml": `apiVersion: v2\nname: shop\nversion: ${version}\n`,
+    "templates/map.yaml": configMap("version", "{{ .Chart.Version | quote }}"),
+  };
+}
+
 describeReal("taking over a Helm release", () => {
   test.each(sampleRows(RELEASES, ({ helm }) => helm === "helm3"))(
     "of $helm shows only hand edits as drift, and Helm can take the objects back",
@@ -95,4 +107,24 @@ describeReal("taking over a Helm release", () => {
       await runTool(helm, `${install} --dry-run=server`, folder);
     },
   );
+
+  test("keeps the counter that Flux appended to the chart's version, also for a later chart", async () => {
+    const config = ["helm: { releaseName: shop, versionCounter: true }"];
+    const namespace = await freshNamespace();
+    async function liveVersion() {
+      const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "version" };
+      return (await admin().get(target))["data"];
+    }
+    const flags = `-n ${namespace} --kubeconfig ${realCluster().kubeconfig} --disable-openapi-validation`;
+    await runTool("helm", `install shop . ${flags}`, await folderWith(chartAt("1.0.0+3")));
+    const stack = await openTestStack({ config, namespace });
+    await stack.commit(chartAt("1.0.0"));
+    await stack.sync();
+    expect(await liveVersion()).toEqual({ value: "1.0.0+3" });
+
+    const restarted = await openTestStack({ config, namespace, reuseFrom: stack });
+    await restarted.commit(chartAt("1.1.0"));
+    await restarted.sync();
+    expect(await liveVersion()).toEqual({ value: "1.1.0+3" });
+  });
 });

@@ -106,13 +106,17 @@ test("follows a range among tags that start with v, as Flux does", async () => {
   expect(await renderOnce(NO_FILES, { config })).toMatchObject(printing("v1.10.0"));
 });
 
-test("a schema that refers to a URL names the setting that skips it", async () => {
-  const schema = JSON.stringify({ $ref: "https://schemas.invalid/values.json" });
-  const { errors } = await renderOnce({
-    ...chartAt("app", "1.0.0"),
-    "app/values.schema.json": schema,
+test.each([
+  [{}, undefined, /^1\.2\.3\+1$/],
+  [{ versionSuffix: "commit" }, 4, /^1\.2\.3\+[0-9a-f]{12}\.4$/],
+])("with %j, appends the counter %s to the version", async (settings, counter, version) => {
+  const options = {
+    config: { helm: { ...settings, versionCounter: true } },
+    release: async () => ({ revision: 1, counter }),
+  };
+  expect(await renderOnce(chartAt("app", "1.2.3+old"), options)).toMatchObject({
+    objects: [{ data: { value: expect.stringMatching(version) } }],
   });
-  expect(JSON.stringify(errors)).toContain("refers to a URL");
 });
 
 test("pulls by digest, and rejects other content", async () => {

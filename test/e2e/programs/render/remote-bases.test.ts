@@ -57,6 +57,33 @@ test.each(["v1", "refs/tags/v1", "commit"])(
   },
 );
 
+async function renderAt(version: string, name = "charts/db") {
+  const chart = { repository: `git+${server.url}/bases.git`, name, version };
+  const config = { helm: { chart, valuesFiles: ["chart:prod.yaml", "values.yaml"] } };
+  const { errors, objects } = await renderOnce(
+    { "app/values.yaml": "b: own" },
+    { ...options, config },
+  );
+  return [...errors, ...objects.map((each) => each["data"])];
+}
+
+test("renders a chart from another repository, and follows its branch", async () => {
+  const template = configMap("db", "{{ .Values.a }}-{{ .Values.b }}");
+  const pinned = await commitFiles(repository, {
+    files: {
+      "charts/db/Chart.yaml": "{ apiVersion: v2, name: db, version: 1.0.0 }",
+      "charts/db/prod.yaml": "a: old",
+      "charts/db/templates/map.yaml": template,
+    },
+  });
+  expect(await renderAt("main")).toEqual([{ value: "old-own" }]);
+  await commitFiles(repository, { files: { "charts/db/prod.yaml": "a: new" } });
+  expect(await renderAt("main")).toEqual([{ value: "new-own" }]);
+  expect(await renderAt(`main@${pinned}`)).toEqual([{ value: "old-own" }]);
+  expect(await renderAt(pinned)).toEqual([{ value: "old-own" }]);
+  expect(await renderAt("main", "web")).toEqual([expect.stringContaining("has no Chart.yaml")]);
+});
+
 test("fetches a base over SSH with the stack's key", async () => {
   const ssh = await startSshServer();
   onTestFinished(async () => ssh.close());

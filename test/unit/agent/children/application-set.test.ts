@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { parse, stringify } from "yaml";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import {
   applicationSet,
@@ -131,6 +132,15 @@ describe("an ApplicationSet", () => {
     expect(agent.statusOf("prod").inSync).toBe(true);
     await agent.push({ "later/c/c.yaml": configMapText("c", "1") });
     expect(agent.has("ConfigMap/shop/c")).toBe(true);
+  });
+
+  test("names the line of an unknown field in its template", async () => {
+    const agent = await run();
+    const template = templateFor("{{path.basename}}", "{{path}}", { typo: 1 });
+    const text = stringify(parse(applicationSet({ template })));
+    const line = text.split("\n").findIndex((each) => each.includes("typo")) + 1;
+    await agent.push({ [SET]: text });
+    expect(agent.errorsOf("a")).toEqual([expect.stringMatching(`^${SET}:${line}:.*spec.typo`)]);
   });
 
   test.each<[string, JsonObject, string, string]>([

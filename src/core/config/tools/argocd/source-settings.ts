@@ -1,5 +1,6 @@
 import { dequal } from "dequal";
 import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import { GIT_PREFIX } from "../../../manifests/render/published-chart.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { buildExpand } from "./environment.ts";
@@ -27,7 +28,8 @@ export function mapSources(part: Part, context: Context): JsonObject {
   const { application, remarks } = context;
   const { source } = part;
   const sources = sourcesOf(application.body);
-  const isChart = isPublishedChart(source);
+  const isInOtherRepository = hasValuesElsewhere(source, context);
+  const isChart = isInOtherRepository || isPublishedChart(source);
   checkSource(source, context);
   const expand = buildExpand(environmentOf(application, source), remarks);
   function locateFile(path: string): string {
@@ -35,11 +37,18 @@ export function mapSources(part: Part, context: Context): JsonObject {
     if (/^\$(?!\{?ARGOCD_)[^/]+\//.test(path)) {
       remarks.fail(`reads ${path}, but no source has this ref`, "a source with the ref");
     }
+    // In a Git repository, an absolute path starts at its root.
+    if (isInOtherRepository && path.startsWith("/")) {
+      remarks.fail(`reads ${path} from the repository of its chart`, "a path inside the chart");
+    }
     return isChart ? `chart:${path.replace(/^\/+/, "")}` : path;
   }
   const helm = mapHelm(source["helm"], { expand, remarks, locateFile });
   return compact({
-    source: { ...locationOf(part, context), conventions: "argocd" },
+    source: {
+      ...locationOf(source, isChart ? part.folder : source, context),
+      conventions: "argocd",
+    },
     helm: {
       releaseName: application.id.name,
       templateOnly: true,
@@ -74,9 +83,21 @@ function environmentOf({ id, body }: ToolObject, source: JsonObject): Record<str
   };
 }
 
-function locationOf({ source, folder }: Part, context: Context): JsonObject {
+/** Whether a chart in Git has `$values` in another repository or revision, which the stack then follows. */
+function hasValuesElsewhere(source: JsonObject, { application, locate }: Context): boolean {
+  if (isPublishedChart(source) || isOci(source)) return false;
+  const own = locate(repositoryOf(source));
+  const references = referencesOf(source, sourcesOf(application.body));
+  return references.some((each) => isOci(each) || !dequal(locate(repositoryOf(each)), own));
+}
+
+/** @param files The source whose folder the stack reads, if there is one. */
+function locationOf(
+  source: JsonObject,
+  files: JsonObject | undefined,
+  context: Context,
+): JsonObject {
   const { application, locate, remarks } = context;
-  const files = isPublishedChart(source) ? folder : source;
   const [repository = {}, ...others] = [
     files ?? [],
     referencesOf(source, sourcesOf(application.body)),
@@ -85,8 +106,8 @@ function locationOf({ source, folder }: Part, context: Context): JsonObject {
     .map((each) => (isOci(each) ? artifactOf(each) : locate(repositoryOf(each))));
   if (others.some((each) => !dequal(each, repository))) {
     remarks.fail(
-      "has a chart whose files are in several Git repositories or revisions",
-      "a published chart, or the chart and its values at one revision of one repository",
+      "has a chart whose values are in several Git repositories or revisions",
+      "all its $values at one revision of one repository",
     );
   }
   if (files === undefined) return repository;
@@ -102,6 +123,11 @@ function locationOf({ source, folder }: Part, context: Context): JsonObject {
 
 function chartOf(source: JsonObject): JsonObject {
   const url = (textAt(source, "repoURL") ?? "").replace(/\/+$/, "");
+  if (!isPublishedChart(source)) {
+    const name = normalizeFolder(textAt(source, "path") ?? "");
+    const version = nonEmptyAt(source, "targetRevision") ?? "HEAD";
+    return { repository: GIT_PREFIX + url, name, version };
+  }
   const revision = nonEmptyAt(source, "targetRevision") ?? "*";
   const version = revision.startsWith("sha256:")
     ? { version: "*", digest: revision }

@@ -99,6 +99,7 @@ function valuesFilesOf(template: ChartTemplate, prefix: string): JsonObject {
   return withoutUnset({
     valuesFiles: files.map((file) => prefix + normalizeFolder(file)),
     replacesDefaultValues: true,
+    versionCounter: true,
     ignoreMissingValuesFiles: ifAny(template.ignoreMissingValuesFiles),
   });
 }

@@ -1,9 +1,8 @@
 // Source: api/v2/helmrelease_types.go and internal/action in github.com/fluxcd/helm-controller.
 
-import type { Warning } from "../../../manifests/manifest.ts";
 import type { JsonObject } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
-import { describeToolObject, type Mapping, type MappingContext, type ToolObject } from "../tool.ts";
+import type { Mapping, MappingContext, ToolObject } from "../tool.ts";
 import {
   type Application,
   commonKeysOf,
@@ -41,20 +40,8 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
     ignore: ignoreKeysOf(driftDetection.ignore).map((rule) => ({ ...rule, driftOnly: true })),
   });
   const prunesOnRemoval = isRemovable(release) && spec.uninstall.deletionPropagation !== "orphan";
-  const warnings = [
-    ...warnOfPause(release, chart.value.isSuspended),
-    ...("valuesFiles" in chart.value.helm ? [warnOfGeneration(object)] : []),
-  ];
+  const warnings = warnOfPause(release, chart.value.isSuspended);
   return { type: "stack", spec: keys, prunesOnRemoval, warnings };
-}
-
-/** Source: `VersionMetadata` in helmchart_controller.go of github.com/fluxcd/source-controller. */
-function warnOfGeneration({ id, where }: ToolObject): Warning {
-  return {
-    where,
-    what: `${describeToolObject(id)} has valuesFiles, so Flux appends a counter to the chart's version and Lockstep does not: pods with the version in a label restart on switching`,
-    topic: "HelmRelease.spec.chart.spec.valuesFiles",
-  };
 }
 
 function helmKeysOf({ object: { id }, spec }: Application<HelmReleaseSpec>): JsonObject {

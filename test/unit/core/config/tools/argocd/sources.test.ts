@@ -27,6 +27,22 @@ describe("a Helm source", () => {
     },
   );
 
+  test("in another Git repository than its $values is an input of the stack with the values", async () => {
+    const repoURL = "https://git.example/team/other";
+    const helm = { valueFiles: ["prod.yaml", "$values/web/values.yaml"] };
+    const targetRevision = "a".repeat(40);
+    const { configOf } = await runApplication({
+      sources: [VALUES, { repoURL, targetRevision, path: "./charts/db", helm }],
+    });
+    expect(configOf("web")).toMatchObject({
+      parent: { isChartOnly: true, sharesCommit: true },
+      helm: {
+        chart: { repository: `git+${repoURL}`, name: "charts/db", version: targetRevision },
+        valuesFiles: ["chart:prod.yaml", "/web/values.yaml"],
+      },
+    });
+  });
+
   test("has Argo CD's values, parameters and build environment", async () => {
     const helm = {
       releaseName: "other",
@@ -172,7 +188,8 @@ test.each([
     {
       sources: [
         VALUES,
-        { repoURL: "https://git.example/team/other", path: "db", helm: WITH_VALUES.helm },
+        { repoURL: "https://git.example/team/other", ref: "other" },
+        { ...CHART, helm: { valueFiles: ["$values/a.yaml", "$other/b.yaml"] } },
       ],
     },
     "several Git repositories",

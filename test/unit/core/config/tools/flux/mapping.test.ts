@@ -360,12 +360,13 @@ describe("a HelmRelease", () => {
     expect(map(release(spec, { valuesFiles: ["./prod.yaml"] }), repository)).toMatchObject({
       findings: [],
       prunesOnRemoval: false,
-      warnings: [{ what: expect.stringContaining("appends a counter to the chart's version") }],
+      warnings: [],
       spec: {
         namespace: "shop",
         createNamespace: true,
         helm: {
           releaseName: "shop-web",
+          versionCounter: true,
           storageNamespace: "team",
           crds: { install: "skip", upgrade: "replace" },
           wait: false,

@@ -1,0 +1,66 @@
+import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import {
+  gitUrlOf,
+  PUBLISHED_CHART_FOLDER,
+  splitCommit,
+} from "../../../core/manifests/render/published-chart.ts";
+import type { PublishedChart } from "../../../core/manifests/render/settings.ts";
+import { packChart } from "../build/archive.ts";
+import { BuildInputs } from "../build/inputs.ts";
+import { Tree, type TreeFile } from "../build/tree.ts";
+import type { Downloads } from "../remote/downloads.ts";
+import type { Repositories } from "../remote/repositories.ts";
+import { addChart } from "./chart.ts";
+
+const where = PUBLISHED_CHART_FOLDER;
+
+/** The stack's keys must not decrypt the files of another repository. */
+const NO_DECRYPTION = { decrypt: async () => undefined };
+
+/** The version with the commit that its revision names now. */
+export async function resolveGitVersion(
+  { repository, version }: PublishedChart,
+  repositories: Repositories,
+): Promise<string> {
+  if (splitCommit(version).commit !== undefined) return version;
+  const revision = { url: gitUrlOf(repository) ?? "", ref: version };
+  return `${version}@${await repositories.follow(revision, where, async (each) => each.findTip())}`;
+}
+
+/** Packs a chart from a folder of another Git repository, with its dependencies. Its version must be resolved. */
+export function packGitChart(
+  { repository, name, version }: PublishedChart,
+  {
+    repositories,
+    downloads,
+  }: { readonly repositories: Repositories; readonly downloads: Downloads },
+): TreeFile {
+  const { revision: ref, commit = "" } = splitCommit(version);
+  const folder = normalizeFolder(name);
+  async function pack(): Promise<Buffer> {
+    return repositories.follow({ url: gitUrlOf(repository) ?? "", ref }, where, async (source) => {
+      const tree = new Tree(await source.readRepositoryTree(commit), source);
+      checkFolder(tree.namesIn(folder), `${folder} in ${repository}`);
+      const inputs = new BuildInputs(where);
+      await addChart({ tree, inputs, downloads }, { folder, buildPath: "chart" });
+      const { files } = await inputs.load(NO_DECRYPTION);
+      return packChart(
+        new Map([...files].map(([path, bytes]) => [path.slice("chart/".length), bytes])),
+      );
+    });
+  }
+  const id = `${repository}//${folder}@${commit}`;
+  return { path: id, id, read: pack };
+}
+
+function checkFolder(names: readonly string[], folder: string): void {
+  if (!names.includes("Chart.yaml")) {
+    const what = `${folder} has no Chart.yaml`;
+    throw new RenderError({ where, what, expected: "the folder of a chart" });
+  }
+  const overrides = names.find((each) => each.startsWith(".argocd-source"));
+  if (overrides === undefined) return;
+  const what = `${folder} has ${overrides}, which is not read from another repository`;
+  throw new RenderError({ where, what, expected: "the chart and its values in one repository" });
+}

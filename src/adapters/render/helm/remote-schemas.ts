@@ -1,0 +1,145 @@
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  parseJson,
+  textAt,
+} from "../../../core/model/object/json.ts";
+import { replaceChartFiles } from "../build/archive.ts";
+import type { Files } from "../build/inputs.ts";
+import type { Downloads } from "../remote/downloads.ts";
+
+const SCHEMAS_MAX = 100;
+
+/** The address that Helm gives a chart's own schema. */
+const OWN_URL = "file:///values.schema.json";
+
+/** Helm's validator has the meta-schemas built in. */
+const REMOTE_URL = /^https?:\/\/(?!json-schema\.org\/)/;
+
+/** The keywords whose values are examples of data, not schemas. */
+const DATA_KEYWORDS: ReadonlySet<string> = new Set(["const", "default", "enum", "examples"]);
+
+/** The keywords whose values map any name, even that of a keyword, to a schema. */
+const SCHEMA_MAPS: ReadonlySet<string> = new Set([
+  "$defs",
+  "definitions",
+  "patternProperties",
+  "properties",
+]);
+
+interface Source {
+  readonly downloads: Pick<Downloads, "schema">;
+  readonly where: string;
+}
+
+/** The URLs that schemas refer to, and those that they define. */
+interface Links {
+  readonly referenced: Set<string>;
+  readonly defined: Set<string>;
+}
+
+/**
+ * Embeds the schemas that each `values.schema.json` refers to by URL, so that Helm validates the
+ * values without the network.
+ *
+ * @see https://json-schema.org/understanding-json-schema/structuring#bundling
+ */
+export async function embedRemoteSchemas(files: Files, source: Source): Promise<Files> {
+  return replaceChartFiles(files, "values.schema.json", async (bytes) => {
+    const schema = parseJson(String(bytes));
+    if (!isJsonObject(schema)) return bytes;
+    const embedded = await downloadReferenced(schema, source);
+    if (embedded.size === 0) return bytes;
+    const definitions = { ...objectAt(schema, "definitions"), ...Object.fromEntries(embedded) };
+    return Buffer.from(JSON.stringify({ ...withBase(schema), definitions }));
+  });
+}
+
+async function downloadReferenced(
+  root: JsonObject,
+  { downloads, where }: Source,
+): Promise<ReadonlyMap<string, JsonObject>> {
+  const links: Links = { referenced: new Set(), defined: new Set() };
+  const embedded = new Map<string, JsonObject>();
+  collectLinks(root, OWN_URL, links);
+  for (const url of links.referenced) {
+    if (links.defined.has(url)) continue;
+    const schema = parseJson(String(await downloads.schema(url, where).read()));
+    if (!isJsonObject(schema) || embedded.size === SCHEMAS_MAX) {
+      const what = `the chart's values.schema.json cannot use ${url.replace(/\?.*/, "")}`;
+      const expected = `at most ${SCHEMAS_MAX} JSON schemas, or helm.skipSchemaValidation: true`;
+      throw new RenderError({ where, what, expected });
+    }
+    const identified = withBase({ ...moveTo(url, schema), [idKeyOf(schema)]: url });
+    collectLinks(identified, url, links);
+    embedded.set(`lockstep-${embedded.size}`, identified);
+  }
+  return embedded;
+}
+
+function collectLinks(schema: JsonObject, parentBase: string, links: Links): void {
+  const base = baseOf(schema, parentBase);
+  links.defined.add(base);
+  const reference = withoutFragment(resolve(textAt(schema, "$ref") ?? "", base));
+  if (REMOTE_URL.test(reference)) links.referenced.add(reference);
+  mapSubschemas(schema, (each) => {
+    collectLinks(each, base, links);
+    return each;
+  });
+}
+
+/** Prepares a schema for the id `url`. Its references keep the targets that its own id gives them. */
+function moveTo(url: string, root: JsonObject): JsonObject {
+  const base = baseOf(root, url);
+  function visit(schema: JsonObject): JsonObject {
+    const reference = textAt(schema, "$ref");
+    const moved = mapSubschemas(schema, (each) => ("$id" in each ? each : visit(each)));
+    if (reference === undefined) return moved;
+    const target = resolve(reference, base);
+    const isOwn = withoutFragment(target) === base;
+    return { ...moved, $ref: isOwn ? url + target.slice(base.length) : target };
+  }
+  return base === url ? root : visit(root);
+}
+
+/** Before draft 2019, a `$ref` hides the id and the definitions beside it. */
+function withBase(schema: JsonObject): JsonObject {
+  const { $ref, ...siblings } = schema;
+  if ($ref === undefined || !/draft-0/.test(textAt(schema, "$schema") ?? "")) return schema;
+  const kept = Object.entries(siblings).filter(([key]) => /^(?:\$|id$|definitions$)/.test(key));
+  return { ...Object.fromEntries(kept), allOf: [{ $ref }] };
+}
+
+function mapSubschemas(schema: JsonObject, change: (each: JsonObject) => JsonObject): JsonObject {
+  function visit(value: Json): Json {
+    if (isJsonList(value)) return value.map(visit);
+    return isJsonObject(value) ? change(value) : value;
+  }
+  const entries = Object.entries(schema).map(([key, value]): [string, Json] => {
+    if (DATA_KEYWORDS.has(key)) return [key, value];
+    if (!SCHEMA_MAPS.has(key) || !isJsonObject(value)) return [key, visit(value)];
+    const members = Object.entries(value).map(([name, each]) => [name, visit(each)] as const);
+    return [key, Object.fromEntries(members)];
+  });
+  return Object.fromEntries(entries);
+}
+
+function idKeyOf(schema: JsonObject): string {
+  return textAt(schema, "$schema")?.includes("draft-04") === true ? "id" : "$id";
+}
+
+function baseOf(schema: JsonObject, parentBase: string): string {
+  return withoutFragment(resolve(textAt(schema, idKeyOf(schema)) ?? "", parentBase));
+}
+
+function resolve(reference: string, base: string): string {
+  return URL.canParse(reference, base) ? new URL(reference, base).href : base;
+}
+
+function withoutFragment(url: string): string {
+  return url.replace(/#.*/s, "");
+}
