@@ -1,0 +1,67 @@
+import { type ForgeAddress, inferForge } from "../../config/values/forge-address.ts";
+
+/** The paths of a repository's pages on each forge. */
+const PATHS = {
+  gitea: { commit: "commit", compare: "compare", pullRequest: "pulls" },
+  github: { commit: "commit", compare: "compare", pullRequest: "pull" },
+  gitlab: { commit: "-/commit", compare: "-/compare", pullRequest: "-/merge_requests" },
+} as const;
+
+/** Without `forge`, the forge is inferred from `source.url`. */
+export interface LinkedStack {
+  readonly source: { readonly url: string };
+  readonly forge?: ForgeAddress | undefined;
+}
+
+const COMMIT_HASH = /^[0-9a-f]{7,64}$/;
+
+/** Like the other addresses, `undefined` if the forge is unknown. */
+export function commitUrl(stack: LinkedStack, commit: string): string | undefined {
+  return COMMIT_HASH.test(commit) ? pageUrl(stack, "commit", commit) : undefined;
+}
+
+/** The page of the commits that `head` adds to `base`. */
+export function compareUrl(stack: LinkedStack, base: string, head: string): string | undefined {
+  const isValid = base !== head && COMMIT_HASH.test(base) && COMMIT_HASH.test(head);
+  return isValid ? pageUrl(stack, "compare", `${base}...${head}`) : undefined;
+}
+
+export function pullRequestUrl(stack: LinkedStack, number: number): string | undefined {
+  return pageUrl(stack, "pullRequest", String(number));
+}
+
+/**
+ * An HTTP URL without the parts that can hold credentials: user, password, query and fragment.
+ * `undefined` for any other text.
+ */
+export function webUrl(text: string): string | undefined {
+  if (!/^https?:\/\//i.test(text) || !URL.canParse(text)) return undefined;
+  const { origin, pathname } = new URL(text);
+  return origin + pathname;
+}
+
+function pageUrl(
+  { source, forge }: LinkedStack,
+  page: "commit" | "compare" | "pullRequest",
+  id: string,
+): string | undefined {
+  const repository = locateRepository(source, forge);
+  return repository && `${repository.url}/${PATHS[repository.forge][page]}/${id}`;
+}
+
+/** The repository's web page. An unknown forge has none, because its paths would be a guess. */
+function locateRepository(
+  source: LinkedStack["source"],
+  settings: LinkedStack["forge"],
+): { readonly forge: keyof typeof PATHS; readonly url: string } | undefined {
+  // The user of an SSH URL is masked, and would not parse.
+  const sourceUrl = webUrl(source.url) ?? source.url.replace(/(?<=:\/\/)[^/]*@/, "");
+  const { forge, api, repository } = inferForge(sourceUrl, settings ?? {});
+  if (forge === undefined || api === undefined || repository === undefined) return undefined;
+  // GitHub's hosted services have a host for the API. Every other forge has a path for it.
+  const site = api
+    .replace(/^https:\/\/api\.(github\.com|[\w-]+\.ghe\.com)$/, "https://$1")
+    .replace(/\/api\/v\d+$/, "");
+  const url = webUrl(`${site}/${repository}`);
+  return url === undefined ? undefined : { forge, url };
+}

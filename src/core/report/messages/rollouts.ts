@@ -1,0 +1,64 @@
+import { durationText } from "../../model/base/text.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+
+const OUTCOME_NAMES: Readonly<Record<RolloutRecord["outcome"], string>> = {
+  "in-progress": "in progress",
+  succeeded: "succeeded",
+  failed: "failed",
+  superseded: "superseded",
+};
+
+/** `failed`, `rollback in progress`, and so on. */
+export function describeOutcome({ outcome, trigger }: RolloutRecord): string {
+  if (trigger === "found") return "found in sync";
+  return `${trigger === "rollback" ? "rollback " : ""}${OUTCOME_NAMES[outcome]}`;
+}
+
+/** Empty for a rollout that is in progress, or that was not seen to begin. */
+export function describeDuration({ end = "", start, trigger }: RolloutRecord): string {
+  const durationMs = Date.parse(end) - Date.parse(start);
+  return trigger === "found" || Number.isNaN(durationMs) ? "" : durationText(durationMs);
+}
+
+/** What is unusual about a rollout. @param next The rollout after it. */
+export function listRolloutNotes(
+  { overrodeWindow, startedHooks, trigger }: RolloutRecord,
+  next: RolloutRecord | undefined,
+): readonly string[] {
+  return [
+    ...(next?.trigger === "rollback" ? ["rolled back"] : []),
+    ...(trigger === "inputs" ? ["inputs changed"] : []),
+    ...(overrodeWindow === true ? ["overrode a window"] : []),
+    ...(startedHooks === true ? ["ran hooks"] : []),
+  ];
+}
+
+/** `1.4.0 → 1.5.0`. */
+export function describeVersionChange({
+  after,
+  before,
+}: RolloutRecord["versions"][number]): string {
+  return `${before ?? "none"} → ${after ?? "none"}`;
+}
+
+/**
+ * The commits that a rollout added, or that a rollback undid. A forge compares an older commit with
+ * a newer one, and shows nothing the other way round.
+ */
+export function findComparison(
+  { commit, trigger }: RolloutRecord,
+  previous: RolloutRecord | undefined,
+): { readonly base: string; readonly head: string } | undefined {
+  if (previous === undefined || previous.commit === commit) return undefined;
+  return trigger === "rollback"
+    ? { base: commit, head: previous.commit }
+    : { base: previous.commit, head: commit };
+}
+
+/** The pull request that a merge or squash commit of GitHub or Gitea names in its subject. */
+export function findPullRequest({ subject }: RolloutRecord): number | undefined {
+  const match = /^Merge pull request #(\d{1,9}) |\(#(\d{1,9})\)(?: from \S+ into \S+)?$/.exec(
+    subject,
+  );
+  return match === null ? undefined : Number(match[1] ?? match[2]);
+}
