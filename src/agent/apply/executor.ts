@@ -64,6 +64,8 @@ interface PlanBasis {
   readonly scope: ApplySetScope;
   /** The configured stacks when planning began. */
   readonly stacks: StackSet;
+  /** The history of rollouts to store before the steps, if they change it. */
+  readonly rollouts?: () => Promise<string | undefined>;
 }
 
 interface SlowWrite {
@@ -165,6 +167,7 @@ export class Executor {
         scope: steps.length > 0 ? unionScopes(basis.scope, planned) : undefined,
         hooks: plan.hookState,
         release: source.inputs.storedRelease?.revision.toString(),
+        rollouts: onlyReverts ? undefined : await basis.rollouts?.(),
       },
       mayWrite,
     );

@@ -13,6 +13,9 @@ import type { Problem } from "../../core/model/base/problem.ts";
 import { Slots } from "../../core/model/base/slots.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { ChildrenStatus } from "../../core/report/documents/children-status.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { ChildRollout } from "../../core/report/history/children.ts";
 import {
   type ChildState,
   childStateOf,
@@ -45,6 +48,8 @@ export class ChildStacks {
   #tree: StackTree = { stacks: [], children: new Map(), byName: new Map(), lastGood: new Map() };
   /** The last state of each child that its parent has summarized or was requeued for. */
   readonly #reportedStates = new Map<string, ChildState>();
+  /** The newest rollout of each child that its parent was requeued for. */
+  readonly #reportedRollouts = new Map<string, RolloutRecord | undefined>();
   #slots: Slots | undefined;
   readonly #lookup: StackLookup;
   readonly #totals: PruneTotals;
@@ -93,7 +98,7 @@ export class ChildStacks {
     const hasRejected = [...tree.children.values()].some(({ rejected }) => rejected.length > 0);
     this.#tree = hasRejected ? build(tree) : tree;
     this.#totals.requeueWaiters(undefined);
-    for (const map of [this.#relays, this.#reportedStates]) {
+    for (const map of [this.#relays, this.#reportedStates, this.#reportedRollouts]) {
       for (const name of map.keys()) if (!this.#tree.byName.has(name)) map.delete(name);
     }
     return this.#tree.stacks;
@@ -246,6 +251,18 @@ export class ChildStacks {
     );
   }
 
+  /** The children that a parent's rollouts cover. A standby child has the records of its leader. */
+  listRollouts(parent: StackConfig): readonly ChildRollout[] {
+    const { stacks = [] } = this.#tree.children.get(parent.name) ?? {};
+    return stacks
+      .filter((each) => each.parent.sharesCommit && !["observe", "off"].includes(each.mode))
+      .map(({ name }) => {
+        const child = this.#running(name);
+        const status = child?.state.current && currentStatusOf(child);
+        return { name, status, newest: child?.rollouts.records[0] };
+      });
+  }
+
   /** The parent's unreadable inputs, if they keep a child that has no declaration from being removed. */
   #findRemovalBlockers(
     { name }: StackConfig,
@@ -279,12 +296,15 @@ export class ChildStacks {
     return { ...health, fetchedAtMs, passEndedAtMs: Math.max(passEndedAtMs, health.passEndedAtMs) };
   }
 
-  /** Requeues the stacks whose prunes wait for this one, and its parent if its summary has changed. */
+  /** Requeues the stacks whose prunes wait for this one, and its parent if its summary or rollout has changed. */
   onStatus(child: StackConfig): void {
     this.#totals.requeueWaiters(rootNameOf(child));
     if (child.parent === undefined) return;
     const state = this.#stateOf(child);
-    if (dequal(this.#reportedStates.get(child.name), state)) return;
+    const rollout = this.#running(child.name)?.rollouts.records[0];
+    const isSameRollout = dequal(this.#reportedRollouts.get(child.name), rollout);
+    if (isSameRollout && dequal(this.#reportedStates.get(child.name), state)) return;
+    this.#reportedRollouts.set(child.name, rollout);
     this.#reportedStates.set(child.name, state);
     this.#running(child.parent.name)?.queue.requestPass();
   }
@@ -310,13 +330,15 @@ export class ChildStacks {
 
   #stateOf({ name }: StackConfig): ChildState {
     const child = this.#running(name);
-    // A pass that began before the child got its commit has not assessed it.
-    const isCurrent =
-      child !== undefined && child.status.tip === child.source.tip && !hasMissedSync(child);
-    const state = childStateOf(name, isCurrent ? child.status : undefined);
+    const state = childStateOf(name, child && currentStatusOf(child));
     const hasFailedToStart = child === undefined && !this.#lookup.isInTransition(name);
     return hasFailedToStart ? { ...state, isProgressing: false } : state;
   }
+}
+
+/** A pass that began before the child got its commit has not assessed it. */
+function currentStatusOf(child: RunningStack): StackStatus | undefined {
+  return child.status.tip === child.source.tip && !hasMissedSync(child) ? child.status : undefined;
 }
 
 /** Whether a manual stack's status is from before the sync that is now running. */

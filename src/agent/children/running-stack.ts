@@ -1,3 +1,4 @@
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
@@ -27,6 +28,7 @@ export interface RunningStack {
   >;
   readonly cache: Pick<ClusterCache, "orphans">;
   readonly reports: { remove(): boolean };
+  readonly rollouts: { readonly records: readonly RolloutRecord[] };
   readonly status: StackStatus;
   readonly ownStatus: StackStatus;
   readonly health: StackHealth;

@@ -34,6 +34,7 @@ import { HealthChecks } from "./health-checks.ts";
 import { ManualSync } from "./manual-sync.ts";
 import { type PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import { Recorder } from "./recorder.ts";
+import { RolloutRecorder } from "./rollout-recorder.ts";
 import { SecretCollector } from "./secret-collector.ts";
 import { StatusTracker } from "./status-tracker.ts";
 
@@ -102,6 +103,7 @@ export class Reconciler {
   readonly pullRequests: PullRequestPublisher;
   readonly commitStatuses: CommitStatusPublisher;
   readonly recorder: Recorder;
+  readonly rollouts: RolloutRecorder;
   readonly #status: StatusTracker;
   readonly #registry: StackRegistry;
   readonly #dependencies: StackDependencies;
@@ -149,6 +151,7 @@ export class Reconciler {
       planner: overrides.planner ?? new Planner(),
     });
     this.executor = new Executor(setup, { cache, requests, source, state });
+    this.rollouts = new RolloutRecorder({ setup, source, state, children: registry.children });
 
     this.promoter = new Promoter({ ...common, elector, otherStacks, queue });
     this.reports = new ReportPublisher({ ...common, elector, errors, queue, source });
@@ -167,6 +170,7 @@ export class Reconciler {
       planning,
       pullRequests,
       reports,
+      rollouts: this.rollouts,
     });
     this.#manualSync = new ManualSync({ setup, recorder: this.recorder, registry, state });
     this.#status = new StatusTracker(
@@ -354,6 +358,7 @@ export class Reconciler {
       this.recorder.restore(status);
     }
     this.planning.restore(status, content);
+    this.rollouts.restore(status);
     // `queue` stores the unsent drift reports, and `offers` the pull request's proposals.
     if (this.elector.isLeader) this.reports.restore(content.queue);
     this.pullRequests.restore(live && content.offers);
@@ -426,7 +431,7 @@ export class Reconciler {
     }
     const rawExecution = await executor.execute(
       planned.plan,
-      { scope: planned.index.scope, stacks },
+      { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },
       () => mayWrite && isLeader() && !planning.otherAgent.hasReturned,
     );
     const execution = isPreview ? { ...rawExecution, results: new Map() } : rawExecution;
@@ -439,6 +444,7 @@ export class Reconciler {
     const previous = this.status;
     const summary = this.#status.summarize(planned.snapshot, execution, isPreview);
     if (mayWrite) {
+      await this.rollouts.observe(planned.snapshot, execution, this.ownStatus);
       await this.recorder.record({ ...summary, plan, index: planned.index, previous }, isLeader);
       await planning.family.onRecorded(planned, stacks, isLeader);
     }

@@ -20,6 +20,7 @@ import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { StateStore } from "../state/store.ts";
 import type { PlannedPass, PlannerState } from "./planning/planner-state.ts";
+import type { RolloutRecorder } from "./rollout-recorder.ts";
 
 /** The shortest time between two writes that change only the status, fights or publisher state. */
 const STATUS_EVERY_MS = 1_000;
@@ -40,6 +41,7 @@ interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "elec
   readonly executor: Pick<Executor, "slowKeys">;
   readonly requests: SlowRequests;
   readonly reports: ReportPublisher;
+  readonly rollouts: Pick<RolloutRecorder, "storedText">;
   readonly pullRequests: PullRequestPublisher;
   readonly commitStatuses: CommitStatusPublisher;
 }
@@ -95,7 +97,7 @@ export class Recorder {
     const storedFights = planning.history.storedFights;
     await state.write((newest) =>
       elector.isLeader
-        ? this.#unlessUntouched(newest, { ...storedFights, ...this.#storedFields() })
+        ? this.#unlessUntouched(newest, { ...storedFights, ...this.#storedFields(newest) })
         : {},
     );
     planning.history.markStored(storedFights);
@@ -139,7 +141,7 @@ export class Recorder {
     ) {
       const isStored =
         this.#serializedStatus?.status === status &&
-        isSameStoredState({ ...content, ...fights, ...this.#storedFields() }, content);
+        isSameStoredState({ ...content, ...fights, ...this.#storedFields(content) }, content);
       if (!isStored) this.#timer.set(dueInMs, () => queue.requestPass());
       return;
     }
@@ -148,7 +150,7 @@ export class Recorder {
         ? this.#unlessUntouched(newest, {
             ...urgentFields,
             ...fights,
-            ...this.#storedFields(),
+            ...this.#storedFields(newest),
             ...(pass && withRevision(newest, revision)),
           })
         : {},
@@ -179,7 +181,7 @@ export class Recorder {
    * The state ConfigMap keys that may be written late. `receipts` has digests of earlier checks,
    * `offers` the pull request's proposals, and `queue` the unsent drift reports.
    */
-  #storedFields(): Pick<StoredState, "status" | "receipts" | "offers" | "queue"> {
+  #storedFields(stored: StoredState): Partial<StoredState> {
     const { pullRequests, reports } = this.#parts;
     const status = this.#parts.currentStatus();
     if (this.#serializedStatus?.status !== status) {
@@ -190,6 +192,7 @@ export class Recorder {
       receipts: this.#parts.planning.receipts.text,
       offers: pullRequests.storedText,
       queue: reports.storedText,
+      rollouts: this.#parts.rollouts.storedText(stored),
     };
   }
 

@@ -19,7 +19,7 @@ import { ReachReader } from "./reach-reader.ts";
 import { SecretCollector } from "./secrets.ts";
 
 /** What the stacks of one process see of each other. */
-export interface RegisteredStack extends Pick<RunningStack, "health" | "reports"> {
+export interface RegisteredStack extends Pick<RunningStack, "health" | "reports" | "rollouts"> {
   readonly setup: StackSetup;
   readonly source: Pick<
     SourceTracker,

@@ -37,12 +37,13 @@ import type { StackSetup } from "../runtime/setup.ts";
 import { checkNameOfChild } from "./child-name.ts";
 import { stateReaderOf } from "./state-reader.ts";
 
-/** What `writeAhead` stores: the revisions, the inventory (`scope`) and the hook outcomes. */
+/** What `writeAhead` stores: the revisions, the inventory (`scope`), hook outcomes and rollouts. */
 interface WriteAhead {
   readonly revision: string;
   readonly scope: ApplySetScope | undefined;
   readonly hooks?: string | undefined;
   readonly release?: string | undefined;
+  readonly rollouts?: string | undefined;
 }
 
 /** Reads, caches and writes a stack's state ConfigMap. Async methods throw `ClusterError`. */
@@ -151,11 +152,12 @@ export class StateStore {
    * - the inventory, so that no object escapes pruning;
    * - hook outcomes, because their objects may be deleted;
    * - the revision, so that no later leader starts from an older one;
-   * - the revision of the Helm release, for the same reason.
+   * - the revision of the Helm release, for the same reason;
+   * - the rollout that the steps belong to, so that it is known to have begun.
    * @returns false if a write was needed but not allowed.
    */
   async writeAhead(
-    { revision, scope, hooks, release }: WriteAhead,
+    { revision, scope, hooks, release, rollouts }: WriteAhead,
     mayWrite: () => boolean,
   ): Promise<boolean> {
     const { content } = await this.read();
@@ -163,7 +165,8 @@ export class StateStore {
       scope === undefined || (isWithinScope(scope, content.scope) && content.revision === revision);
     const isStored =
       (hooks ?? content.hooks) === content.hooks &&
-      (release ?? content.release) === content.release;
+      (release ?? content.release) === content.release &&
+      (rollouts ?? content.rollouts) === content.rollouts;
     if (isCovered && isStored) return true;
     let isAllowed = false;
     await this.write((newest) => {
@@ -173,6 +176,7 @@ export class StateStore {
         ...withRevision(newest, revision),
         hooks: hooks ?? newest.hooks,
         release: release ?? newest.release,
+        rollouts: rollouts ?? newest.rollouts,
         scope: unionScopes(newest.scope, scope ?? newest.scope),
       };
     });

@@ -13,6 +13,8 @@ export const rolloutRecordSchema = z.object({
   commit: z.string(),
   /** Identifies the entry of the inputs Secret that the commit was rendered with. */
   inputs: z.string().exactOptional(),
+  /** A digest of what the commit renders to. It reveals no secret. */
+  content: z.string().exactOptional(),
   subject: z.string(),
   author: z.string(),
   start: z.string(),

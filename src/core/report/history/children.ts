@@ -1,0 +1,98 @@
+import { objectKey } from "../../model/object/object-id.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+import { withoutReady } from "../documents/status-predicates.ts";
+import { describeValidationError } from "../messages/errors.ts";
+import { type ChildState, childStateOf } from "../status/children.ts";
+import type { Changes, Progress } from "./observation.ts";
+
+/** A child that is at its parent's commit. */
+export interface ChildRollout {
+  readonly name: string;
+  /** `undefined` while it is starting, or has not assessed its commit. */
+  readonly status: StackStatus | undefined;
+  readonly newest: RolloutRecord | undefined;
+}
+
+type Revision = Pick<RolloutRecord, "commit" | "inputs" | "trigger">;
+
+/** The rollouts of children that the parent's `revision` began, and that `previous` does not cover. */
+export function findChildRollouts(
+  children: readonly ChildRollout[],
+  revision: Revision,
+  previous: RolloutRecord | undefined,
+): readonly RolloutRecord[] {
+  const hasNewInputs = previous !== undefined && previous.inputs !== revision.inputs;
+  function isCaused({ trigger }: RolloutRecord): boolean {
+    if (trigger === "inputs") return hasNewInputs;
+    return trigger === "rollback" ? revision.trigger === "rollback" : trigger !== "found";
+  }
+  function isLater({ commit, start }: RolloutRecord): boolean {
+    if (previous === undefined) return true;
+    if (commit === previous.commit && !hasNewInputs) return false;
+    // A child stays at the last commit that touched it, so another commit may belong to either.
+    const isAtRevision = commit === revision.commit && commit !== previous.commit;
+    return isAtRevision ? start >= previous.start : start > (previous.end ?? previous.start);
+  }
+  return children.flatMap(({ newest }) =>
+    newest !== undefined && isCaused(newest) && isLater(newest) ? newest : [],
+  );
+}
+
+/** What the children change as part of their parent's newest rollout, unless that has succeeded. */
+export function findChildChanges(
+  children: readonly ChildRollout[],
+  [newest, previous]: readonly RolloutRecord[],
+): readonly Changes[] {
+  if (newest === undefined || newest.outcome === "succeeded") return [];
+  return findChildRollouts(children, newest, previous);
+}
+
+/** Adds the progress of the children to that of their parent's own objects. */
+export function withChildProgress(own: Progress, children: readonly ChildRollout[]): Progress {
+  const all = [own, ...children.map(assessChild)];
+  return {
+    isDone: all.every(({ isDone }) => isDone),
+    cause: all.find(({ cause }) => cause !== undefined)?.cause,
+    held: all.flatMap(({ held }) => held),
+  };
+}
+
+function assessChild({ name, status, newest }: ChildRollout): Progress {
+  if (status === undefined) return { isDone: false, held: [] };
+  if (status.suspended !== undefined) return { isDone: true, held: [] };
+  const refusal = explainRefusal(status);
+  if (refusal !== undefined) return { isDone: false, cause: `stack ${name}: ${refusal}`, held: [] };
+  const state = childStateOf(name, status);
+  // A change of its inputs, such as a new chart version in a range, is not from the parent's commit.
+  if (newest === undefined || newest.outcome === "succeeded" || newest.trigger === "inputs") {
+    return assessUnchanged(state, status);
+  }
+  const { outcome, cause, held = [] } = newest;
+  // The failure may be that of the previous commit, until the child has assessed the new one.
+  if (outcome !== "failed" || state.isProgressing || state.isRolledOut) {
+    return { isDone: false, held: [] };
+  }
+  return { isDone: false, cause: `stack ${name}: ${cause}`, held };
+}
+
+/** A child that is unhealthy, but has no change to roll out, does not keep its parent's rollout open. */
+function assessUnchanged(
+  { name, isProgressing, isRolledOut }: ChildState,
+  { objects, revision, rollout, tip }: StackStatus,
+): Progress {
+  if (isRolledOut) return { isDone: true, held: [] };
+  const isHeld = withoutReady(objects).some(
+    ({ blockers, mode }) => blockers.length > 0 && mode !== "observe",
+  );
+  return {
+    isDone: rollout !== undefined && revision === tip && !isHeld && !isProgressing,
+    held: isHeld ? [objectKey({ group: "", kind: "Stack", namespace: "", name })] : [],
+  };
+}
+
+/** Why a child does not apply its parent's commit at all. */
+function explainRefusal({ problems: [problem], rollback }: StackStatus): string | undefined {
+  if (rollback !== undefined && rollback.inheritedFrom === undefined) return "it was rolled back";
+  return problem && describeValidationError(problem);
+}

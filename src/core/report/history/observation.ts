@@ -1,0 +1,118 @@
+import type { JsonObject } from "../../model/object/json.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { ObjectPlan, Plan } from "../../plan/model/plan.ts";
+import type { Snapshot } from "../../plan/model/snapshot.ts";
+import { declaredVersion } from "../../rollout/graph/declared-version.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
+import { isSettled, withoutReady } from "../documents/status-predicates.ts";
+import { explainCause } from "../messages/blockers.ts";
+import type { StepResult } from "../status/summary.ts";
+
+/** What a rollout changes, as far as one plan or one child shows it. */
+export type Changes = Pick<RolloutRecord, "versions" | "startedHooks">;
+
+/** How far a stack, or one of its children, is with the active revision. */
+export interface Progress {
+  readonly isDone: boolean;
+  /** Set if it has failed. */
+  readonly cause?: string | undefined;
+  readonly held: readonly string[];
+}
+
+/**
+ * Whether the plan writes a change from Git, or the API server has rejected one. Reverts, restarts
+ * and changes that are only held do not count.
+ */
+export function hasChanges({ active, orphans }: Plan): boolean {
+  return (
+    active.some((each) => writesChange(each) || isChangeRejected(each)) ||
+    orphans.some(({ step, hook }) => step !== undefined && hook !== true)
+  );
+}
+
+function writesChange({ step, drifts }: ObjectPlan): boolean {
+  if (step?.why === "create") return drifts.length === 0;
+  return step?.why === "change" || step?.why === "recreate";
+}
+
+function isChangeRejected(plan: ObjectPlan): boolean {
+  return plan.error !== undefined && plan.phase === "Stalled" && isHeldChange(plan);
+}
+
+function isHeldChange({ action, appliedRevision, mode, pending }: ObjectPlan): boolean {
+  const isChange = pending !== undefined || (action === "hold" && appliedRevision === "");
+  return isChange && mode.mode !== "observe";
+}
+
+/** The versions that the plan changes, now or once its gates open, and whether it starts a hook. */
+export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Changes {
+  const { desired, observations, rules } = snapshot;
+  function versionOf(body: JsonObject | undefined): string | null {
+    return (body && declaredVersion(body, rules.versionPaths)) ?? null;
+  }
+  function change(id: ObjectKey, after: string | undefined): RolloutRecord["versions"] {
+    const observation = observations.get(id);
+    const before = versionOf(observation?.kind === "present" ? observation.object : undefined);
+    return before === (after ?? null) ? [] : [{ id, before, after: after ?? null }];
+  }
+  const hooks = new Set<string>(
+    desired.graph.hooks && desired.manifests.flatMap(({ id, hook }) => (hook ? objectKey(id) : [])),
+  );
+  const changed = active.filter((each) => writesChange(each) || isHeldChange(each));
+  const versions = [
+    ...changed.flatMap(({ ref, version }) => change(objectKey(ref.id), version.declared)),
+    ...orphans.flatMap(({ ref, step }) => (step ? change(objectKey(ref.id), undefined) : [])),
+  ];
+  // A recreate only deletes the hook's previous run.
+  const startsHook = changed.some(
+    (each) => hooks.has(objectKey(each.ref.id)) && writesChange(each) && each.action !== "recreate",
+  );
+  return {
+    versions: versions.filter(({ id }) => !hooks.has(id)),
+    ...(startsHook && { startedHooks: true }),
+  };
+}
+
+/**
+ * The progress of a stack's own objects. Objects that are only observed never roll out, and a prune
+ * may be held for ever, so neither keeps a rollout open.
+ */
+export function assessProgress(
+  status: StackStatus,
+  results: ReadonlyMap<ObjectKey, StepResult> = new Map(),
+): Progress {
+  const unsettled = withoutReady(status.objects).filter(
+    (each) => each.mode !== "observe" && !isSettled(each),
+  );
+  const isDone =
+    status.rollout !== undefined &&
+    unsettled.length === 0 &&
+    status.healthChecks === undefined &&
+    !status.orphans.some(({ action }) => action === "prune");
+  const [failedCheck] = status.healthChecks?.filter((each) => !each.isProgressing) ?? [];
+  const cause =
+    unsettled.map((each) => explainFailure(each, results)).find((each) => each !== undefined) ??
+    (failedCheck && `${failedCheck.target}: ${failedCheck.message}`);
+  const held = unsettled.filter(({ blockers }) => blockers.length > 0).map(({ id }) => id);
+  return { isDone, cause, held };
+}
+
+function explainFailure(
+  { id, phase, action, cause, conditions }: ObjectStatus,
+  results: ReadonlyMap<string, StepResult>,
+): string | undefined {
+  const result = results.get(id);
+  if (result?.kind === "refused" && result.error.retry !== "after-wait") {
+    return withSubject(id, result.error.message);
+  }
+  // The restart for a changed Secret or ConfigMap may be what repairs it.
+  const isRestarting = action === "restart" || conditions.some(({ type }) => type === "RestartDue");
+  if (phase !== "Stalled" || isRestarting) return undefined;
+  if (cause === undefined) return `${id} is stalled`;
+  return cause.message.startsWith(id) ? cause.message : `${id}: ${explainCause(cause)}`;
+}
+
+function withSubject(id: string, message: string): string {
+  return message.startsWith(id) ? message : `${id}: ${message}`;
+}

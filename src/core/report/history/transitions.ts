@@ -1,0 +1,106 @@
+import { maskCredentials } from "../../model/base/masking.ts";
+import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+import type { Changes, Progress } from "./observation.ts";
+
+/** The most versions, and the most held objects, in one record. */
+const LISTED_MAX = 20;
+
+const LENGTHS_MAX = { subject: 200, author: 100, cause: 600, version: 80 };
+
+/** Newest first. A transition that changes nothing returns the same array. */
+type Records = readonly RolloutRecord[];
+
+/** Masks the secrets that are known to a stack. */
+type Mask = (text: string) => string;
+
+/** What identifies the active revision of a stack, and why it is active. */
+export type Origin = Pick<
+  RolloutRecord,
+  "trigger" | "commit" | "inputs" | "content" | "overrodeWindow"
+>;
+
+/** Whether the record is of this commit, rendered with these inputs. */
+export function isAt(record: RolloutRecord | undefined, origin: Origin): boolean {
+  return record?.commit === origin.commit && record.inputs === origin.inputs;
+}
+
+/** Whether the record's rollout leads to the same objects, although the commit may be a later one. */
+export function hasSameContent(record: RolloutRecord | undefined, origin: Origin): boolean {
+  return isAt(record, origin) || (record?.content ?? null) === origin.content;
+}
+
+/** Adds a rollout in progress. One that was in progress is superseded. */
+export function beginRollout(
+  records: Records,
+  begun: Origin & { readonly message: string; readonly author: string; readonly now: string },
+  mask: Mask,
+): Records {
+  const { message, author, now, ...origin } = begun;
+  const [previous, ...older] = records;
+  // Clocks differ between replicas, and the report branch relies on the order of the start times.
+  const start = previous !== undefined && previous.start > now ? previous.start : now;
+  const record: RolloutRecord = {
+    number: (previous?.number ?? 0) + 1,
+    ...origin,
+    subject: toLine(message.trim().split(/\r?\n/, 1)[0] ?? "", LENGTHS_MAX.subject, mask),
+    author: toLine(author.replace(/^(.+?)\s*<[^<>]*>$/, "$1"), LENGTHS_MAX.author, mask),
+    start,
+    outcome: "in-progress",
+    versions: [],
+  };
+  return previous?.outcome === "in-progress"
+    ? [record, { ...previous, outcome: "superseded", end: start }, ...older]
+    : [record, ...records];
+}
+
+/** Adds what the newest rollout changes. An object keeps the first version that was seen. */
+export function addChanges(records: Records, changes: readonly Changes[], mask: Mask): Records {
+  const [newest, ...older] = records;
+  if (newest === undefined) return records;
+  const versions = new Map(newest.versions.map((each) => [each.id, each]));
+  function toVersion(text: string | null): string | null {
+    return text === null ? null : toLine(text, LENGTHS_MAX.version, mask);
+  }
+  const added = newest.outcome === "succeeded" ? [] : changes.flatMap((each) => each.versions);
+  for (const { id, before, after } of added) {
+    if (versions.size >= LISTED_MAX) break;
+    if (versions.has(id)) continue;
+    versions.set(id, { id, before: toVersion(before), after: toVersion(after) });
+  }
+  const startsHooks = !newest.startedHooks && changes.some((each) => each.startedHooks);
+  if (versions.size === newest.versions.length && !startsHooks) return records;
+  return [
+    { ...newest, versions: [...versions.values()], ...(startsHooks && { startedHooks: true }) },
+    ...older,
+  ];
+}
+
+/**
+ * Ends the newest rollout if it is done or has failed. A crash loop leaves `Stalled` again and again,
+ * so a failure and its first cause stand until the rollout succeeds.
+ */
+export function endRollout(
+  records: Records,
+  { isDone, cause, held, now }: Progress & { readonly now: string },
+  mask: Mask,
+): Records {
+  const [newest, ...older] = records;
+  if (newest === undefined || newest.outcome === "succeeded") return records;
+  const end = now > newest.start ? now : newest.start;
+  if (isDone) {
+    const { cause: _, held: __, ...rest } = newest;
+    return [{ ...rest, end, outcome: "succeeded" }, ...older];
+  }
+  if (cause === undefined || newest.outcome === "failed") return records;
+  const failure = {
+    cause: toLine(cause, LENGTHS_MAX.cause, mask),
+    ...(held.length > 0 && { held: held.slice(0, LISTED_MAX) }),
+  };
+  return [{ ...newest, end, outcome: "failed", ...failure }, ...older];
+}
+
+/** Masks before it truncates, because a part of a secret would not be recognised. */
+function toLine(text: string, lengthMax: number, mask: Mask): string {
+  return truncate(escapeInvisibleCharacters(maskCredentials(mask(text))), lengthMax);
+}

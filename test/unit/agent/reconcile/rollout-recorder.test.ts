@@ -1,0 +1,228 @@
+import { describe, expect, test } from "vitest";
+import { suspendStack } from "../../../../src/agent/operations/controls.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import type { FakeCluster } from "../../../support/agent/fake-cluster.ts";
+import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { argoHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
+import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const OUT_OF_SYNC = { inSync: false };
+
+function stored(cluster: FakeCluster, stack = "shop") {
+  const state = cluster.objects.get(keyFrom(`ConfigMap/agents/lockstep-${stack}`));
+  return parseRollouts(textAt(state, "data", "rollouts"));
+}
+
+function outcomes(cluster: FakeCluster, stack?: string): readonly string[] {
+  return stored(cluster, stack).map((each) => `${each.number} ${each.trigger} ${each.outcome}`);
+}
+
+function app(version: number): JsonObject {
+  return configMapManifest("app", { version: String(version) });
+}
+
+/** A Job that runs until the test gives it a status. */
+function job(name: string, tag: string): JsonObject {
+  const template = { spec: { containers: [{ name: "main", image: `example/job:${tag}` }] } };
+  const spec = { suspend: true, template };
+  return { apiVersion: "batch/v1", kind: "Job", metadata: { name }, spec };
+}
+
+function endJob(stack: FakeHookStack, manifest: JsonObject, type: "Complete" | "Failed"): void {
+  stack.setStatus(stack.find(manifest), { conditions: [{ type, status: "True" }] });
+}
+
+function reject(cluster: FakeCluster, pattern: RegExp): void {
+  cluster.onRequest = (line) => {
+    if (pattern.test(line)) throw new ClusterError("invalid", "denied by policy");
+  };
+}
+
+async function installed(): Promise<FakeHookStack> {
+  const stack = new FakeHookStack();
+  stack.commit(app(1));
+  await stack.sync();
+  return stack;
+}
+
+describe("a stack", () => {
+  test("records a change, but not a revert, a restart or a commit that changes nothing", async () => {
+    const stack = await installed();
+    stack.patch(app(1), { data: { version: "edited" } });
+    await stack.sync();
+    stack.delete(app(1));
+    stack.commit({ data: {}, ...app(1) });
+    await stack.sync();
+    stack.restart();
+    await stack.sync();
+    stack.commit(app(2));
+    await stack.sync();
+    expect(outcomes(stack.cluster)).toEqual(["2 commit succeeded", "1 commit succeeded"]);
+    expect(stored(stack.cluster)[0]).toMatchObject({
+      commit: stack.reconciler.status.revision,
+      author: "someone",
+    });
+  });
+
+  test("stores the record and the start of a hook before the first write", async () => {
+    const stack = await installed();
+    const seen: unknown[] = [];
+    stack.cluster.onRequest = (line) => {
+      if (/^apply \S+\/shop\//.test(line)) seen.push(stored(stack.cluster)[0]);
+    };
+    stack.commit(app(2), hookJob("migrate", argoHook("PreSync")));
+    await stack.sync();
+    const begun = { number: 2, outcome: "in-progress", startedHooks: true };
+    expect(seen).toMatchObject([begun, begun]);
+  });
+
+  test.each([1, 2, 3, 4, 5, 6, 7, 8])("keeps one record after a kill at request %i", async (at) => {
+    const stack = await installed();
+    stack.commit(app(2), configMapManifest("other", {}));
+    let count = 0;
+    stack.cluster.onRequest = () => {
+      count += 1;
+      if (count >= at) throw new ClusterError("unreachable", "killed");
+    };
+    await stack.passes(2);
+    stack.cluster.onRequest = () => undefined;
+    stack.restart();
+    await stack.sync();
+    expect(outcomes(stack.cluster)).toEqual(["2 commit succeeded", "1 commit succeeded"]);
+  });
+
+  test("records versions, the cause of a failure and what it holds, until it recovers", async () => {
+    const stack = await installed();
+    const annotations = { "lockstep.dev/after": "Job.batch/load" };
+    stack.commit(job("load", "2.0"), configMapManifest("app", { version: "2" }, { annotations }));
+    await stack.sync(OUT_OF_SYNC);
+    endJob(stack, job("load", "2.0"), "Failed");
+    await stack.sync(OUT_OF_SYNC);
+    expect(stored(stack.cluster)[0]).toMatchObject({
+      outcome: "failed",
+      cause: expect.stringContaining("Job.batch/shop/load: "),
+      held: ["ConfigMap/shop/app"],
+      versions: [{ id: "Job.batch/shop/load", before: null, after: "2.0" }],
+    });
+    endJob(stack, job("load", "2.0"), "Complete");
+    await stack.sync();
+    expect(outcomes(stack.cluster)).toEqual(["2 commit succeeded", "1 commit succeeded"]);
+    expect(stored(stack.cluster)[0]).not.toHaveProperty("cause");
+  });
+
+  test("continues a rollout across a commit that changes nothing, and ends it at one that does", async () => {
+    const stack = await installed();
+    const annotations = { "lockstep.dev/after": "Job.batch/load" };
+    const objects = [job("load", "2.0"), configMapManifest("app", {}, { annotations })];
+    stack.commit(...objects);
+    await stack.sync(OUT_OF_SYNC);
+    stack.commit(...objects.toReversed());
+    endJob(stack, job("load", "2.0"), "Complete");
+    await stack.sync();
+    stack.commit(...objects, job("slow", "1.0"));
+    await stack.sync(OUT_OF_SYNC);
+    stack.commit(...objects, job("slow", "1.0"), configMapManifest("other", {}));
+    await stack.sync(OUT_OF_SYNC);
+    expect(outcomes(stack.cluster).slice(0, 3)).toEqual([
+      "4 commit in-progress",
+      "3 commit superseded",
+      "2 commit succeeded",
+    ]);
+  });
+
+  test("does not count a rejected commit as good when a revert needs no write", async () => {
+    const stack = await installed();
+    reject(stack.cluster, /^dry-run ConfigMap\/shop/);
+    stack.commit(app(2));
+    await stack.sync(OUT_OF_SYNC);
+    stack.cluster.onRequest = () => undefined;
+    stack.commit(app(1));
+    await stack.sync();
+    expect(outcomes(stack.cluster).slice(0, 2)).toEqual(["3 commit succeeded", "2 commit failed"]);
+    expect(stored(stack.cluster)[1]?.cause).toContain("denied by policy");
+  });
+
+  test("keeps the last good rollout through more failures than the history holds", async () => {
+    const stack = await installed();
+    reject(stack.cluster, /^dry-run ConfigMap\/shop/);
+    for (let version = 2; version <= 25; version += 1) {
+      stack.commit(app(version));
+      await stack.passes(2);
+    }
+    expect(outcomes(stack.cluster)).toHaveLength(20);
+    expect(outcomes(stack.cluster).slice(-2)).toEqual(["7 commit failed", "1 commit succeeded"]);
+  });
+
+  test("finds a baseline in the state of an earlier release", async () => {
+    const stack = await installed();
+    stack.patchState({ data: { rollouts: "" } });
+    stack.restart();
+    expect(await stack.sync()).toEqual([]);
+    expect(outcomes(stack.cluster)).toEqual(["1 found succeeded"]);
+  });
+
+  test("records nothing while it is suspended or only observes", async () => {
+    const stack = await installed();
+    await suspendStack(stack.reconciler, { reason: "", since: "", until: "" });
+    stack.commit(app(2));
+    await stack.sync(OUT_OF_SYNC);
+    expect(outcomes(stack.cluster)).toEqual(["1 commit succeeded"]);
+    const observer = new FakeHookStack(["mode: observe"]);
+    observer.commit(app(1));
+    await observer.sync(OUT_OF_SYNC);
+    expect(outcomes(observer.cluster)).toEqual([]);
+  });
+});
+
+describe("a parent", () => {
+  const APPS = {
+    "apps/a/x.yaml": configMapText("x", "1"),
+    "apps/b/x.yaml": configMapText("x", "1"),
+  };
+
+  test("records the commits that change a child, and no others", async () => {
+    const agent = await runParent(APPS);
+    const commit = await agent.push({ "apps/a/x.yaml": configMapText("x", "2") }, "Raise a\n\nWhy");
+    await agent.push({ "apps/a/x.yaml": `# A comment\n${configMapText("x", "2")}` });
+    await agent.restart({ "README.md": "" });
+    expect(outcomes(agent.cluster, "prod")).toEqual(["2 commit succeeded", "1 commit succeeded"]);
+    expect(stored(agent.cluster, "prod")[0]).toMatchObject({ commit, subject: "Raise a" });
+    expect(outcomes(agent.cluster, "a")).toHaveLength(2);
+    expect(outcomes(agent.cluster, "b")).toHaveLength(1);
+  });
+
+  test("fails with its child, and does not count that commit as good after a revert", async () => {
+    const agent = await runParent(APPS);
+    reject(agent.cluster, /^dry-run ConfigMap\/a\//);
+    await agent.push({ "apps/a/x.yaml": configMapText("x", "2") });
+    await agent.push({ "apps/b/x.yaml": configMapText("x", "2") });
+    agent.cluster.onRequest = () => undefined;
+    await agent.push({ "apps/a/x.yaml": configMapText("x", "1") });
+    expect(outcomes(agent.cluster, "prod").slice(0, 3)).toEqual([
+      "4 commit succeeded",
+      "3 commit failed",
+      "2 commit failed",
+    ]);
+    expect(stored(agent.cluster, "prod")[2]?.cause).toMatch(/^stack a: .*denied by policy/);
+  });
+
+  test("has the hooks and versions of its children, and forgets them at the next commit", async () => {
+    const agent = await runParent(APPS);
+    const hook = JSON.stringify(hookJob("migrate", argoHook("PreSync")));
+    await agent.push({ "apps/a/hook.yaml": hook, "apps/b/j.yaml": JSON.stringify(job("j", "3")) });
+    await agent.push({ "apps/b/x.yaml": configMapText("x", "2") });
+    const [next, first] = stored(agent.cluster, "prod");
+    expect(first).toMatchObject({
+      outcome: "superseded",
+      startedHooks: true,
+      versions: [{ id: "Job.batch/b/j", before: null, after: "3" }],
+    });
+    expect(next).toMatchObject({ outcome: "in-progress", versions: [] });
+    expect(next).not.toHaveProperty("startedHooks");
+  });
+});
