@@ -50,6 +50,8 @@ export async function continueRemoval(
   if (family?.removal === undefined || (family.removal.hold ?? family.unplanned) !== undefined) {
     return;
   }
+  // What a rollback keeps stays managed, because the commit that declares the child may return.
+  if (snapshot.isRollback === true && plan.orphans.length > 0) return;
   if (!removeReport(plan, stack, mayWrite)) return;
   if (!stack.ownStatus.inSync || !mayRelease(plan, snapshot, lookup)) return;
   await setup.stacks.refresh();

@@ -94,6 +94,13 @@ export const REASONS = {
     becomesStalled: true,
     message: (gate) => `${describeRunningVersion(gate)}, which is above ${gate.want}`,
   },
+  DependentFirst: {
+    endsBy: "progress",
+    failsPreview: "never",
+    becomesStalled: false,
+    isPublic: true,
+    message: ({ have }) => `a rollback returns dependents first, and ${have}`,
+  },
   VersionOutOfRange: {
     endsBy: "write",
     failsPreview: "never",

@@ -207,11 +207,16 @@ function observedKind(snapshot: Snapshot, key: ObjectKey): Observation["kind"] |
 /** Whether the object's downgrade waits for a dependent to be downgraded first. */
 function isDowngradeHeld(context: PlanContext, plan: ObjectPlan): boolean {
   if (plan.blockers.length === 0) return false;
-  if (plan.blockers.some(isUnlistedKind)) return true;
+  if (plan.blockers.some(isUnlistedKind) || waitsForRollback(plan)) return true;
   const blocking = new Set(plan.blockers.map((each) => objectKey(each.to)));
   return findLockstepEdgesTo(context, objectKey(plan.ref.id)).some((edge) =>
     blocking.has(objectKey(edge.dependent)),
   );
+}
+
+/** Whether a rollback holds the object until a dependent is back. */
+export function waitsForRollback({ blockers }: ObjectPlan): boolean {
+  return blockers.some(({ reason }) => reason === "DependentFirst");
 }
 
 /**

@@ -22,6 +22,7 @@ import {
   hasChange,
   isReadOnly,
   type ObjectStates,
+  skipsHooks,
 } from "./hook-runs.ts";
 import type { ObjectState } from "./object-state.ts";
 import { asNew } from "./reinstall.ts";
@@ -101,6 +102,7 @@ function describeHooks(
   const unfinishedTasks = tasks.filter(({ jobOutcome }) => jobOutcome !== "complete");
   const context = {
     state,
+    isSkipping: skipsHooks(snapshot, state.operation),
     hasUnfinishedTask: unfinishedTasks.length > 0,
     isInstalling: unfinishedTasks.some(
       ({ manifest }) => manifest.hook?.operations.includes("upgrade") === false,
@@ -167,6 +169,8 @@ function findDeleteTime({ manifest, live }: ObjectState, run: Run): number | und
 /** The inputs for planning support hooks: those that are not tasks (Jobs or Pods). */
 interface SupportContext {
   readonly state: HookState;
+  /** A rollback runs no task, and one of the commit that it leaves may still need its support hooks. */
+  readonly isSkipping: boolean;
   readonly hasUnfinishedTask: boolean;
   /** An install-only task has yet to complete. */
   readonly isInstalling: boolean;
@@ -178,12 +182,13 @@ function describeSupportHook(item: ObjectState, hook: Hook, context: SupportCont
   const isUsed = context.nonHookTargets.has(item.key);
   const isDisposable = hook.deleteWhen.complete && isDisposableKind(item.ref.id) && !isUsed;
   if (isDisposable && !context.hasUnfinishedTask) {
-    return asDone(item, { status: "idle", deleteAtMs: 0 });
+    return asDone(item, { status: "idle", ...(!context.isSkipping && { deleteAtMs: 0 }) });
   }
   const isMissing = item.live === undefined || isTerminating(item.live);
-  if (!isSupportDue(item, hook, context) && !(isUsed && isMissing)) {
-    return asDone(item, { status: "idle" });
-  }
+  const isDue = isMissing
+    ? isUsed || (!context.isSkipping && isSupportDue(item, hook, context))
+    : isSupportDue(item, hook, context);
+  if (!isDue) return asDone(item, { status: "idle" });
   return { ...(isDisposable && isMissing ? asNew(item) : item), hook: { status: "managed" } };
 }
 

@@ -149,7 +149,28 @@ function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undef
   if (!hook.operations.includes(context.operation) && !isOutstanding) {
     return lastRun?.status === "complete" ? lastRun : undefined;
   }
+  if (skipsHooks(context.snapshot, context.operation)) return skipRun(item, lastRun, context);
   return findRunOfTool(item, lastRun, context) ?? findDueRun(item, lastRun, context);
+}
+
+/** A rollback runs hooks only for a stack that has to be installed from nothing. */
+export function skipsHooks({ isRollback }: Snapshot, operation: HookOperation): boolean {
+  return isRollback === true && operation === "upgrade";
+}
+
+/**
+ * A complete run of the current content, so that none is due when Git returns to it. The id is new,
+ * so that no delete policy removes the task of another commit.
+ */
+function skipRun(
+  { manifest }: ObjectState,
+  lastRun: Run | undefined,
+  { snapshot }: RunInputs,
+): Run {
+  const contentDigest = contentDigestOf(manifest, snapshot);
+  if (lastRun?.status === "complete" && lastRun.contentDigest === contentDigest) return lastRun;
+  const id = shortDigest(snapshot, `skipped ${lastRun?.id} ${contentDigest}`);
+  return { status: "complete", id, contentDigest, endedAtMs: snapshot.nowMs };
 }
 
 function findDueRun(

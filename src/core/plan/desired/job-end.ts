@@ -18,6 +18,7 @@ interface JobState {
   readonly manifest: Manifest;
   readonly live: JsonObject | undefined;
   readonly isPending: boolean;
+  readonly jobOutcome: JobEnd["outcome"] | undefined;
   readonly wanted: DesiredObject;
   readonly history: ObjectHistory;
 }
@@ -74,14 +75,18 @@ export function recordJobEnd({
   manifest,
   live,
   isPending,
+  jobOutcome,
   wanted,
   history,
 }: JobState): JobEnd | undefined {
   if (kindKey(manifest.id) !== JOB) return undefined;
-  const outcome = live === undefined || isPending ? undefined : outcomeOf(live);
-  return outcome === undefined
-    ? history.ended
-    : { desiredHash: wanted.createdHash.slice(0, HASH_LENGTH), outcome };
+  const matchesGit = live !== undefined && !isPending && jobOutcome === undefined;
+  const outcome = matchesGit ? outcomeOf(live) : undefined;
+  return outcome === undefined ? history.ended : asJobEnd(wanted, outcome);
+}
+
+export function asJobEnd({ createdHash }: DesiredObject, outcome: JobEnd["outcome"]): JobEnd {
+  return { desiredHash: createdHash.slice(0, HASH_LENGTH), outcome };
 }
 
 /** Whether the outcome of the manifest is recorded as a `JobEnd`. A hook has a record of its runs instead. */

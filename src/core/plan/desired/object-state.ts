@@ -99,6 +99,8 @@ export interface ObjectState {
   readonly isPending: boolean;
   /** Lockstep applied it before, and it has since been deleted or replaced. */
   readonly isRecreated: boolean;
+  /** It may hold data, so the current rollback does not recreate it. */
+  readonly isSpared?: true;
   /** The outcome of a deleted Job that ran this manifest. It is not run again. */
   readonly jobOutcome: JobEnd["outcome"] | undefined;
   readonly history: ObjectHistory;

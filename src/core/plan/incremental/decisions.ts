@@ -11,6 +11,7 @@ import type { ObjectState } from "../desired/object-state.ts";
 import { isActive, type ObjectPlan, type Plan } from "../model/plan.ts";
 import { isSameHistory, type Snapshot } from "../model/snapshot.ts";
 import { withRestartState } from "../restart/marks.ts";
+import { withRollbackProgress } from "../rules/apply/dependents-first.ts";
 import type { Entries } from "./entries.ts";
 import { byRank, type Entry } from "./entries.ts";
 import type { StateTable } from "./object-states.ts";
@@ -155,10 +156,8 @@ function decideEntry(
   requestQueries(context, queries);
   entry.stateWithRestarts = item;
   const { hook } = item.manifest;
-  return {
-    item,
-    plan: hook === undefined ? decideObject(item, context) : decideHook(item, hook, context),
-  };
+  const plan = hook === undefined ? decideObject(item, context) : decideHook(item, hook, context);
+  return { item, plan: withRollbackProgress(plan, item, context) };
 }
 
 function isSamePlan(a: ObjectPlan | undefined, b: ObjectPlan): boolean {

@@ -10,6 +10,7 @@ import { describeHookRollout, findGatedEdges } from "../desired/hook-rollout.ts"
 import { hasChange } from "../desired/hook-runs.ts";
 import { buildObjectState, type ObjectState } from "../desired/object-state.ts";
 import { findReinstall, type Reinstall, withReinstall } from "../desired/reinstall.ts";
+import { withoutRollbackChange } from "../desired/rollback.ts";
 import { findUnmanagedPathInputs } from "../desired/unmanaged-paths.ts";
 import type { Query } from "../model/plan.ts";
 import type { DesiredState, Snapshot } from "../model/snapshot.ts";
@@ -100,7 +101,7 @@ export class StateTable {
     const { snapshot } = this.#context;
     const { value, inputs } = this.#context.run(BEFORE_ALL, entry.key, () =>
       withReinstall(
-        buildObjectState(entry.manifest, snapshot, stateInputs),
+        withoutRollbackChange(buildObjectState(entry.manifest, snapshot, stateInputs), snapshot),
         this.#reinstall,
         snapshot,
       ),

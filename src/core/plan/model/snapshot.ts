@@ -357,6 +357,8 @@ export interface ObjectHistory {
         readonly reaction?: AwaitedReaction;
       }
     | undefined;
+  /** A rollback cannot apply its change, so its targets do not wait for it. */
+  readonly isRollbackStuck?: true;
   /** How a Job ended, and for which manifest. */
   readonly ended: JobEnd | undefined;
   /**

@@ -6,9 +6,11 @@ import type { Snapshot } from "../model/snapshot.ts";
 /** Why the object is not pruned until the prune of this commit is confirmed; `undefined` if it needs no confirmation. */
 export function findMissingConfirmation(
   object: JsonObject,
-  { confirmedPrune, desired, rules }: Snapshot,
+  { confirmedPrune, desired, isRollback, rules }: Snapshot,
 ): string | undefined {
   const mark = findProtection(object, ["confirm"]);
   if (mark === undefined || confirmedPrune === desired.revision) return undefined;
-  return `${describeMark(mark)}: ${mark.value} asks for confirmation: add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"`;
+  const cause = `${describeMark(mark)}: ${mark.value} asks for confirmation`;
+  if (isRollback === true) return cause;
+  return `${cause}: add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"`;
 }

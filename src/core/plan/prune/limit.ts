@@ -32,24 +32,25 @@ export function explainPruneLimit(
   if (confirmedPrune === desired.revision) return undefined;
   const isRemoved = family?.removal !== undefined;
   const dataCause = explainDataHolder(orphans, snapshot);
-  if (dataCause !== undefined) return requestFor(dataCause, rules.name);
+  if (dataCause !== undefined) return requestFor(dataCause, rules.name, snapshot);
   const ownCount = countPrunes(
     orphans.filter(({ keepReason }) => keepReason === undefined),
     snapshot,
   );
   if (ownCount === 0) return undefined;
   if (desired.manifests.length === 0 && desired.hasChildren !== true && !isRemoved) {
-    return requestFor("Git contains no objects", rules.name);
+    return requestFor("Git contains no objects", rules.name, snapshot);
   }
   const count = ownCount + (family?.otherOrphans ?? 0);
   const total = members.size + (family?.otherMembers ?? 0);
   if (!exceedsLimit(count, total, rules.prune)) return undefined;
   const cause = `prune limit exceeded (${countText(count, "object")} of ${total})`;
   const isShared = family !== undefined && family.otherOrphans > 0;
-  return requestFor(cause, isShared ? family.confirmingStack : rules.name);
+  return requestFor(cause, isShared ? family.confirmingStack : rules.name, snapshot);
 }
 
-function requestFor(cause: string, stack: string): ConfirmationRequest {
+function requestFor(cause: string, stack: string, { isRollback }: Snapshot): ConfirmationRequest {
+  if (isRollback === true) return { text: cause, stack };
   const text = `${cause}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${stack}"`;
   return { text, stack };
 }

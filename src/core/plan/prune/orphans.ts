@@ -14,6 +14,7 @@ import { type ChosenMode, chooseMode, modeInManifest, originText } from "../mode
 import { findKeepReason } from "../policy/keep.ts";
 import type { Orphan } from "./dependents.ts";
 import { keepPasswords } from "./removal.ts";
+import { keepRollbackData } from "./rollback.ts";
 
 /** The members of the stack that Git no longer has, each with the reason to keep it, if there is one. */
 export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
@@ -34,7 +35,7 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
     return [{ value: [{ ...orphan, keepReason }], queries }];
   });
   const { value: orphans, queries } = joinQueried(found);
-  return { value: keepPasswords(orphans, context.snapshot), queries };
+  return { value: keepRollbackData(keepPasswords(orphans, context.snapshot), context), queries };
 }
 
 function selectUidInGit(key: ObjectKey, { states }: PlanContext): string | undefined {

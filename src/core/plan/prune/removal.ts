@@ -11,7 +11,7 @@ import { findDataLoss, holdsData } from "../policy/data-loss.ts";
 import type { Orphan } from "./dependents.ts";
 
 /** These hold no data of their own, so they matter only if they are deleted. */
-const CONTAINER_KINDS: ReadonlySet<string> = new Set([
+export const CONTAINER_KINDS: ReadonlySet<string> = new Set([
   "CustomResourceDefinition.apiextensions.k8s.io",
   "Namespace",
 ]);
@@ -36,7 +36,8 @@ export function findAbandonedData(
   snapshot: Snapshot,
 ): readonly Orphan[] {
   const { desired, family } = snapshot;
-  if (family === undefined) return [];
+  // A rollback keeps all data, and what it needs.
+  if (family === undefined || snapshot.isRollback === true) return [];
   const holders = findDataHolders(orphans, snapshot);
   if (family.removal !== undefined) return holders;
   return [...groupBy(holders, ({ ref }) => ref.id.namespace)].flatMap(([namespace, found]) => {

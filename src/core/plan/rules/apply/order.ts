@@ -2,6 +2,7 @@ import type { RuleList } from "../rule.ts";
 import { checkWriteBackoff } from "./backoff.ts";
 import { checkClaimTemplates } from "./claim-templates.ts";
 import { checkDependencyGates } from "./dependency-gates.ts";
+import { checkDependentsFirst, checkDependentsRead } from "./dependents-first.ts";
 import { checkEarlierRuns } from "./earlier-runs.ts";
 import { checkFreshReads } from "./fresh-reads.ts";
 import { checkHookName } from "./hook-name.ts";
@@ -67,6 +68,7 @@ export const GATE_RULES: RuleList<GateSubject, ApplyHold> = {
     checkStackDependencies,
     checkDependencyGates,
     checkVersionSkew,
+    checkDependentsFirst,
     checkRestartLimit,
     checkUnreadableSources,
     checkPendingSources,
@@ -76,7 +78,7 @@ export const GATE_RULES: RuleList<GateSubject, ApplyHold> = {
 /** Checked once no gate blocks the write. Each costs requests, so it runs only after the one before it has passed. */
 export const CONFIRMATION_RULES: RuleList<GateSubject, ApplyHold> = {
   stopAt: ["hold", "needs"],
-  rules: [checkFreshReads, checkUnknownDependents],
+  rules: [checkFreshReads, checkDependentsRead, checkUnknownDependents],
 };
 
 /** Checked before an object is deleted to be recreated, once the gates of its create are open. */

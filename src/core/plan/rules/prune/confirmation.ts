@@ -18,8 +18,14 @@ export function checkConfirmation({
   const command = `lockstep sync --stack ${stack} --confirm-prune ${desired.revision.slice(0, 10)}`;
   // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
   const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);
+  // No trailer confirms the prunes of a rollback.
+  const joint = context.snapshot.isRollback === true ? "; to confirm," : ", or";
   return holdWith(
-    { reason: `${trailerRequest}, or run: ${command}`, trailerRequest, confirm: desired.revision },
+    {
+      reason: `${trailerRequest}${joint} run: ${command}`,
+      trailerRequest,
+      confirm: desired.revision,
+    },
     "event",
     mayMove ? [{ type: "other-stacks", ref }] : [],
   );

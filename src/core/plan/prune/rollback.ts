@@ -1,0 +1,74 @@
+import { retentionOf } from "../../manifests/hooks/retention.ts";
+import { textAt } from "../../model/object/json.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import { findLive } from "../model/snapshot.ts";
+import { isSparedByRollback } from "../policy/rollback.ts";
+import { findLiveDependents, type Orphan } from "./dependents.ts";
+import { CONTAINER_KINDS } from "./removal.ts";
+
+/**
+ * Keeps what a rollback must not prune: the orphans that hold data, those that they need, and the
+ * whole of a removed child that has data.
+ */
+export function keepRollbackData(
+  orphans: readonly Orphan[],
+  context: PlanContext,
+): readonly Orphan[] {
+  const { snapshot } = context;
+  if (snapshot.isRollback !== true) return orphans;
+  const holders = orphans.filter(({ object }) => isSparedByRollback(object, snapshot));
+  const reasons = new Map(
+    holders.map(({ key }) => [key, "a rollback deletes nothing that may hold data"]),
+  );
+  const namespaces = new Set(context.select(selectDataNamespace).values());
+  const childData =
+    snapshot.family?.removal && holders.find(({ ref }) => !CONTAINER_KINDS.has(kindKey(ref.id)));
+  for (const { key, ref, object } of orphans) {
+    if (reasons.has(key)) continue;
+    // A generated password exists only in its Secret, and no reference need show who reads it.
+    const isPassword = kindKey(ref.id) === "Secret" && retentionOf(object) !== "disposable";
+    if (childData !== undefined) {
+      reasons.set(key, `a rollback removes no child stack with data, such as ${childData.key}`);
+    } else if (isPassword && namespaces.has(ref.id.namespace)) {
+      reasons.set(key, "a rollback deletes no Secret that may have the password of data");
+    }
+  }
+  if (holders.length > 0) addNeeded(reasons, orphans, context);
+  return orphans.map((each) => ({ ...each, keepReason: each.keepReason ?? reasons.get(each.key) }));
+}
+
+function selectDataNamespace(key: ObjectKey, { snapshot }: PlanContext): string | undefined {
+  const live = snapshot.members.has(key) ? findLive(key, snapshot) : undefined;
+  const isData =
+    live !== undefined && isSparedByRollback(live, { rules: snapshot.rules, isRollback: true });
+  return isData ? idOf(live).namespace : undefined;
+}
+
+/** Adds the targets of the kept orphans. Their prunes would otherwise wait for ever. */
+function addNeeded(
+  reasons: Map<ObjectKey, string>,
+  orphans: readonly Orphan[],
+  context: PlanContext,
+): void {
+  const { byOrphan } = findLiveDependents(
+    context,
+    new Map(orphans.map((each) => [each.key, each])),
+  );
+  const targets = new Map(orphans.map((each) => [each.key, findGoverningService(each)]));
+  for (const [target, dependents] of byOrphan) {
+    for (const { id } of dependents) targets.get(objectKey(id))?.push(target);
+  }
+  for (const key of reasons.keys()) {
+    for (const target of targets.get(key) ?? []) {
+      if (!reasons.has(target)) reasons.set(target, `${key} needs it, and a rollback keeps that`);
+    }
+  }
+}
+
+/** The pods of a StatefulSet find each other through this Service, although no edge leads to it. */
+function findGoverningService({ ref: { id }, object }: Orphan): ObjectKey[] {
+  const name = id.kind === "StatefulSet" ? textAt(object, "spec", "serviceName") : undefined;
+  return name ? [objectKey({ group: "", kind: "Service", namespace: id.namespace, name })] : [];
+}

@@ -1,0 +1,141 @@
+import { groupBy } from "../../../model/base/group-by.ts";
+import { isBuiltInKind, ROLLING_KINDS } from "../../../model/object/kind-family.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
+import type { Edge } from "../../../rollout/graph/model/edge.ts";
+import { mayRunOlderSpec } from "../../../rollout/pods/revisions.ts";
+import { reasonInfo } from "../../../rollout/reasons.ts";
+import type { Blocker } from "../../../rollout/verdict.ts";
+import { findFreshQueries, waitsForRollback } from "../../context/endpoints.ts";
+import type { PlanContext } from "../../context/plan-context.ts";
+import { hasChange } from "../../desired/hook-runs.ts";
+import { isObservedOrSkipped } from "../../desired/live-match.ts";
+import type { ObjectState } from "../../desired/object-state.ts";
+import type { ObjectPlan } from "../../model/plan.ts";
+import { NOTHING_DECIDED } from "../../result/decision.ts";
+import { choosePhase, phaseOfRollout } from "../../result/phase.ts";
+import { needs, PASS } from "../rule.ts";
+import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./subject.ts";
+
+/**
+ * In a rollback, holds a workload until the workloads that were rolled out after it are back, or
+ * cannot go back. Their own gates to it are open meanwhile (`isDowngradeHeld`).
+ */
+export function checkDependentsFirst(subject: GateSubject): ApplyCheck {
+  const { item, context } = subject;
+  const blocker = mayWait(subject) ? context.shared(findReturning).get(item.key) : undefined;
+  return blockWith(blocker === undefined ? [] : [blocker], "event");
+}
+
+/** Confirms with fresh reads that the direct dependents are back. */
+export function checkDependentsRead(subject: GateSubject): ApplyCheck {
+  if (!mayWait(subject)) return PASS;
+  const { item, context } = subject;
+  const edges = context.snapshot.memos.call(indexReversed, context.gatedEdges).get(item.key) ?? [];
+  const dependents = edges.flatMap(
+    ({ dependent }) => context.states.get(objectKey(dependent)) ?? [],
+  );
+  return needs(
+    findFreshQueries(
+      context,
+      dependents.filter(isWorkload).map(({ ref }) => ref),
+    ),
+  );
+}
+
+/** A stalled target goes first, because its dependents may need it to become ready. */
+function mayWait(subject: GateSubject): boolean {
+  const { item, write, context } = subject;
+  if (context.snapshot.isRollback !== true || write.kind !== "change") return false;
+  const rollout = context.snapshot.rollouts.get(item.key);
+  if (rollout === undefined || !isWorkload(item) || isPlainRestart(subject)) return false;
+  return phaseOfRollout(item, rollout, context).phase !== "Stalled";
+}
+
+/** Other objects, such as a ConfigMap, keep their place: the earlier pods need the earlier content. */
+function isWorkload({ live, manifest }: ObjectState): boolean {
+  if (live === undefined || manifest.hook !== undefined) return false;
+  return ROLLING_KINDS.has(kindKey(manifest.id)) || !isBuiltInKind(live);
+}
+
+/** The edges that a rollback reverses, by target. */
+function indexReversed(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
+  return groupBy(
+    edges.filter(({ gate, origin }) => gate.kind === "rolled-out" && !origin.startsWith("hook:")),
+    ({ target }) => objectKey(target),
+  );
+}
+
+/** For each target, a dependent that is on its way back. Sync waves need indirect dependents too. */
+function findReturning(context: PlanContext): ReadonlyMap<ObjectKey, Blocker> {
+  const edgesTo = context.snapshot.memos.call(indexReversed, context.gatedEdges);
+  const dependentKeys = [...edgesTo.values()].flat().map(({ dependent }) => objectKey(dependent));
+  const returning = [...new Set(dependentKeys)].flatMap((key) => {
+    const item = context.states.get(key);
+    const have = item && describeReturn(item, context);
+    return item && have ? [{ key, to: item.manifest.id, have }] : [];
+  });
+  const edgesFrom = groupBy([...edgesTo.values()].flat(), ({ dependent }) => objectKey(dependent));
+  const blockers = new Map<ObjectKey, Blocker>();
+  // The list grows, so that the search is breadth-first and names the nearest dependent.
+  for (const { key, to, have } of returning) {
+    for (const { target, origin } of edgesFrom.get(key) ?? []) {
+      const targetKey = objectKey(target);
+      if (blockers.has(targetKey)) continue;
+      const wait = { gate: "rolled-out", reason: "DependentFirst", want: "rolled back" } as const;
+      blockers.set(targetKey, { ...wait, to, origin, have });
+      returning.push({ key: targetKey, to, have });
+    }
+  }
+  return blockers;
+}
+
+/** How far a workload is on its way back; `undefined` if it is back, or waiting would not help. */
+function describeReturn(item: ObjectState, context: PlanContext): string | undefined {
+  const { memos, rollouts } = context.snapshot;
+  if (!isWorkload(item) || isObservedOrSkipped(item)) return undefined;
+  if (hasChange(item, memos)) {
+    return item.history.isRollbackStuck === true ? undefined : "it is not applied yet";
+  }
+  const rollout = rollouts.get(item.key);
+  const isRollingOut =
+    rollout !== undefined &&
+    mayRunOlderSpec(rollout) &&
+    choosePhase(item, NOTHING_DECIDED, context).phase === "ApplyingChanges";
+  return isRollingOut ? "it is rolling out" : undefined;
+}
+
+/**
+ * Records whether a rollback's change is held by something that may not end by itself. The object's
+ * targets are decided before it, so they learn this from its history in the next pass, and stop
+ * waiting. One of them may be what holds it.
+ */
+export function withRollbackProgress(
+  plan: ObjectPlan,
+  item: ObjectState,
+  context: PlanContext,
+): ObjectPlan {
+  const wasStuck = item.history.isRollbackStuck === true;
+  const isStuck = item.isPending && context.snapshot.isRollback === true && isHeld(plan, context);
+  if (isStuck === wasStuck) return plan;
+  const { isRollbackStuck: _, ...nextHistory } = plan.nextHistory;
+  return isStuck
+    ? { ...plan, waitsForNextPass: true, nextHistory: { ...nextHistory, isRollbackStuck: true } }
+    : { ...plan, nextHistory };
+}
+
+function isHeld(plan: ObjectPlan, context: PlanContext): boolean {
+  if (plan.error !== undefined || plan.action === "skip") return true;
+  if (plan.step !== undefined) return false;
+  if (plan.blockers.length === 0) return !plan.waitsForNextPass && plan.action !== "restart";
+  return plan.blockers.some((blocker) => mayLast(blocker, context));
+}
+
+function mayLast({ to, reason, note }: Blocker, { decided, states }: PlanContext): boolean {
+  if (reason === "DependentFirst" || reasonInfo(reason).endsBy === "progress") return false;
+  const [item, plan] = [states.get(objectKey(to)), decided.get(objectKey(to))];
+  if (item === undefined || note !== undefined) return true;
+  const isStuck = (plan?.nextHistory ?? item.history).isRollbackStuck === true;
+  if (reason === "VersionAhead") return isStuck;
+  if (reason !== "TargetNotApplied") return true;
+  return isStuck || plan === undefined || waitsForRollback(plan);
+}

@@ -1,0 +1,93 @@
+import { describe, expect, test } from "vitest";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
+import { decide } from "../../../../support/plan/decide.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { appliedAt, rulesOf, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+
+const STAYS = manifest("ConfigMap/shop/stays");
+const CLAIM = manifest("PersistentVolumeClaim/shop/data");
+const DATABASE = manifest("StatefulSet.apps/shop/db", {
+  spec: "{serviceName: peers, template: {spec: {volumes: [{name: a, configMap: {name: tuning}}]}}}",
+});
+const UNUSED = manifest("ConfigMap/shop/unused");
+const PASSWORD = manifest("Secret/shop/password");
+
+/** The plan for the objects that the bad commit added, with every kind allowed to be pruned. */
+function planOrphans(added: readonly Manifest[], overrides: Partial<Snapshot> = {}) {
+  const before = [STAYS, ...added];
+  const prune = { ...rulesOf().prune, unprotected: new Set(["PersistentVolumeClaim"]) };
+  const live = before.map((each) => appliedAt(each));
+  const snapshot = snapshotOf({ git: [STAYS], before, live, rules: { prune } });
+  return decide({ ...snapshot, isRollback: true, ...overrides }).plan.orphans;
+}
+
+function keptOf(added: readonly Manifest[], overrides: Partial<Snapshot> = {}): readonly string[] {
+  const kept = planOrphans(added, overrides).filter(({ action }) => action === "keep");
+  return kept.map(({ ref }) => ref.id.name).toSorted();
+}
+
+describe("a rollback", () => {
+  test("keeps data and what it needs, and prunes the rest", () => {
+    const needed = [manifest("ConfigMap/shop/tuning"), manifest("Service/shop/peers"), PASSWORD];
+    const added = [CLAIM, DATABASE, ...needed, UNUSED];
+    expect(keptOf(added)).toEqual(["data", "db", "password", "peers", "tuning"]);
+    expect(keptOf(added, { isRollback: false })).toEqual([]);
+  });
+
+  test("prunes a Secret in a namespace without data", () => {
+    expect(planOrphans([PASSWORD])).toMatchObject([{ action: "prune" }]);
+  });
+
+  test("keeps an unknown custom resource only if it asks for storage", () => {
+    const queue = manifest("Queue.example.com/shop/queue", { spec: "{node: {storage: 1Gi}}" });
+    const route = manifest("Route.example.com/shop/route", { spec: "{host: a}" });
+    expect(keptOf([queue, route])).toEqual(["queue"]);
+  });
+
+  test("keeps all of a removed child that has data, and nothing of another", () => {
+    const counts = { otherOrphans: 0, otherMembers: 0, unplanned: undefined };
+    const family = { ...counts, confirmingStack: "shop", removal: { hold: undefined } };
+    expect(keptOf([CLAIM, UNUSED], { family })).toEqual(["data", "unused"]);
+    expect(keptOf([UNUSED], { family })).toEqual([]);
+  });
+
+  test("asks for a command, not a trailer, above the prune limit", () => {
+    const added = Array.from({ length: 11 }, (_, at) => manifest(`Service/shop/s${at}`));
+    expect(planOrphans(added)[0]?.reason).toBe(
+      "prune limit exceeded (11 objects of 12); to confirm, run: lockstep sync --stack shop --confirm-prune 2222222222",
+    );
+  });
+
+  test("leaves a claim at its new size, and still returns its user", () => {
+    function stack(size: number): readonly Manifest[] {
+      const volumes = "[{name: a, persistentVolumeClaim: {claimName: data}}]";
+      return [
+        manifest("PersistentVolumeClaim/shop/data", { spec: `{size: ${size}}` }),
+        manifest("Deployment.apps/shop/web", {
+          spec: `{replicas: ${size}, template: {spec: {volumes: ${volumes}}}}`,
+        }),
+      ];
+    }
+    const live = stack(2).map((each) => appliedAt(each));
+    const snapshot = snapshotOf({ git: stack(1), before: stack(2), live });
+    const { objects } = decide({ ...snapshot, isRollback: true }).plan;
+    expect(objects.map(({ action }) => action)).toEqual(["keep", "apply"]);
+  });
+
+  test.each([true, false])("recreates no StatefulSet (rollback: %s)", (isRollback) => {
+    function database(name: string): Manifest {
+      const annotations = { "lockstep.dev/recreate": "allowed" };
+      return manifest("StatefulSet.apps/shop/db", { annotations, spec: `{serviceName: ${name}}` });
+    }
+    const snapshot = snapshotOf({
+      git: [database("a")],
+      before: [database("b")],
+      live: [appliedAt(database("b"))],
+      rules: { isPreflighted: true },
+    });
+    const rejections = { "ask preflight StatefulSet.apps/shop/db": "immutable" };
+    const [plan] = decide({ ...snapshot, isRollback }, { rejections }).plan.objects;
+    expect(plan?.action).toBe(isRollback ? "hold" : "recreate");
+  });
+});

@@ -1,0 +1,176 @@
+import { describe, expect, test } from "vitest";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import { type JsonObject, objectAt, valueAt } from "../../../../../src/core/model/object/json.ts";
+import { idOf, uidOf } from "../../../../../src/core/model/object/live-object.ts";
+import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
+import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { checkedPlanner, decide } from "../../../../support/plan/decide.ts";
+import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
+import { type ManifestOptions, manifest } from "../../../../support/plan/graph-builders.ts";
+import {
+  appliedAt,
+  keyOf,
+  NEW,
+  OLD,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
+
+const READY = { replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 };
+const STALLED = {
+  conditions: [{ type: "Progressing", status: "False", reason: "ProgressDeadlineExceeded" }],
+};
+
+type Stack = (version: string) => readonly Manifest[];
+
+function app(name: string, version: string, options: ManifestOptions = {}): Manifest {
+  const spec = `{selector: {}, template: {spec: {containers: [{name: main, image: "${name}:${version}"}]}}}`;
+  return manifest(`Deployment.apps/shop/${name}`, { spec, ...options });
+}
+
+function after(target: string): ManifestOptions {
+  return { after: `Deployment.apps/shop/${target}` };
+}
+
+function wave(number: number): ManifestOptions {
+  return { annotations: { "argocd.argoproj.io/sync-wave": String(number) } };
+}
+
+/** Gives a Deployment one ready pod, which runs 2.0.0 until its controller has seen the rollback. */
+function withPod(rollout: RolloutStatus): RolloutStatus {
+  const { object } = rollout;
+  const { name } = idOf(object);
+  const isObserved = valueAt(object, "status", "observedGeneration") === 1;
+  const template = objectAt(isObserved ? object : app(name, "2.0.0").body, "spec", "template");
+  const set = { ...ownedBy(uidOf(object), "ReplicaSet"), spec: { template: template ?? {} } };
+  const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
+  const pod = { ...template, ...ownedBy("ReplicaSet", "Pod"), status };
+  return { ...rollout, replicaSets: [set], pods: [pod] };
+}
+
+function ownedBy(uid: string, kind: string): JsonObject {
+  const ownerReferences = [{ uid, controller: true }];
+  return { apiVersion: "v1", kind, metadata: { name: "a", uid: kind, ownerReferences } };
+}
+
+/**
+ * Takes a stack from 2.0.0 to 1.0.0, and returns the names that each pass writes. A workload is
+ * rolling out in the pass after its write, and then gets its status of `end`, by default ready.
+ */
+function rollBack(
+  stack: Stack,
+  {
+    isRollback = true,
+    start = {},
+    end = {},
+  }: {
+    readonly isRollback?: boolean;
+    readonly start?: Readonly<Record<string, JsonObject>>;
+    readonly end?: Readonly<Record<string, JsonObject>>;
+  } = {},
+): string {
+  const [git, before] = [stack("1.0.0"), stack("2.0.0")];
+  function observed(each: Manifest, revision: string, status: JsonObject = READY): JsonObject {
+    return withStatus(appliedAt(each, revision), { observedGeneration: 1, ...status });
+  }
+  const live = new Map(
+    before.map((each) => [objectKey(each.id), observed(each, OLD, start[each.id.name])]),
+  );
+  const [planner, base, passes] = [checkedPlanner(), snapshotOf({ git }), new Array<string>()];
+  let history: Snapshot["history"] = new Map();
+  let written: readonly Manifest[] = [];
+  for (let pass = 0; pass < 10; pass += 1) {
+    const current = snapshotOf({
+      git,
+      before,
+      live: [...live.values()],
+      history,
+      fresh: [...live.keys()],
+    });
+    const rollouts = new Map([...current.rollouts].map(([key, each]) => [key, withPod(each)]));
+    const input = { ...current, rollouts, memos: base.memos, isRollback };
+    const { plan, snapshot } = decide(input, {}, planner);
+    history = historyAfterPass(plan, new Map(), snapshot);
+    for (const each of written) live.set(keyOf(each.body), observed(each, NEW, end[each.id.name]));
+    const steps = plan.objects.flatMap(({ step }) => (step ? objectKey(step.ref.id) : []));
+    written = git.filter(({ id }) => steps.includes(objectKey(id)));
+    for (const each of written) {
+      live.set(keyOf(each.body), observed(each, NEW, { observedGeneration: 0 }));
+    }
+    passes.push(written.map(({ id }) => id.name).join("+") || ".");
+  }
+  return passes.join(" ").replace(/( \.)+$/, "");
+}
+
+const TIERS: Stack = (v) => [app("db", v), app("api", v, after("db")), app("web", v, after("api"))];
+
+describe("a rollback", () => {
+  test("returns dependents first, each after the one before has rolled out", () => {
+    expect(rollBack(TIERS)).toBe("web . api . db");
+    expect(rollBack(TIERS, { isRollback: false })).toBe("db . api . web");
+  });
+
+  test.each<[string, Stack, string]>([
+    [
+      "mixes with lockstep gates",
+      (v) => [app("db", v), app("api", v, after("db@lockstep")), app("web", v, after("api"))],
+      "web . api . db",
+    ],
+    [
+      "reverses sync waves across one without a workload",
+      (v) => [
+        app("db", v, wave(0)),
+        manifest("ConfigMap/shop/settings", { ...wave(1), extraFields: `data: {v: "${v}"}` }),
+        app("web", v, wave(2)),
+      ],
+      "settings web . db",
+    ],
+    [
+      "does not wait for a dependent that it does not change",
+      (v) => [app("db", v), app("api", "1.0.0", after("db"))],
+      "db",
+    ],
+    [
+      "does not wait for a dependent that is only observed",
+      (v) => [
+        app("db", v),
+        app("api", v, { ...after("db"), annotations: { "lockstep.dev/mode": "observe" } }),
+      ],
+      "db",
+    ],
+    [
+      "does not deadlock with a range gate",
+      (v) => [
+        app("db", v),
+        app("cache", v, after("db@<2")),
+        app("web", v, { after: "Deployment.apps/shop/db, Deployment.apps/shop/cache" }),
+      ],
+      ". db . cache . web",
+    ],
+  ])("%s", (_title, stack, order) => {
+    expect(rollBack(stack)).toBe(order);
+  });
+
+  test("waits for a dependent that stalled on the bad commit", () => {
+    expect(rollBack(TIERS, { start: { web: STALLED } })).toBe("web . api . db");
+  });
+
+  test("goes on when a dependent stalls on its way back", () => {
+    expect(rollBack(TIERS, { end: { web: STALLED } })).toBe("web . api . db");
+  });
+
+  test("returns a stalled target first", () => {
+    const stack: Stack = (v) => TIERS(v).slice(0, 2);
+    expect(rollBack(stack, { start: { db: STALLED } })).toBe("db . api");
+  });
+
+  test("stops waiting for a dependent that is held by something that the target broke", () => {
+    const stack: Stack = (v) => [
+      app("db", v),
+      app("api", "1.0.0", after("db")),
+      app("web", v, after("api")),
+    ];
+    expect(rollBack(stack, { start: { api: STALLED } })).toBe(". db");
+  });
+});
