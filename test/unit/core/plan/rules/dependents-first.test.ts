@@ -17,7 +17,13 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-const READY = { replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 };
+const READY = {
+  replicas: 1,
+  updatedReplicas: 1,
+  readyReplicas: 1,
+  availableReplicas: 1,
+  conditions: [{ type: "Available", status: "True" }],
+};
 const STALLED = {
   conditions: [{ type: "Progressing", status: "False", reason: "ProgressDeadlineExceeded" }],
 };
@@ -25,7 +31,7 @@ const STALLED = {
 type Stack = (version: string) => readonly Manifest[];
 
 function app(name: string, version: string, options: ManifestOptions = {}): Manifest {
-  const spec = `{selector: {}, template: {spec: {containers: [{name: main, image: "${name}:${version}"}]}}}`;
+  const spec = `{selector: {matchLabels: {a: b}}, template: {spec: {containers: [{name: main, image: "${name}:${version}"}]}}}`;
   return manifest(`Deployment.apps/shop/${name}`, { spec, ...options });
 }
 
@@ -51,7 +57,11 @@ function withPod(rollout: RolloutStatus): RolloutStatus {
 
 function ownedBy(uid: string, kind: string): JsonObject {
   const ownerReferences = [{ uid, controller: true }];
-  return { apiVersion: "v1", kind, metadata: { name: "a", uid: kind, ownerReferences } };
+  return {
+    apiVersion: "v1",
+    kind,
+    metadata: { name: "a", uid: kind, labels: { a: "b" }, ownerReferences },
+  };
 }
 
 /**
@@ -143,10 +153,10 @@ describe("a rollback", () => {
       "does not deadlock with a range gate",
       (v) => [
         app("db", v),
-        app("cache", v, after("db@<2")),
-        app("web", v, { after: "Deployment.apps/shop/db, Deployment.apps/shop/cache" }),
+        manifest("ConfigMap/shop/flags", { ...after("db@<2"), extraFields: `data: {v: "${v}"}` }),
+        app("web", v, { after: "Deployment.apps/shop/db, ConfigMap/shop/flags" }),
       ],
-      ". db . cache . web",
+      ". db . flags+web",
     ],
   ])("%s", (_title, stack, order) => {
     expect(rollBack(stack)).toBe(order);
