@@ -83,6 +83,9 @@ export function openLiveViewStore(cluster: string): LiveViewStore {
       views.set(config.name, {
         ...previous,
         status: stack.status,
+        ...(stack.state.current && {
+          rollouts: stack.rollouts.storedText(stack.state.current.content),
+        }),
         edges: stack.source.desired === undefined ? [] : edgesOf(stack.source.desired.graph),
         ...(outcome && {
           lastPassAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),

@@ -12,6 +12,7 @@ const PATHS = {
   ready: "M8 1.8a6.2 6.2 0 1 0 0 12.4A6.2 6.2 0 0 0 8 1.8M5.2 8.2l2 2 3.7-4.2",
   rolling: "M13.6 6.4A6 6 0 0 0 3 4.6M3 2v2.8h2.8M2.4 9.6A6 6 0 0 0 13 11.4M13 14v-2.8h-2.8",
   trash: "M2.5 4h11M6 4V2.3h4V4M4 4l.7 9.7h6.6L12 4M6.7 6.8v4M9.3 6.8v4",
+  undo: "M5.5 2.5 2.5 5.5l3 3M2.5 5.5h7a4 4 0 0 1 0 8H6",
 } as const;
 
 export type IconName = keyof typeof PATHS;

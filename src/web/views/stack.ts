@@ -13,6 +13,7 @@ import { renderFindings } from "./findings.ts";
 import { commitLink } from "./forge-links.ts";
 import { renderIncidents } from "./incidents.ts";
 import { renderPasses } from "./passes.ts";
+import { renderRollouts } from "./rollouts.ts";
 import { stackPath } from "./route.ts";
 import { createStackContext, objectLink, type StackContext } from "./stack-context.ts";
 
@@ -72,7 +73,7 @@ export function renderStack(
     element(
       "div",
       { class: "columns" },
-      element("div", { class: "column" }, renderFindings(context)),
+      element("div", { class: "column" }, renderFindings(context), renderRollouts(context)),
       element("div", { class: "column" }, renderPasses(context)),
     ),
   );

@@ -6,6 +6,7 @@ import { findViolations } from "../../support/web/accessibility.ts";
 import { clusterPage } from "../../support/web/cluster-page.ts";
 import { emptyPage, newStacksPage } from "../../support/web/empty-pages.ts";
 import { hostilePage } from "../../support/web/hostile-page.ts";
+import { rolledBackPage } from "../../support/web/incident-pages.ts";
 import { largePage } from "../../support/web/large-page.ts";
 import {
   DESKTOP,
@@ -23,6 +24,7 @@ const STATES: readonly (readonly [name: string, document: PageDocument, text: st
   ["drift", driftPage(), "kubectl-edit changed spec.replicas from 3 to 5"],
   ["fight", fightPage(), "k9s and kubectl-scale changed spec.replicas 7 times"],
   ["stalled", stalledPage(), "pod main-es-default-2: ImagePullBackOff"],
+  ["rolled back", rolledBackPage(), "rollback succeeded 10m ago took 42s"],
   ["empty", emptyPage(), "Add one under stacks: in agent.config.yaml"],
   ["new stacks", newStacksPage(), "Commit 1a2b3c4 has no manifests"],
   ["500 objects", largePage(), "84 ready, not shown"],

@@ -160,8 +160,9 @@ export function listChildHolds({ onHold }: Pick<ChildrenStatus, "onHold">): stri
   ).join("");
 }
 
+/** `2026-03-02 08:00 UTC`, with the seconds unless they are zero. */
 function timeText(time: string): string {
-  return time.replace(/\.\d+Z$/, "Z");
+  return time.replace(/T(\d\d:\d\d)(?::00|(:\d\d))(?:\.\d+)?Z$/, " $1$2 UTC");
 }
 
 function deadlineText(time: string, nowMs: number | undefined): string {

@@ -43,7 +43,7 @@ function parentOf(own: Partial<StackStatus>, ...children: readonly StackStatus[]
 
 const rolledBack = shop({ rollback: ROLLBACK, tip: BAD });
 const waiting = shop({ window: WINDOW, tip: FIX });
-const WAITS = "f1f1f1f waits for the deployment window at 2026-03-02T08:00:00Z";
+const WAITS = "f1f1f1f waits for the deployment window at 2026-03-02 08:00 UTC";
 
 test.each<readonly [StackStatus, string, string]>([
   [rolledBack, "on-hold", "rolled back to 1a2b3c4 from badbadb"],
@@ -122,8 +122,8 @@ test("the notes say why, until when, and what to do", () => {
   });
   expect(listIncidentNotes(status, NOW_MS).map(noteText)).toEqual([
     "follows stack apps above it (INC-42); it lasts until a commit changes the stack, or you run lockstep resume apps",
-    "opens at 2026-03-02T08:00:00Z, in 20h; drift is still reverted; to deploy now, push a commit with the trailer Lockstep-Override-Window: shop",
-    "edits of Deployment/shop/web stay live until 2026-03-01T14:00:00Z, in 2h (INC-43); to keep them, merge pull request 7: https://git.example/pulls/7",
+    "opens at 2026-03-02 08:00 UTC, in 20h; drift is still reverted; to deploy now, push a commit with the trailer Lockstep-Override-Window: shop",
+    "edits of Deployment/shop/web stay live until 2026-03-01 14:00 UTC, in 2h (INC-43); to keep them, merge pull request 7: https://git.example/pulls/7",
     "edits of Deployment/shop/web stay live until its merged commit is applied; see pull request 7: https://git.example/pulls/7",
     "to restore the last good files in Git, merge pull request 8: https://git.example/pulls/8",
   ]);

@@ -1,0 +1,154 @@
+import { countText } from "../../core/model/base/text.ts";
+import { findLastGood, parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import { compareUrl, pullRequestUrl } from "../../core/report/messages/forge-urls.ts";
+import {
+  describeDuration,
+  describeOutcome,
+  describeVersionChange,
+  findComparison,
+  findPullRequest,
+  listRolloutNotes,
+} from "../../core/report/messages/rollouts.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { elementId, entryDetails, entryElement, timeElement } from "../html/elements.ts";
+import type { IconName } from "../html/icon.ts";
+import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { commitLink } from "./forge-links.ts";
+import { objectLink, type StackContext } from "./stack-context.ts";
+
+/** The rollouts that are shown at first, unless the last good one is older. */
+const EXPANDED_MIN = 5;
+/** The most versions, and the most held objects, that an entry shows at first. */
+const LISTED_MAX = 4;
+
+const STYLES: Readonly<
+  Record<RolloutRecord["outcome"], { readonly iconName: IconName; readonly tone: string }>
+> = {
+  "in-progress": { iconName: "rolling", tone: "moving" },
+  succeeded: { iconName: "ready", tone: "good" },
+  failed: { iconName: "cross", tone: "bad" },
+  superseded: { iconName: "dash", tone: "quiet" },
+};
+
+interface Entry {
+  readonly record: RolloutRecord;
+  readonly previous: RolloutRecord | undefined;
+  readonly next: RolloutRecord | undefined;
+  readonly isLastGood: boolean;
+}
+
+/** The timeline of a stack's stored rollouts, newest first. */
+export function renderRollouts(context: StackContext): PageNode | undefined {
+  const { rollouts, status } = context.stack;
+  const records = parseRollouts(rollouts);
+  if (records.length === 0) return undefined;
+  const lastGood = findLastGood(records);
+  const entries = records.map((record, at) => {
+    const [next, previous] = [records[at - 1], records[at + 1]];
+    return renderEntry({ record, previous, next, isLastGood: record === lastGood }, context);
+  });
+  const count = Math.max(EXPANDED_MIN, records.findIndex((each) => each === lastGood) + 1);
+  const older = entries.slice(count);
+  const id = elementId("rollouts", status.name);
+  return element(
+    "section",
+    { id, class: "findings rollouts" },
+    element("h3", {}, "Rollouts"),
+    element("ol", { class: "entries" }, entries.slice(0, count)),
+    older.length === 0
+      ? undefined
+      : element(
+          "details",
+          { id: `${id}-older`, class: "older" },
+          element("summary", {}, `${older.length} older`),
+          element("ol", { class: "entries" }, older),
+        ),
+  );
+}
+
+function renderEntry(entry: Entry, context: StackContext): PageNode {
+  const { record, next, isLastGood } = entry;
+  const { cause, commit, held = [], number, outcome, start, subject, trigger } = record;
+  const isRollback = trigger === "rollback";
+  const style: (typeof STYLES)["failed"] =
+    isRollback && outcome === "succeeded" ? { iconName: "undo", tone: "held" } : STYLES[outcome];
+  const badges = [...(isLastGood ? ["last good"] : []), ...listRolloutNotes(record, next)];
+  return entryElement(
+    { id: elementId("rollout", context.stack.status.name, String(number), start), ...style },
+    element(
+      "p",
+      { class: "rollout-title" },
+      joinWithSpaces(
+        isRollback ? "Back to" : undefined,
+        commitLink(context.stack, commit),
+        subject,
+        ...badges.map((text) => element("span", { class: "count" }, text)),
+      ),
+    ),
+    renderFacts(entry, context.stack),
+    cause === undefined ? undefined : element("p", { class: "rollout-cause" }, cause),
+    renderHeld(held, context),
+    renderVersions(record, context),
+  );
+}
+
+function renderFacts({ record, previous }: Entry, stack: PageStack): PageNode {
+  const { author, start, trigger } = record;
+  const duration = describeDuration(record);
+  const comparison = findComparison(record, previous);
+  // The author and the pull request of a commit did not cause a return to it.
+  const isOfCommit = trigger === "commit" || trigger === "found";
+  const pullRequest = isOfCommit ? findPullRequest(record) : undefined;
+  return entryDetails(
+    element("span", { class: "tag" }, describeOutcome(record)),
+    element("span", {}, timeElement(start), " ago"),
+    isOfCommit && author !== "" ? element("span", {}, `by ${author}`) : undefined,
+    duration === "" ? undefined : element("span", {}, `took ${duration}`),
+    comparison &&
+      link(
+        compareUrl(stack, comparison.base, comparison.head),
+        trigger === "rollback" ? "undone changes" : "changes",
+      ),
+    pullRequest === undefined
+      ? undefined
+      : link(pullRequestUrl(stack, pullRequest), `pull request ${pullRequest}`),
+  );
+}
+
+function link(href: string | undefined, text: string): Content {
+  return href === undefined ? undefined : element("a", { href }, text);
+}
+
+function renderHeld(ids: readonly string[], context: StackContext): Content {
+  if (ids.length === 0) return undefined;
+  const links = ids
+    .slice(0, LISTED_MAX)
+    .map((id) =>
+      id.startsWith(STACK_PREFIX)
+        ? `stack ${id.slice(STACK_PREFIX.length)}`
+        : objectLink(context, id),
+    );
+  const more = ids.length > LISTED_MAX ? ` and ${ids.length - LISTED_MAX} more` : "";
+  return element("p", { class: "rollout-held" }, "Held back: ", joinWith(", ", links), more);
+}
+
+/** The id of a child stack among the held objects. */
+const STACK_PREFIX = "Stack//";
+
+function renderVersions({ versions }: RolloutRecord, context: StackContext): Content {
+  if (versions.length === 0) return undefined;
+  const list = element(
+    "dl",
+    { class: "versions" },
+    versions.map((each) =>
+      joinWithSpaces(
+        element("dt", {}, objectLink(context, each.id)),
+        element("dd", {}, describeVersionChange(each)),
+      ),
+    ),
+  );
+  if (versions.length <= LISTED_MAX) return list;
+  const summary = element("summary", {}, countText(versions.length, "version change"));
+  return element("details", { class: "older" }, summary, list);
+}

@@ -1,0 +1,78 @@
+import { expect, test } from "vitest";
+import { findPullRequest } from "../../../../src/core/report/messages/rollouts.ts";
+import { renderHtml } from "../../../../src/web/html/serializer.ts";
+import { BAD, GOOD } from "../../../support/documents/incidents.ts";
+import { NOW_MS } from "../../../support/documents/status-builder.ts";
+import { incidentPage, ROLLOUTS, rolledBackPage } from "../../../support/web/incident-pages.ts";
+import { linkTargets, pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
+
+const REPOSITORY = "https://github.com/team/shop";
+const [ROLLED_BACK, FAILED, LAST_GOOD] = ROLLOUTS;
+
+function timelineOf(records = ROLLOUTS) {
+  return withClass(renderPage(incidentPage({}, records)), "rollouts")[0];
+}
+
+test("the timeline gives each rollout's outcome, cause, author and versions", () => {
+  const lines = pageLines(timelineOf(ROLLOUTS.slice(0, 3)));
+  expect(lines.filter((line) => !/^(Deployment|1\.)/.test(line))).toEqual([
+    "Rollouts",
+    "Back to 1a2b3c4 Upgrade the shop to 1.4.0 (#411) last good",
+    "rollback succeeded 10m ago took 42s undone changes",
+    "badbadb Merge pull request #412 from team/shop-1.5.0 rolled back ran hooks",
+    "failed 1h10m ago by renovate[bot] took 42s changes pull request 412",
+    "Held back: Deployment/shop/web, stack reports",
+    "1a2b3c4 Upgrade the shop to 1.4.0 (#411) overrode a window",
+    "succeeded 2h10m ago by renovate[bot] took 42s pull request 411",
+  ]);
+  expect(lines).toEqual(expect.arrayContaining([FAILED.cause, "1.4.0 → 1.5.0", "1.5.0 → 1.4.0"]));
+});
+
+test("a rollback links to the same comparison as the rollout that it undid", () => {
+  const links = linkTargets(timelineOf([ROLLED_BACK, FAILED, LAST_GOOD]));
+  const comparison = `${REPOSITORY}/compare/${GOOD}...${BAD}`;
+  expect(links.filter((each) => !each.startsWith("#") && !each.includes("/commit/"))).toEqual([
+    comparison,
+    comparison,
+    `${REPOSITORY}/pull/412`,
+    `${REPOSITORY}/pull/411`,
+  ]);
+});
+
+test("older rollouts are collapsed, but never the last good one", () => {
+  const failures = Array.from({ length: 7 }, (_, index) => ({ ...FAILED, number: 30 - index }));
+  expect(pageLines(timelineOf())).toContain("15 older");
+  expect(pageLines(timelineOf([...failures, ...ROLLOUTS.slice(2, 5)]))).toContain("2 older");
+});
+
+test("a stack without rollouts has no timeline", () => {
+  expect(timelineOf([])).toBeUndefined();
+});
+
+test("stored text and addresses cannot add markup or scripts", () => {
+  const text = '"><img src=x>\u202E';
+  const versions = [{ id: text, before: text, after: text }];
+  const record = { ...FAILED, commit: text, subject: text, author: text, cause: text, start: text };
+  const revertPullRequest = { number: 1, url: "javascript:alert(1)" };
+  const document = incidentPage({ revertPullRequest }, [
+    { ...record, held: [text], versions },
+    LAST_GOOD,
+  ]);
+  expect(renderHtml(renderPage(document), NOW_MS)).not.toMatch(/<img|\u202E|javascript:|compare/);
+});
+
+test("the page explains a rollback, a window and a hot-fix, and links their pull requests", () => {
+  const [incidents] = withClass(renderPage(rolledBackPage()), "incidents");
+  const labels = pageLines(incidents).map((line) => line.split(" ")[0]);
+  expect(labels).toEqual(["Rollback", "Window", "Hot-fix", "Revert"]);
+  expect(linkTargets(incidents)).toEqual(["https://git.example/pulls/7", `${REPOSITORY}/pull/413`]);
+});
+
+test.each([
+  ["Merge pull request 'Fix (#3)' (#12) from fix into main", 12],
+  ["Fix the port (#12)", 12],
+  ['Revert "Fix the port (#12)"', undefined],
+  ["Fix #12", undefined],
+])("the pull request of the subject %s is %s", (subject, number) => {
+  expect(findPullRequest({ ...FAILED, subject })).toBe(number);
+});
