@@ -155,7 +155,7 @@ async function runOnResolved(
 }
 
 async function runOnStacks(
-  command: CommandOf<"status" | "wait" | "drift" | "graph" | "suspend" | "resume">,
+  command: CommandOf<"status" | "wait" | "drift" | "graph" | "suspend" | "resume" | "rollback">,
   context: CommandContext,
 ): Promise<number> {
   return withSelection(command, searchOf(command), context, async (loaded) => {
@@ -168,6 +168,12 @@ async function runOnStacks(
         return showDrift(command, loaded, context);
       case "graph":
         return showGraph(command, loaded, context);
+      case "rollback":
+        return (await import("./commands/rollback/command.ts")).rollBackStack(
+          command,
+          loaded,
+          context,
+        );
       case "suspend":
       case "resume":
         return (command.stack === undefined ? suspendAll : suspendStacks)(command, loaded, context);

@@ -1,4 +1,6 @@
 import { type Suspension, withRevision } from "../../core/plan/inventory/state-config-map.ts";
+import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
@@ -19,16 +21,24 @@ export async function suspendStack(
 }
 
 /**
- * Records in the state ConfigMap that the user allows the branch tip to exceed the prune limit.
- * @param revision The tip's SHA, or a prefix of it.
- * @returns false if `revision` is not the tip.
+ * Records in the state ConfigMap that the user allows the branch tip, or the commit of a rollback, to
+ * exceed the prune limit.
+ * @param revision That commit's SHA, or a prefix of it.
+ * @returns false if `revision` is neither.
  * @throws {ClusterError}
  */
 export async function confirmPrune(stack: Reconciler, revision: string): Promise<boolean> {
   await stack.source.fetch();
-  if (stack.source.tip === "" || !stack.source.tip.startsWith(revision)) return false;
-  await stack.state.read();
-  await stack.state.write(() => ({ confirmedPrune: stack.source.tip }));
+  const { rollback, status } = (await stack.state.read()).content;
+  const stored = readStatus(status);
+  const commits = [
+    stack.source.tip,
+    parseRollback(rollback)?.to,
+    stored?.rollback && stored.revision,
+  ];
+  const confirmedPrune = commits.find((each) => each?.startsWith(revision));
+  if (confirmedPrune === undefined) return false;
+  await stack.state.write(() => ({ confirmedPrune }));
   return true;
 }
 

@@ -73,11 +73,12 @@ function hidingConfirmed(stack: Reconciler, given: SyncOptions): SyncOptions {
 
 /** Whether the status still asks for the confirmation that the user has given. */
 function isConfirmationPending(
-  { source }: Reconciler,
+  { source, state }: Reconciler,
   { orphans }: StackStatus,
   { hasConfirmedPrune }: SyncOptions,
 ): boolean {
-  return hasConfirmedPrune && orphans.some(({ confirm }) => confirm === source.tip);
+  const commit = state.current?.content.confirmedPrune || source.tip;
+  return hasConfirmedPrune && orphans.some(({ confirm }) => confirm === commit);
 }
 
 /** Runs exactly one pass on the current tip. */

@@ -147,6 +147,14 @@ type SpecificOptions =
     }
   | { readonly name: "resume" }
   | {
+      readonly name: "rollback";
+      /** A commit or a prefix of one. `undefined` selects the last good commit. */
+      readonly to: string | undefined;
+      readonly reason: string;
+      readonly isDryRun: boolean;
+      readonly timeoutMs: number;
+    }
+  | {
       readonly name: "wait";
       readonly commit: string;
       readonly timeoutMs: number;

@@ -174,7 +174,7 @@ function readCommand(command: Program): Parsed<Command> {
 }
 
 function findEmptyOptions(values: OptionValues): readonly Problem[] {
-  const keys = "config stack namespace context kubeconfig image as sshKey knownHosts".split(" ");
+  const keys = "config stack namespace context kubeconfig image as to sshKey knownHosts".split(" ");
   return [
     ...keys.filter((key) => stringOption(values, key) === ""),
     ...(refsOf(values).includes("") ? ["ref"] : []),

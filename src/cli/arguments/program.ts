@@ -264,9 +264,17 @@ function addControlCommands(program: Program): void {
     );
   program
     .command("resume")
-    .description("resume a suspended stack")
+    .description("resume a suspended stack, or end its rollback")
     .argument("[stack]", "the name of the stack")
     .option("--all", "resume every configured stack, but end no rollback");
+  program
+    .command("rollback")
+    .description("return a stack to its last good commit, until a commit changes it")
+    .argument("<stack>", "the name of the stack")
+    .option("--to <commit>", "another commit that the stack has rolled out")
+    .option("--reason <text>", "the reason, shown in the stack's status", "")
+    .option("--dry-run", "only show the plan")
+    .option("--timeout <duration>", "maximum time to wait for the rollback", "10m");
   program
     .command("release")
     .description("stop managing an object or a stack, without deleting it")

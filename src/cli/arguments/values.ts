@@ -85,7 +85,8 @@ export function stackArgumentOf(command: Program, values: OptionValues): string 
   const name = command.name();
   const isPlanOrSyncOfStack =
     ["plan", "sync"].includes(name) && sourceOf(command, values).source === undefined;
-  return isPlanOrSyncOfStack || STACK_COMMANDS.has(name) ? command.args[0] : undefined;
+  const isStack = isPlanOrSyncOfStack || name === "rollback" || STACK_COMMANDS.has(name);
+  return isStack ? command.args[0] : undefined;
 }
 
 export function sourceOf(command: Program, values: OptionValues): SourceOptions {
@@ -123,6 +124,15 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         isOnePass: values["onePass"] === true,
         confirmedPrune: stringOption(values, "confirmPrune"),
         confirmedReset: stringOption(values, "confirmReset"),
+        timeoutMs: timeoutOf(values),
+      };
+    case "rollback":
+      return {
+        ...options,
+        name,
+        to: stringOption(values, "to"),
+        reason: stringOption(values, "reason") ?? "",
+        isDryRun: values["dryRun"] === true,
         timeoutMs: timeoutOf(values),
       };
     case "graph":

@@ -1,6 +1,12 @@
 import { suspendStack } from "../../agent/operations/controls.ts";
+import { endRollback } from "../../agent/operations/rollback.ts";
 import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
+import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { readStatus } from "../../core/plan/inventory/stored-status.ts";
+import type { RollbackStatus } from "../../core/report/documents/incident-status.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { topStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
@@ -9,6 +15,7 @@ import { printContext } from "../context/kube-context.ts";
 import { withStacks } from "../context/stacks.ts";
 import { renderJson } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
+import { printable } from "../terminal/line.ts";
 
 /**
  * Suspends or resumes the named stack. The change takes effect on its leader immediately.
@@ -26,15 +33,37 @@ export async function suspendStacks(
   await printContext(loaded.config, context);
   // Children follow their parent's suspension, and keep one of their own when it is resumed.
   const top = { ...loaded, stacks: topStacks(loaded.stacks) };
-  const [inherited] = await withStacks(top, context, async ({ stack }) => {
+  const [outcome] = await withStacks(top, context, async ({ stack }) => {
     await requireStackInCluster([identityOfStack(stack.setup)]);
+    if (suspension === undefined) return resume(stack);
     await suspendStack(stack, suspension);
-    const remaining = suspension === undefined ? stack.state.suspension : undefined;
-    return remaining && { reason: remaining.reason, until: remaining.until };
+    return {};
   });
-  const result = { stack: command.stack ?? "", suspension, inherited };
+  const result = { stack: command.stack ?? "", suspension, ...outcome };
   context.stdout(renderSuspension(result, command.output));
   return EXIT_CODES.success;
+}
+
+/**
+ * Ends a suspension, or else a rollback. Ending both at once would apply the bad commit again for a
+ * user who only wants the rollback to begin.
+ */
+async function resume(
+  stack: Reconciler,
+): Promise<Pick<SuspensionResult, "inherited" | "rollback">> {
+  const { content } = await stack.state.read();
+  const wasSuspended = stack.state.suspension !== undefined;
+  const own = parseRollback(content.rollback);
+  const above = readStatus(content.status)?.rollback;
+  await suspendStack(stack, undefined);
+  const remaining = stack.state.suspension;
+  const inherited = remaining && { reason: remaining.reason, until: remaining.until };
+  const isEnded = own !== undefined && !wasSuspended;
+  if (isEnded) await endRollback(stack);
+  if (own !== undefined) return { inherited, rollback: { to: own.to, from: own.from, isEnded } };
+  if (above?.inheritedFrom === undefined) return { inherited };
+  const { to, from, inheritedFrom } = above;
+  return { inherited, rollback: { to, from, inheritedFrom, isEnded } };
 }
 
 /** The RFC 3339 time for `--until`, or empty without it. */
@@ -51,18 +80,40 @@ export interface SuspensionResult {
   readonly suspension: { readonly reason: string; readonly until: string } | undefined;
   /** The suspension of an ancestor or a former name, which `resume` does not end. */
   readonly inherited?: SuspensionResult["suspension"];
+  /** The rollback that `resume` found. */
+  readonly rollback?: Pick<RollbackStatus, "to" | "from" | "inheritedFrom"> & {
+    readonly isEnded: boolean;
+  };
 }
 
-/** Renders the result as one line, or as a JSON document. */
+/** Renders the result as text, or as a JSON document. */
 export function renderSuspension(
-  { stack, suspension, inherited }: SuspensionResult,
+  { stack, suspension, inherited, rollback }: SuspensionResult,
   output: "text" | "json",
 ): string {
   const active = suspension ?? inherited;
-  if (output === "json") return renderJson({ name: stack, suspended: active ?? null });
-  if (active === undefined) return `${stack}: resumed\n`;
+  if (output === "json") {
+    const field = rollback?.isEnded === true ? "endedRollbackTo" : "rolledBackTo";
+    const rollbackFields = rollback && { [field]: rollback.to };
+    return renderJson({ name: stack, suspended: active ?? null, ...rollbackFields });
+  }
+  const note = rollback === undefined ? "" : `; ${printable(explainRollback(rollback, stack))}`;
+  if (active === undefined) return `${stack}: resumed${note}\n`;
   const until = active.until === "" ? "" : ` until ${active.until}`;
   return suspension === undefined
-    ? `${stack}: still suspended${until}: ${active.reason}\n`
+    ? `${stack}: still suspended${until}: ${printable(active.reason)}${note}\n`
     : `${stack}: suspended${until}\n`;
+}
+
+function explainRollback(
+  { to, from, inheritedFrom, isEnded }: NonNullable<SuspensionResult["rollback"]>,
+  stack: string,
+): string {
+  const [target, origin] = [shortCommit(to), shortCommit(from)];
+  if (isEnded) {
+    return `the rollback from ${origin} to ${target} has ended, so the newest commit will be applied again`;
+  }
+  return inheritedFrom === undefined
+    ? `it stays rolled back to ${target} (to end that too, run "lockstep resume ${stack}" again)`
+    : `it stays rolled back with stack ${inheritedFrom} (to end that: lockstep resume ${inheritedFrom})`;
 }

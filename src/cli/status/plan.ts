@@ -146,7 +146,8 @@ function headlineOf(stack: StackStatus): string {
   }
   if (!hasPlan(stack)) return `no plan, because ${explainFailedRequests(stack.refusals)}`;
   if (isStackOff(stack)) return `a sync of ${shortCommit(revision)} would do nothing, mode: off`;
-  return `what a sync of ${shortCommit(revision)} would do${headlineCondition(stack)}`;
+  const subject = stack.rollback === undefined ? "a sync of" : "the rollback to";
+  return `what ${subject} ${shortCommit(revision)} would do${headlineCondition(stack)}`;
 }
 
 const TONES: Readonly<Record<Verb, Tone>> = {

@@ -14,6 +14,8 @@ export interface RollbackRequest {
   readonly reason: string;
   readonly nowMs: number;
   readonly isAutomatic?: boolean;
+  /** Set for a stack without children: rollouts with equal `content` are then the same. */
+  readonly comparesContent?: boolean;
 }
 
 interface Refusal {
@@ -39,7 +41,7 @@ export type RollbackChoice =
   | { readonly kind: "unchanged"; readonly rollback: StoredRollback }
   | Refusal;
 
-type Revision = Pick<RolloutRecord, "commit" | "inputs">;
+type Revision = Pick<RolloutRecord, "commit" | "inputs" | "content">;
 
 /** Chooses the rollout to return to, and builds the request that the leader obeys. */
 export function chooseRollback(request: RollbackRequest): RollbackChoice {
@@ -72,15 +74,17 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
 
 /** The newest successful rollout that is neither the origin nor one that a later rollback left. */
 function findLastGood(
-  { records, stack }: RollbackRequest,
+  { records, stack, comparesContent }: RollbackRequest,
   from: Revision,
 ): RolloutRecord | Refusal {
   const rejected = [from];
   for (const [at, record] of records.entries()) {
     if (records[at - 1]?.trigger === "rollback") rejected.push(record);
-    if (record.outcome === "succeeded" && !rejected.some((each) => isSame(each, record))) {
-      return record;
-    }
+    const content = comparesContent === true ? record.content : undefined;
+    const isRejected = rejected.some(
+      (each) => isSame(each, record) || (content !== undefined && each.content === content),
+    );
+    if (record.outcome === "succeeded" && !isRejected) return record;
   }
   return refuse(
     "no-earlier-commit",

@@ -41,6 +41,18 @@ describe("the target of a rollback", () => {
     expect(choose(history)).toMatchObject({ kind: "chosen", rollback: { to } });
   });
 
+  it("has other content than a revert, unless children may differ", () => {
+    const contents = ["x", "y", "x", "z"];
+    const records = recordsOf("d1 c1! b1 a1").map((each, at) => ({
+      ...each,
+      content: contents[at] ?? "",
+    }));
+    expect(choose("", { records, comparesContent: true })).toMatchObject({
+      rollback: { to: "a1" },
+    });
+    expect(choose("", { records })).toMatchObject({ rollback: { to: "b1" } });
+  });
+
   it("may differ only in its inputs", () => {
     expect(choose("a1/y! a1/x", { isAutomatic: true })).toMatchObject({
       rollback: { to: "a1", toInputs: "x", from: "a1", fromInputs: "y", automatic: true },

@@ -156,7 +156,7 @@ describe("a rollback", () => {
         manifest("ConfigMap/shop/flags", { ...after("db@<2"), extraFields: `data: {v: "${v}"}` }),
         app("web", v, { after: "Deployment.apps/shop/db, ConfigMap/shop/flags" }),
       ],
-      ". db . flags+web",
+      ". db . flags web",
     ],
   ])("%s", (_title, stack, order) => {
     expect(rollBack(stack)).toBe(order);

@@ -1,0 +1,112 @@
+import { AgentError, ClusterError } from "../../core/model/base/errors.ts";
+import { chooseRollback, type RollbackRequest } from "../../core/plan/inventory/rollback-target.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { isAtRest } from "../../core/report/status/at-rest.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
+import { pause } from "../runtime/timers.ts";
+import { readStatusWithLiveness } from "./status.ts";
+
+const POLL_MS = 500;
+
+/**
+ * Stores a rollback for the leader.
+ * @throws {ClusterError} `conflict` if a rollout or another rollback has begun since it was chosen.
+ */
+export async function requestRollback(
+  { state }: Reconciler,
+  request: RollbackRequest,
+  rollback: StoredRollback,
+): Promise<void> {
+  const text = JSON.stringify(rollback);
+  state.invalidate();
+  await state.write((newest) => {
+    const records = parseRollouts(newest.rollouts);
+    const choice = chooseRollback({ ...request, records, current: parseRollback(newest.rollback) });
+    if (choice.kind !== "chosen" || JSON.stringify(choice.rollback) !== text) {
+      const message = `stack ${request.stack}: nothing was changed, because another rollout has just begun; run the command again`;
+      throw new ClusterError("conflict", message);
+    }
+    return { rollback: text };
+  });
+}
+
+/** @throws {ClusterError} */
+export async function endRollback({ state }: Reconciler): Promise<void> {
+  await state.write(() => ({ rollback: "" }));
+}
+
+/**
+ * - `ended`: a commit, `resume` or another rollback replaced it.
+ * - `no-agent`, `suspended`: it is stored, and begins later.
+ * - `failed`: the stack makes no more progress by itself.
+ */
+export type RollbackOutcome =
+  | "rolled-back"
+  | "failed"
+  | "ended"
+  | "no-agent"
+  | "suspended"
+  | "in-progress";
+
+export interface RollbackProgress {
+  readonly outcome: RollbackOutcome;
+  readonly status: StackStatus;
+}
+
+interface FollowOptions {
+  readonly signal: AbortSignal;
+  readonly onStatus: (status: StackStatus) => void;
+}
+
+/**
+ * Polls the stored status until the rollback has an outcome, or the signal aborts.
+ * @throws {AgentError} that a retry would not fix.
+ */
+export async function followRollback(
+  stack: Reconciler,
+  rollback: StoredRollback,
+  { signal, onStatus }: FollowOptions,
+): Promise<RollbackProgress> {
+  const { config, ports } = stack.setup;
+  let status = emptyStatus(config.name);
+  let hasSeenAgent = false;
+  while (!signal.aborted) {
+    try {
+      stack.state.invalidate();
+      status = (await readStatusWithLiveness(stack)) ?? status;
+      const isWatched = status.watch?.state !== "unwatched";
+      const stored = parseRollback(stack.state.current?.content.rollback);
+      const outcome = isSameRequest(stored, rollback) ? assess(status, rollback) : "ended";
+      if (signal.aborted) break;
+      if (isSameRequest(status.rollback, rollback)) onStatus(status);
+      if (outcome !== "in-progress") return { outcome, status };
+      // An agent that was seen may only be restarting.
+      if (!isWatched && !hasSeenAgent) return { outcome: "no-agent", status };
+      hasSeenAgent = true;
+    } catch (error) {
+      if (!(error instanceof AgentError) || error.retry !== "after-wait") throw error;
+    }
+    await pause(ports.clock, POLL_MS, signal);
+  }
+  return { outcome: "in-progress", status };
+}
+
+type Identity = Pick<StoredRollback, "to" | "since">;
+
+function isSameRequest(a: Identity | undefined, b: Identity): boolean {
+  return a?.since === b.since && a.to === b.to;
+}
+
+function assess(status: StackStatus, rollback: StoredRollback): RollbackOutcome {
+  const isSeen = isSameRequest(status.rollback, rollback);
+  const hasBegun = isSeen && status.revision === rollback.to;
+  if (hasBegun && rolloutOf(status) === "complete") return "rolled-back";
+  if (status.suspended !== undefined && status.suspended.manual !== true) return "suspended";
+  // The agent cannot read or render the commit.
+  if (isSeen && !hasBegun && status.refusals.some(({ id }) => id === "")) return "failed";
+  return hasBegun && status.rollout !== undefined && isAtRest(status) ? "failed" : "in-progress";
+}

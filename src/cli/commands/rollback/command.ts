@@ -1,0 +1,148 @@
+import { once } from "node:events";
+import { previewStack } from "../../../agent/operations/preview.ts";
+import {
+  followRollback,
+  type RollbackProgress,
+  requestRollback,
+} from "../../../agent/operations/rollback.ts";
+import {
+  identityOfStack,
+  requireStackInCluster,
+} from "../../../agent/operations/stack-identity.ts";
+import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
+import { declaresChildren } from "../../../core/config/children/tree.ts";
+import type { Problem } from "../../../core/model/base/problem.ts";
+import { chooseRollback } from "../../../core/plan/inventory/rollback-target.ts";
+import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
+import {
+  parseRollback,
+  type StoredRollback,
+} from "../../../core/plan/inventory/stored-rollback.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { emptyStatus } from "../../../core/report/status/empty-status.ts";
+import type { CommandOf } from "../../arguments/command.ts";
+import { topStacks } from "../../context/children/selection.ts";
+import type { CommandContext } from "../../context/command-context.ts";
+import type { LoadedConfig } from "../../context/config.ts";
+import { printContext } from "../../context/kube-context.ts";
+import { withStacks } from "../../context/stacks.ts";
+import { showDocument } from "../../output/document.ts";
+import { showValidationErrors } from "../../output/errors.ts";
+import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
+import { startProgress } from "../../progress/display.ts";
+import { describeChoice, type RollbackDocument, renderOutcome, renderPreview } from "./output.ts";
+
+/** How long the plan may take. A Git server that hangs must not delay a rollback any further. */
+const PLAN_TIMEOUT_MS = 30_000;
+
+/**
+ * Shows the plan of a rollback, stores the request, and follows it to its end.
+ * @throws {AgentError}
+ */
+export async function rollBackStack(
+  command: CommandOf<"rollback">,
+  loaded: LoadedConfig,
+  context: CommandContext,
+): Promise<number> {
+  await printContext(loaded.config, context);
+  const top = { ...loaded, stacks: topStacks(loaded.stacks) };
+  const [exitCode = EXIT_CODES.success] = await withStacks(top, context, async ({ stack }) =>
+    rollBack(stack, command, loaded, context),
+  );
+  return exitCode;
+}
+
+async function rollBack(
+  stack: Reconciler,
+  command: CommandOf<"rollback">,
+  { config }: LoadedConfig,
+  context: CommandContext,
+): Promise<number> {
+  await requireStackInCluster([identityOfStack(stack.setup)]);
+  const obstacle = findObstacle(stack, await stack.state.readStatus());
+  if (obstacle !== undefined) return showValidationErrors(command, [obstacle], context);
+  const { content } = await stack.state.read();
+  const { name } = stack.setup.config;
+  const request = {
+    stack: name,
+    records: parseRollouts(content.rollouts),
+    current: parseRollback(content.rollback),
+    to: command.to,
+    reason: command.reason,
+    nowMs: context.now(),
+    comparesContent: !declaresChildren(stack.setup.config),
+  };
+  const choice = chooseRollback(request);
+  if (choice.kind === "refused") {
+    const where = command.to === undefined ? "" : "--to";
+    return showValidationErrors(command, [{ where, what: choice.message, expected: "" }], context);
+  }
+  const { rollback } = choice;
+  const needsPlan = choice.kind === "chosen" && config.installed === undefined;
+  const preview: RollbackDocument = {
+    ...describeChoice(name, choice),
+    ...(needsPlan && (await planRollback(stack, rollback, context))),
+  };
+  if (command.isDryRun || command.output === "text") {
+    showDocument(command, preview, context, renderPreview);
+  }
+  if (command.isDryRun) return EXIT_CODES.success;
+  if (context.signal.aborted) return EXIT_CODES.notInSync;
+  if (choice.kind === "chosen") await requestRollback(stack, request, rollback);
+  const { outcome, status } = await follow(stack, rollback, command, context);
+  showDocument(command, { ...preview, outcome, stacks: [status] }, context, renderOutcome);
+  if (outcome === "rolled-back") return EXIT_CODES.success;
+  const hasError = outcome === "failed" && status.revision !== rollback.to && hasStackError(status);
+  return hasError ? EXIT_CODES.requestFailed : EXIT_CODES.notInSync;
+}
+
+function findObstacle({ setup }: Reconciler, status: StackStatus | undefined): Problem | undefined {
+  const { mode, modes, name } = setup.config;
+  const ancestor = status?.rollback?.inheritedFrom;
+  if (ancestor !== undefined) {
+    const what = `stack ${name} follows the rollback of stack ${ancestor}; run "lockstep rollback ${ancestor} --to <commit>" or "lockstep resume ${ancestor}"`;
+    return { where: "", what, expected: "" };
+  }
+  const isEnforced = modes.some((each) => each.mode === "enforce") && mode !== "off";
+  if (mode === "enforce" || isEnforced) return undefined;
+  const what = `stack ${name} has mode ${mode}, so Lockstep would change none of its objects`;
+  return { where: "", what, expected: "a stack in mode enforce" };
+}
+
+/** The agent may have the commit although this machine cannot read it, so no plan is not an error. */
+async function planRollback(
+  stack: Reconciler,
+  rollback: StoredRollback,
+  { signal }: CommandContext,
+): Promise<Pick<RollbackDocument, "plan" | "planError">> {
+  const plan = await Promise.race([
+    previewStack(stack, { hasDiffs: true }),
+    once(AbortSignal.any([signal, AbortSignal.timeout(PLAN_TIMEOUT_MS)]), "abort").then(
+      () => undefined,
+    ),
+  ]);
+  if (plan === undefined) return { planError: "planning took too long" };
+  if (plan.revision === rollback.to && plan.rollback !== undefined) return { plan };
+  const cause = plan.refusals[0]?.message ?? plan.problems[0]?.what;
+  return { planError: cause ?? "the commit cannot be rendered here" };
+}
+
+async function follow(
+  stack: Reconciler,
+  rollback: StoredRollback,
+  { timeoutMs }: CommandOf<"rollback">,
+  context: CommandContext,
+): Promise<RollbackProgress> {
+  const progress = startProgress(context);
+  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(timeoutMs)]);
+  let status = emptyStatus(stack.setup.config.name);
+  function onStatus(next: StackStatus): void {
+    status = next;
+    progress.show(next);
+  }
+  // A request that hangs must not outlast the timeout.
+  return Promise.race([
+    followRollback(stack, rollback, { signal, onStatus }),
+    once(signal, "abort").then(() => ({ outcome: "in-progress", status }) as const),
+  ]).finally(() => progress.end());
+}

@@ -1,0 +1,124 @@
+import type { RollbackOutcome } from "../../../agent/operations/rollback.ts";
+import { shortCommit } from "../../../core/model/base/text.ts";
+import type { RollbackChoice } from "../../../core/plan/inventory/rollback-target.ts";
+import type { RollbackStatus } from "../../../core/report/documents/incident-status.ts";
+import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { describeOutcome, describeVersionChange } from "../../../core/report/messages/rollouts.ts";
+import { renderPlan } from "../../status/plan.ts";
+import { renderStatus } from "../../status/report.ts";
+import { findingLine } from "../../status/summary.ts";
+import { type Line, paintLines } from "../../terminal/line.ts";
+import type { View } from "../../terminal/palette.ts";
+
+/** The JSON output of `lockstep rollback`. */
+export interface RollbackDocument {
+  readonly name: string;
+  readonly rollback: RollbackStatus;
+  readonly outcome: RollbackOutcome | "planned";
+  /** Absent if the stack was under this rollback already. */
+  readonly target?: RolloutRecord;
+  /** The rollouts since the target, newest first. */
+  readonly undone: readonly RolloutRecord[];
+  /** The versions that change, according to the records. */
+  readonly versions: RolloutRecord["versions"];
+  readonly plan?: StackStatus;
+  /** Why there is no plan, although the configuration names the repository. */
+  readonly planError?: string;
+  /** The stack's last status. */
+  readonly stacks: readonly StackStatus[];
+}
+
+export function describeChoice(
+  name: string,
+  choice: Exclude<RollbackChoice, { kind: "refused" }>,
+): RollbackDocument {
+  const { to, from, since, reason, automatic } = choice.rollback;
+  const undone = choice.kind === "chosen" ? choice.undone : [];
+  return {
+    name,
+    rollback: { to, from, since, reason, ...(automatic && { automatic }) },
+    outcome: "planned",
+    ...(choice.kind === "chosen" && { target: choice.target }),
+    undone,
+    versions: reverseVersions(undone),
+    stacks: [],
+  };
+}
+
+/** From each object's version after the newest of these rollouts to that before the oldest. */
+function reverseVersions(undone: readonly RolloutRecord[]): RolloutRecord["versions"] {
+  const byId = new Map<string, RolloutRecord["versions"][number]>();
+  for (const { id, before, after } of undone.flatMap(({ versions }) => versions)) {
+    const newer = byId.get(id);
+    byId.set(id, { id, before: newer === undefined ? after : newer.before, after: before });
+  }
+  return [...byId.values()].filter(({ before, after }) => before !== after);
+}
+
+export function renderPreview(document: RollbackDocument, view: View): string {
+  const { name, plan, rollback, target, undone } = document;
+  const head = [{ text: name, tone: "strong" }, ": "] as const;
+  if (target === undefined) {
+    const text = `a rollback to ${shortCommit(rollback.to)} was already requested at ${rollback.since}; to go further back, use --to`;
+    return paintLines([[...head, text]], view.palette);
+  }
+  const withHooks = undone.filter(({ startedHooks }) => startedHooks === true);
+  const commits = [...new Set(withHooks.map(({ commit }) => shortCommit(commit)))].join(", ");
+  const warning = `hooks ran for ${commits}, and a rollback does not undo their work, such as a migration`;
+  const lines: readonly Line[] = [
+    [...head, `roll back to ${describeRollout(target)}`],
+    ...undone.map((each): Line => [`  undoes ${describeRollout(each)}`]),
+    ...(commits === "" ? [] : [findingLine("warning", warning, "wait")]),
+    // The plan of a parent does not cover its children.
+    ...(plan === undefined || plan.children !== undefined ? listVersions(document) : []),
+  ];
+  const planText = plan === undefined ? "" : renderPlan({ stacks: [plan] }, view);
+  return paintLines(lines, view.palette) + planText;
+}
+
+function describeRollout(record: RolloutRecord): string {
+  const { author, commit, start, subject } = record;
+  const details = [author, start, describeOutcome(record)].filter((each) => each !== "");
+  return `${shortCommit(commit)} ${subject} (${details.join(", ")})`;
+}
+
+function listVersions({ plan, planError, versions }: RollbackDocument): readonly Line[] {
+  const cause = planError ?? "that needs the configuration file and Git";
+  return [
+    ...(plan === undefined ? [[`  no full plan: ${cause}`]] : []),
+    [
+      `  according to the history, ${versions.length === 0 ? "no version changes" : "these versions change:"}`,
+    ],
+    ...versions.map((each): Line => [`    ${each.id}  ${describeVersionChange(each)}`]),
+  ];
+}
+
+export function renderOutcome(document: RollbackDocument, view: View): string {
+  const { name, outcome, stacks } = document;
+  const hasStatus = ["rolled-back", "failed", "in-progress"].includes(outcome);
+  const shown = hasStatus ? stacks.filter(({ revision }) => revision !== "") : [];
+  const line = [`${name}: ${explainOutcome(document)}`];
+  return `\n${renderStatus({ stacks: shown }, view)}${paintLines([line], view.palette)}`;
+}
+
+function explainOutcome({ name, outcome, rollback, stacks }: RollbackDocument): string {
+  const subject = `the rollback to ${shortCommit(rollback.to)}`;
+  switch (outcome) {
+    case "rolled-back":
+      return `${subject} is complete; now fix or revert ${shortCommit(rollback.from)} in Git`;
+    case "failed":
+      return `${subject} makes no progress; it continues once the cause above is fixed, or "lockstep resume ${name}" ends it`;
+    case "ended":
+      return `${subject} was ended by a newer commit or another command; see "lockstep status ${name}"`;
+    case "no-agent":
+      return `${subject} is stored, but no agent is running; start one, or run "lockstep sync --stack ${name}"`;
+    case "suspended": {
+      const { reason = "" } = stacks[0]?.suspended ?? {};
+      return `${subject} is stored, but the stack is suspended${reason === "" ? "" : ` (${reason})`}; "lockstep resume" ends the suspension and lets it begin`;
+    }
+    case "planned":
+    case "in-progress":
+      return `stopped waiting; ${subject} continues, see "lockstep status ${name}"`;
+  }
+}
