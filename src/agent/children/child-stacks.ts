@@ -25,6 +25,7 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import type { SourceLink } from "../source/tracker.ts";
 import { CommitRelay } from "./commit-relay.ts";
 import { FamilyMember } from "./family-member.ts";
 import { PruneTotals } from "./prune-totals.ts";
@@ -165,6 +166,8 @@ export class ChildStacks {
         running: this.#running,
         sameCommitChildren: () =>
           this.#tree.children.get(parent)?.stacks.filter((each) => each.parent.sharesCommit) ?? [],
+        allChildren: () => this.#tree.children.get(parent)?.stacks ?? [],
+        isInTransition: this.#lookup.isInTransition,
         relayOf: (name) => this.#relays.get(name),
         onDeclarationsChanged: () => this.onChange?.(),
       });
@@ -206,8 +209,17 @@ export class ChildStacks {
   linkOf(
     { agentNamespace, config, ports }: Pick<StackSetup, "agentNamespace" | "config" | "ports">,
     stack: RunningStack,
-  ): { readonly findTip: () => Promise<string>; readonly onActivated: () => Promise<void> } {
+  ): SourceLink {
     return {
+      // An outdated child must not apply its old declaration as a rollback.
+      parentPin: () =>
+        this.#running(config.name) === stack
+          ? this.#relays.get(config.parent?.name ?? "")?.pin
+          : undefined,
+      compareChildren: async (before, after) =>
+        declaresChildren(config)
+          ? this.relayOf(config.name).compare(before, after, ports.source)
+          : new Set(),
       findTip: async () => {
         const tip = await this.findTip(config, ports.source);
         // The new commit may be the one that changed or removed the child's declaration.

@@ -8,6 +8,10 @@ import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { receiverOf } from "../../core/plan/policy/keep.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import type { Checkout } from "../source/checkout.ts";
+import type { Difference } from "../source/pins/comparer.ts";
+import type { PassedPin } from "../source/pins/pins.ts";
+import { compareChildren } from "./comparison.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /**
@@ -21,6 +25,8 @@ interface RelayParts {
   readonly running: (name: string) => RunningStack | undefined;
   /** The children that are at the parent's commit. */
   readonly sameCommitChildren: () => readonly StackConfig[];
+  readonly allChildren: () => readonly StackConfig[];
+  readonly isInTransition: (name: string) => boolean;
   /** `undefined` for a stack that has not declared children. */
   readonly relayOf: (name: string) => CommitRelay | undefined;
   /** Starts, restarts and stops children. It returns when the outdated ones no longer count as running. */
@@ -44,8 +50,12 @@ export class CommitRelay {
   readonly #name: string;
   readonly #parts: RelayParts;
   #declarations: Declarations | undefined;
-  /** The newest valid tip. It is never a revision that the parent fell back to, which a child may be ahead of. */
+  /**
+   * The pinned commit, or the newest valid tip. It is never a revision that the parent fell back to,
+   * which a child may be ahead of.
+   */
   #commit = "";
+  #pin: PassedPin = {};
   /** The commit of each child that has asked for one. */
   readonly #tips = new Map<string, string>();
   /** The children that wait for the parent to have a valid tip. */
@@ -71,10 +81,25 @@ export class CommitRelay {
     return this.#hasStarted;
   }
 
-  /** Whether the declarations and the children's commits are those of the parent's tip. */
+  /** Whether the declarations and the children's commits are those of the parent's tip, or of its pin. */
   get isAtTip(): boolean {
     const parent = this.#parts.running(this.#name);
-    return parent !== undefined && isTipActive(parent) && parent.source.tip === this.#commit;
+    return parent !== undefined && isTipActive(parent) && parent.source.target === this.#commit;
+  }
+
+  /** The parent's pin when it last passed on a commit. */
+  get pin(): PassedPin {
+    return this.#pin;
+  }
+
+  /** The children whose content differs between two commits of the parent. @throws {SourceError} */
+  async compare(before: string, after: Checkout, source: SourcePort): Promise<Difference> {
+    const { running, sameCommitChildren } = this.#parts;
+    const active = running(this.#name)?.source.active;
+    return compareChildren({ before, after, active }, sameCommitChildren(), {
+      ...this.#parts,
+      source,
+    });
   }
 
   /** The commit that a child should be at. `undefined` until it has asked for one. */
@@ -84,7 +109,7 @@ export class CommitRelay {
 
   /** Call it whenever the parent may have activated or rejected a commit. Calls must not overlap. */
   async follow(parent: RunningStack, source: SourcePort): Promise<void> {
-    const { active, tip, isTipRejected } = parent.source;
+    const { active, target: tip, isTipRejected } = parent.source;
     const isValid = isTipActive(parent);
     const isNew = tip !== "" && tip !== this.#commit && tip !== this.#rejectedTip;
     const step =
@@ -98,6 +123,19 @@ export class CommitRelay {
     this.#declare(isNewest ? active.declarations : this.#declarations, hasFailed(parent));
     if (step !== undefined) this.#forwardCommit(step, isValid);
     if (this.isAtTip) this.#requeueHeld();
+    this.#forwardPin(parent.source.pins.passed, isValid);
+  }
+
+  /** The rules of a rollback last for as long as the children stay at its commit. */
+  #forwardPin(passed: PassedPin, isValid: boolean): void {
+    const previous = this.#pin;
+    const rollback = passed.rollback && previous.rollback;
+    this.#pin = isValid ? passed : { ...previous, rollback };
+    const keys = ["rolledBackAt", "rollback", "window", "overrodeWindow", "isPinned"] as const;
+    if (keys.every((key) => dequal(previous[key] || undefined, this.#pin[key] || undefined)))
+      return;
+    for (const { name } of this.#parts.allChildren())
+      this.#parts.running(name)?.queue.requestPass();
   }
 
   /**
@@ -198,7 +236,8 @@ export class CommitRelay {
     const parent = this.#parts.running(this.#name);
     const tip = parent?.source.tip ?? "";
     let cause = "has not read its newest commit yet";
-    if (parent?.errors.has("source") === true) cause = "cannot read its repository";
+    if (parent?.source.pins.isPinned === true) cause = "has no revision that it may apply";
+    else if (parent?.errors.has("source") === true) cause = "cannot read its repository";
     else if (tip !== "" && parent?.source.isTipRejected === true) {
       cause = `rejects commit ${shortCommit(tip)}`;
     }
@@ -235,5 +274,6 @@ export function hasFailed({ source, errors }: RunningStack): boolean {
 }
 
 function isTipActive({ source, errors }: RunningStack): boolean {
+  if (source.pins.isPinned) return source.isCurrent(source.target);
   return source.isCurrent(source.tip) && !source.isTipRejected && !errors.has("source");
 }

@@ -12,6 +12,8 @@ export interface RunningStack {
   readonly source: Pick<
     SourceTracker,
     | "tip"
+    | "target"
+    | "pins"
     | "active"
     | "isCurrent"
     | "isTipRejected"

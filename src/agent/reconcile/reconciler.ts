@@ -236,12 +236,12 @@ export class Reconciler {
   get #isSettled(): boolean {
     const { source, status } = this;
     const isUnrenderable = status.problems.length > 0 || source.chart.isUnresolved;
-    if (isUnrenderable && source.desired === undefined) return true;
+    if ((isUnrenderable || source.pins.isPinned) && source.desired === undefined) return true;
     if (this.#dependencies.isWaiting) return false;
     if (this.planning.history.isRetrying) return false;
     return (
-      source.tip !== "" &&
-      (status.revision === source.tip || source.isTipRejected) &&
+      source.target !== "" &&
+      (status.revision === source.target || source.isTipRejected) &&
       isAtRest(status)
     );
   }
@@ -412,6 +412,7 @@ export class Reconciler {
     await this.setup.rules.health.load();
     await this.restore();
     planning.history.mergeFights((await state.read()).content);
+    source.pins.beginPass(isPreview);
     const planned = await this.#plan(isLeader, isSinglePass || isPreview);
     if (planned === undefined) return this.#passWithoutRevision(isLeader);
     if (!planned.isComplete) {
@@ -476,6 +477,7 @@ export class Reconciler {
     const { executor, planning, source, state } = this;
     for (let attempt = 1; ; attempt += 1) {
       await source.activate();
+      if (isLeader() && (await source.reviewRollback(isLeader))) await source.activate();
       if (source.active === undefined) return undefined;
       const planned = await planning.plan(source.active, {
         mayWrite: isLeader() && state.allowsWrites,
@@ -483,7 +485,8 @@ export class Reconciler {
         slowWriteKeys: executor.slowKeys,
       });
       if (planned.plan.queries.length > 0) return { ...planned, isComplete: false };
-      const isComplete = await source.confirmRelease(planned.snapshot);
+      // Planning reads the state's watch, which may show a new rollback or the end of one.
+      const isComplete = !source.pins.isOutdated && (await source.confirmRelease(planned.snapshot));
       if (isComplete || attempt === PLANS_MAX) return { ...planned, isComplete };
     }
   }
@@ -491,7 +494,8 @@ export class Reconciler {
   async #passWithoutRevision(isLeader: () => boolean): Promise<PassResult> {
     const { tip, problems } = this.source;
     // No watch runs before the first plan, so read the state again to detect a new suspension.
-    if (this.status.notEnforcing !== undefined && this.errors.has("source")) {
+    const isStopped = this.status.notEnforcing !== undefined && this.errors.has("source");
+    if (isStopped || this.source.pins.isPinned) {
       this.state.invalidate();
       await this.state.read();
     }
@@ -522,6 +526,7 @@ export class Reconciler {
     const earliestMs = [
       plannedMs,
       retryAtMs,
+      this.source.pins.retryAtMs,
       this.#dependencies.retryAtMs,
       this.#healthChecks.retryAtMs,
       this.#manualSync.retryAtMs,

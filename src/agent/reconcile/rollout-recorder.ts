@@ -140,8 +140,11 @@ export class RolloutRecorder {
 
   #origin(snapshot: Snapshot): Origin {
     const { desired, digest, isRollback, memos } = snapshot;
+    const { inputs, pins } = this.#parts.source;
     const revision: Omit<Origin, "trigger"> = {
       commit: desired.revision,
+      ...(inputs.id !== undefined && { inputs: inputs.id }),
+      ...(pins.overrodeWindow && { overrodeWindow: true }),
       content: memos.call(digestContent, desired.manifests, digest),
     };
     if (isRollback === true) return { trigger: "rollback", ...revision };

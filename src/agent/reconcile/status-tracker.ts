@@ -109,7 +109,8 @@ export class StatusTracker {
     const { rollout: _, reconciling: __, suspended, ...lastKnown } = this.#current;
     const { state } = this.#parts;
     const isKept = suspended !== undefined && (suspended.manual !== true || state.awaitsSync);
-    const next = { ...lastKnown, ...(isKept && { suspended }), ...details, inSync: false };
+    const known = this.#withPins({ ...lastKnown, ...(isKept && { suspended }) });
+    const next = { ...known, ...details, inSync: false };
     this.#current = reuseIfEqual(
       this.#current,
       state.current === undefined ? next : withSuspension(next, state.suspension),
@@ -154,6 +155,7 @@ export class StatusTracker {
       warnings: [
         ...(source.active?.warnings ?? []),
         ...explainListForbidden(snapshot.listForbidden.keys()),
+        ...source.pins.warnings,
         ...staleWarnings,
         ...cache.findWarnings(),
       ],
@@ -191,9 +193,11 @@ export class StatusTracker {
       objects: source.inputs.secrets.maskEach(objects),
       ...this.#progress(rollout, isFullyObserved),
       ...this.#otherAgent,
+      ...source.pins.status,
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
       inSync:
         status.inSync &&
+        !source.pins.isBehind &&
         !source.chart.isProvisional &&
         staleWarnings.length === 0 &&
         !planning.hasSlowObjects &&
@@ -201,6 +205,13 @@ export class StatusTracker {
     });
     this.#relate();
     return summary;
+  }
+
+  /** The restored fields stay until a revision has been chosen. */
+  #withPins(status: StackStatus): StackStatus {
+    const { pins } = this.#parts.source;
+    const { rollback: _, window: __, ...otherFields } = status;
+    return pins.hasChosen ? { ...otherFields, ...pins.status } : status;
   }
 
   get #otherAgent(): Pick<StackStatus, "otherAgent"> {
@@ -223,9 +234,11 @@ export class StatusTracker {
     const chart = source.chart.describe(source.inputs.applied.helm.chart);
     const { release } = source.inputs;
     const fields = { ...(chart && { chart }), ...(release && { helmRevision: release.revision }) };
-    if (source.isRendering || source.chart.isProvisional) return { ...fields, reconciling: true };
+    if (source.isRendering || source.chart.isProvisional || source.pins.isPending) {
+      return { ...fields, reconciling: true };
+    }
     // The commit does not show that the chart is behind, and dependent stacks must wait for it.
-    if (chart?.pending !== undefined || source.chart.isUnresolved) {
+    if (!source.pins.isPinned && (chart?.pending !== undefined || source.chart.isUnresolved)) {
       return { ...fields, rollout: "incomplete" };
     }
     return isFullyObserved || rollout === "incomplete" ? { ...fields, rollout } : fields;

@@ -10,6 +10,7 @@ import type { StackSetup } from "./setup.ts";
 /** The name of each service in the status. */
 const SERVICES = {
   source: "repository",
+  pin: "repository",
   cluster: "cluster",
   reports: "reports",
   forge: "forge",

@@ -9,7 +9,7 @@ import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
 import { takeFitting } from "../../core/model/base/encoding.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import { type JsonObject, textAt } from "../../core/model/object/json.ts";
+import { canonicalText, type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { withPreconditions } from "../../core/plan/desired/request-body.ts";
 import { CHILD_LABELS } from "../../core/plan/inventory/child-record.ts";
@@ -18,7 +18,9 @@ import {
   inputsSecretId,
   isInputsSecret,
 } from "../../core/plan/inventory/inputs-secret.ts";
-import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import { type StoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
+import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
 import { releaseSchema, type StoredRelease } from "./release/release.ts";
@@ -39,7 +41,13 @@ export interface Inputs {
   readonly release?: StoredRelease | null | undefined;
 }
 
-const ENTRIES_MAX = 10;
+/** How many entries are kept although no rollout refers to them. */
+export const RECENT_ENTRIES_MAX = 10;
+
+/** The recent entries, one for each stored rollout, and the two of a rollback. */
+const ENTRIES_MAX = 32;
+
+const ID_LENGTH = 20;
 
 /** The maximum size of the history. It is stored in a Secret, which holds at most 1 MiB. */
 const BYTES_MAX = 900_000;
@@ -83,9 +91,11 @@ export class InputHistory {
   #key: string | undefined;
   #secret: JsonObject | undefined;
   #accessError: ClusterError | undefined;
+  readonly #currentState: (() => StoredState | undefined) | undefined;
 
-  constructor(setup: InputsSetup) {
+  constructor(setup: InputsSetup, currentState?: () => StoredState | undefined) {
     this.#setup = setup;
+    this.#currentState = currentState;
   }
 
   /** Whether the last `read` found that the history can be stored. */
@@ -131,6 +141,52 @@ export class InputHistory {
   async keyedDigest(): Promise<Digest> {
     await this.read();
     if (this.#accessError !== undefined) throw this.#accessError;
+    return this.#openKey();
+  }
+
+  /** Identifies the settings and variables, but not the state of the cluster or of the release. */
+  async identify(inputs: Inputs): Promise<string> {
+    if (hasSecrets(inputs) && this.#secret === undefined) await this.read();
+    return this.#idOf(inputs);
+  }
+
+  async find(id: string): Promise<Inputs | undefined> {
+    return (await this.read()).find((each) => this.#idOf(each) === id);
+  }
+
+  #idOf(inputs: Inputs): string {
+    const { helm, kustomize, commonMetadata, variables } = inputs;
+    // As they are stored, so that the id is the same after they are read again.
+    const stored = historySchema.element.parse({ helm, kustomize, commonMetadata, variables });
+    const text = canonicalText(z.json().parse(JSON.parse(JSON.stringify(stored))));
+    const digest = hasSecrets(inputs) ? this.#openKey() : this.#setup.ports.digest;
+    return digest(text).slice(-ID_LENGTH);
+  }
+
+  /**
+   * The entries that fit, in their order. After the newest, those that a rollback needs come first,
+   * then the recent ones, then those of older rollouts.
+   */
+  #retain(entries: readonly Inputs[]): readonly Inputs[] {
+    const state = this.#currentState?.();
+    const records = parseRollouts(state?.rollouts);
+    const rollback = parseRollback(state?.rollback);
+    const ids = entries.map((each) => this.#idOf(each));
+    function entriesOf(wanted: readonly (string | undefined)[]): readonly Inputs[] {
+      return wanted.flatMap((id) => entries[ids.indexOf(id ?? "")] ?? []);
+    }
+    const good = records.filter(({ outcome }) => outcome === "succeeded").slice(0, 2);
+    const ranked = new Set([
+      ...entries.slice(0, 1),
+      ...entriesOf([rollback?.toInputs, ...good.map(({ inputs }) => inputs), rollback?.fromInputs]),
+      ...entries.slice(0, RECENT_ENTRIES_MAX),
+      ...entriesOf(records.map(({ inputs }) => inputs)),
+    ]);
+    const kept = new Set(takeFitting([...ranked].slice(0, ENTRIES_MAX), BYTES_MAX));
+    return entries.filter((each) => kept.has(each));
+  }
+
+  #openKey(): Digest {
     const keys = this.#setup.ports.contentKeys.open({ data: { k1: this.#getOrCreateKey() } });
     if (keys === undefined) {
       const name = objectKey(inputsSecretId(this.#setup.stateId));
@@ -149,11 +205,12 @@ export class InputHistory {
   async add(inputs: Inputs): Promise<void> {
     const text = JSON.stringify(historySchema.element.parse(inputs));
     const olderEntries = this.#entries.filter((each) => JSON.stringify(each) !== text);
-    this.#entries = historySchema.parse([inputs, ...olderEntries].slice(0, ENTRIES_MAX));
+    const entries = historySchema.parse([inputs, ...olderEntries]);
+    const retained = this.#retain(entries);
+    // An entry that is too large to store still serves this process.
+    this.#entries = retained.length > 0 ? retained : entries.slice(0, RECENT_ENTRIES_MAX);
     if (this.#accessError !== undefined) throw this.#accessError;
-    const history = Buffer.from(JSON.stringify(takeFitting(this.#entries, BYTES_MAX))).toString(
-      "base64",
-    );
+    const history = Buffer.from(JSON.stringify(retained)).toString("base64");
     const data = { k1: this.#getOrCreateKey(), [HISTORY_KEY]: history };
     if (Object.entries(data).some(([key, value]) => textAt(this.#secret, "data", key) !== value)) {
       await this.#write(data);
@@ -200,4 +257,8 @@ export class InputHistory {
       this.#entries = [];
     }
   }
+}
+
+function hasSecrets({ secrets = [], variables }: Inputs): boolean {
+  return secrets.length + (variables?.secretNames.length ?? 0) > 0;
 }

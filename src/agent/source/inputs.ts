@@ -8,9 +8,14 @@ import type { HelmSettings, PublishedChart } from "../../core/manifests/render/s
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
-import type { CheckOutOptions } from "./checkout.ts";
-import { InputHistory, type Inputs, type InputsSetup } from "./input-history.ts";
+import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
+import type { CheckOutOptions, Checkout } from "./checkout.ts";
+import {
+  InputHistory,
+  type Inputs,
+  type InputsSetup,
+  RECENT_ENTRIES_MAX,
+} from "./input-history.ts";
 import { InputSources } from "./input-sources.ts";
 import { LookupReader } from "./release/lookup-reader.ts";
 import { type ReleaseRevision, releaseIdOf, toStoredRelease } from "./release/release.ts";
@@ -33,17 +38,31 @@ export type InputOptions = Pick<
   | "release"
 >;
 
+/** A valid checkout, and what it was rendered with. */
+export interface RenderedInputs {
+  readonly revision: Checkout;
+  readonly inputs: InputOptions;
+  /** See `StackInputs.identify`. */
+  readonly inputsId: string | undefined;
+  readonly release: ReleaseRevision | undefined;
+}
+
 interface ActiveInputs {
+  readonly id: string | undefined;
   readonly options: InputOptions;
   readonly release: ReleaseRevision | undefined;
   /** `options`, with the charts rendered at `release`. */
   readonly pinnedOptions: InputOptions;
-  /** Whether any manifest depends on the inputs. */
-  readonly isUsed: boolean;
   /** The digest of a fixed text, which shows whether the key is still the same. */
   readonly keyFingerprint: string | undefined;
   /** How much the history has stored: `settings` is everything except a change of capabilities. */
   recordedLevel: "nothing" | "settings" | "all";
+}
+
+interface Links {
+  readonly onChange?: () => void;
+  readonly sharedSecrets?: StackSecrets;
+  readonly currentState?: () => StoredState | undefined;
 }
 
 /** Tracks what the desired state of a stack depends on besides the commit. Async methods throw `ClusterError`. */
@@ -67,12 +86,12 @@ export class StackInputs {
     manifests.flatMap(({ digest }) => digest ?? []),
   );
 
-  constructor(setup: InputsSetup, onChange?: () => void, sharedSecrets?: StackSecrets) {
+  constructor(setup: InputsSetup, { onChange, sharedSecrets, currentState }: Links = {}) {
     this.#sharedSecrets = sharedSecrets;
     this.#secretValues = new SecretValues([], sharedSecrets);
     this.#setup = setup;
     this.#sources = new InputSources(setup.config, setup.ports.cluster, onChange);
-    this.#history = new InputHistory(setup);
+    this.#history = new InputHistory(setup, currentState);
     const reader = new LookupReader(setup.config, setup.ports.cluster);
     this.revisions = new Revisions(setup.config, reader);
     const { helm, kustomize, commonMetadata } = setup.config;
@@ -102,9 +121,37 @@ export class StackInputs {
     return this.#history.isAccessible;
   }
 
-  /** Whether the active revision was rendered with the current inputs. */
-  get areActive(): boolean {
-    return this.#active?.options === this.#current;
+  /** False after `deactivate`. */
+  get isActive(): boolean {
+    return this.#active !== undefined;
+  }
+
+  /** The id of the active revision's inputs, if it depends on any. */
+  get id(): string | undefined {
+    return this.#active?.id;
+  }
+
+  /** An id that reveals no secret. `undefined` if the commit alone determines the checkout. */
+  async identify(options: InputOptions, checkout: Checkout): Promise<string | undefined> {
+    const { children = [], toolObjects = [] } = checkout.declarations ?? {};
+    const isUsed =
+      this.#digestsOf(checkout.desired.manifests).length > 0 ||
+      (children.length + toolObjects.length > 0 && hasSettings(options));
+    return isUsed ? this.idOf(options) : undefined;
+  }
+
+  async idOf(options: InputOptions): Promise<string> {
+    const { capabilities: _, release: __, variables, ...settings } = options;
+    return this.#history.identify({ ...settings, variables: valueOf(variables) });
+  }
+
+  /** The inputs with this id, for the cluster as it is now. `undefined` if they are not stored. */
+  async find(id: string | undefined): Promise<InputOptions | undefined> {
+    const current = this.#current;
+    if (id === undefined) return this.#optionsOf({ helm: { ...current.helm, chart: undefined } });
+    if (current.variables?.ok !== false && id === (await this.idOf(current))) return current;
+    const stored = await this.#history.find(id);
+    return stored && this.#optionsOf({ ...stored, capabilities: undefined, release: undefined });
   }
 
   get secrets(): SecretValues {
@@ -149,7 +196,8 @@ export class StackInputs {
 
   /** The inputs that the stack was applied with before, newest first. */
   async readHistory(): Promise<readonly InputOptions[]> {
-    return (await this.#history.read()).map((inputs) => this.#optionsOf(inputs));
+    const entries = (await this.#history.read()).slice(0, RECENT_ENTRIES_MAX);
+    return entries.map((inputs) => this.#optionsOf(inputs));
   }
 
   /** The inputs that the stack was last applied with. */
@@ -180,8 +228,8 @@ export class StackInputs {
     return (hasInputs ? (await this.readHistory())[0] : undefined) ?? this.#current;
   }
 
-  activate({ manifests }: DesiredState, options: InputOptions, release?: ReleaseRevision): void {
-    const digests = this.#digestsOf(manifests);
+  activate({ revision, inputs: options, inputsId: id, release }: RenderedInputs): void {
+    const digests = this.#digestsOf(revision.desired.manifests);
     const keyFingerprint = digests.some((digest) => isSensitive(digest))
       ? this.#keyFingerprint
       : undefined;
@@ -190,7 +238,7 @@ export class StackInputs {
       options,
       release,
       pinnedOptions: release === undefined ? options : { ...options, release: async () => release },
-      isUsed: digests.length > 0,
+      id,
       keyFingerprint,
       recordedLevel: "nothing",
     };
@@ -206,7 +254,7 @@ export class StackInputs {
   async record(hasWrites: boolean): Promise<void> {
     const active = this.#active;
     const requiredLevel = hasWrites ? "all" : "settings";
-    if (active?.isUsed !== true || [requiredLevel, "all"].includes(active.recordedLevel)) {
+    if (active?.id === undefined || [requiredLevel, "all"].includes(active.recordedLevel)) {
       return;
     }
     await this.#checkKey(active);
@@ -345,6 +393,13 @@ export class StackInputs {
     };
     return this.#capabilities;
   }
+}
+
+function hasSettings({ helm, kustomize, commonMetadata, variables }: InputOptions): boolean {
+  return (
+    (kustomize ?? commonMetadata ?? valueOf(variables) ?? helm.chart) !== undefined ||
+    helm.valuesFiles.length + Object.keys(helm.values).length > 0
+  );
 }
 
 function valueOf(variables: Parsed<Variables | undefined> | undefined): Variables | undefined {

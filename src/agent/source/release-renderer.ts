@@ -95,6 +95,17 @@ export class ReleaseRenderer {
     return rendered.release?.outputDigest === undefined ? this.#accept(rendered) : rendered;
   }
 
+  /** Checks out a commit as the release's next revision, so that the number makes no two commits differ. */
+  async checkOutToCompare(commit: string, inputs: InputOptions): Promise<CheckOutResult> {
+    const { result } = await this.#checkOut(commit, inputs, async (key) => {
+      const baseline = await this.#readBaseline(key, inputs);
+      const release = this.#revisions.open(baseline, key, this.#revisions.next(baseline));
+      const lookups = await release.lookups?.refresh(isBaseline(baseline, release));
+      return { ...release, lookups };
+    });
+    return result;
+  }
+
   /**
    * Compares the active revision with the cluster, which the checkout could not see.
    *

@@ -1,31 +1,28 @@
-import type { SourceConfig, StackConfig } from "../../core/config/agent-config.ts";
-import { followsBranch } from "../../core/config/git/ref.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
 import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
-import { shortCommit } from "../../core/model/base/text.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import type { StateStore } from "../state/store.ts";
 import { ChartTracker } from "./chart-tracker.ts";
 import {
   buildCheckOutOptions,
   type CheckOutOptions,
-  type Checkout,
   type checkOut,
   type readManifests,
 } from "./checkout.ts";
 import { type EarlierManifests, readEarlierManifests } from "./earlier-manifests.ts";
 import { findFallbackInputs } from "./fallback.ts";
+import { HistoryCheck } from "./history-check.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
+import { type LoadedRevision, type PinParts, Pins } from "./pins/pins.ts";
 import { ReleaseRenderer, type Rendered } from "./release-renderer.ts";
 import { openSourceCache } from "./render/source-cache.ts";
 
@@ -35,23 +32,22 @@ import { openSourceCache } from "./render/source-cache.ts";
  */
 const FIRST_RENDER_MS = 10_000;
 
-interface Parts {
-  readonly requests: Pick<SlowRequests, "run" | "isEnabled">;
-  readonly state: Pick<StateStore, "read">;
-  readonly errors: StackErrors;
-  readonly queue: WorkQueue;
-  readonly secrets: StackSecrets;
-  readonly checkOut: typeof checkOut;
-  readonly readManifests: typeof readManifests;
+/** How a stack's source is connected to its parent and its children. */
+export interface SourceLink extends Pick<PinParts, "parentPin" | "compareChildren"> {
   readonly findTip: SourcePort["findTip"];
   /** Called after each activation, before the next one begins. */
   readonly onActivated: () => Promise<void>;
 }
 
-export interface ActiveRevision extends Checkout {
-  /** The commit message, which may confirm deletes above the prune limit. */
-  readonly message: string;
+interface Parts extends PinParts, SourceLink {
+  readonly requests: Pick<SlowRequests, "run" | "isEnabled">;
+  readonly queue: WorkQueue;
+  readonly secrets: StackSecrets;
+  readonly checkOut: typeof checkOut;
+  readonly readManifests: typeof readManifests;
 }
+
+export type ActiveRevision = LoadedRevision["revision"];
 
 interface RejectedTip {
   readonly commit: string;
@@ -69,10 +65,14 @@ interface TipRender {
   readonly isSettled: boolean;
 }
 
-/** Tracks the tip of a stack's source and the active revision, which is the last one without errors. */
+/**
+ * Tracks the tip of a stack's source and the active revision, which is the last one without errors,
+ * unless a rollback or a window pins an earlier one.
+ */
 export class SourceTracker {
   readonly inputs: StackInputs;
   readonly chart: ChartTracker;
+  readonly pins: Pins;
   /** Fired when the repository may have a new commit. */
   readonly fetchTrigger = new Trigger();
   readonly #setup: StackSetup;
@@ -85,27 +85,19 @@ export class SourceTracker {
     },
   );
   readonly #renderer: ReleaseRenderer;
+  readonly #history: HistoryCheck;
   /** The checkout that passes no longer wait for, because it is slow. */
   #tipRender: TipRender | undefined;
   /** Whether the tip must be checked out again, because a looked-up object may have changed. */
   #areLookupsDue = false;
   #tip = "";
   #fetchedAtMs: number | undefined;
-  #active: ActiveRevision | undefined;
+  #active: LoadedRevision | undefined;
+  /** The last valid revision. It is the active one, unless another is pinned. */
+  #newest: LoadedRevision | undefined;
   #rejectedTip: RejectedTip | undefined;
   /** The tip whose checkout caused the current source error, such as a registry outage. */
   #unreadableTip: string | undefined;
-  /** The last revision that `checkHistory` accepted. */
-  #lastComparedRevision = "";
-  /**
-   * Whether a tip has passed `checkHistory` since this replica became the leader. Until then, the
-   * repository may lag behind the cluster.
-   */
-  #hasCaughtUpWithCluster = false;
-  /** The last failure of `checkHistory`. */
-  #historyError:
-    | { readonly recordedRevision: string; readonly commit: string; readonly error: SourceError }
-    | undefined;
   #activation = Promise.resolve();
   /** Counts resets, so that a result from before a reset can be dropped. */
   #epoch = 0;
@@ -113,7 +105,11 @@ export class SourceTracker {
   constructor(setup: StackSetup, parts: Parts) {
     this.#setup = setup;
     this.#parts = parts;
-    this.inputs = new StackInputs(setup, () => parts.queue.requestPass(), parts.secrets);
+    this.inputs = new StackInputs(setup, {
+      onChange: () => parts.queue.requestPass(),
+      sharedSecrets: parts.secrets,
+      currentState: () => parts.state.current?.content,
+    });
     this.chart = new ChartTracker(setup, parts);
     this.#renderer = new ReleaseRenderer(setup, {
       inputs: this.inputs,
@@ -123,6 +119,12 @@ export class SourceTracker {
         parts.checkOut(commit, { ...this.#optionsOf(inputs), declarationProblems: undefined }),
       readManifests: async (commit, inputs) => parts.readManifests(commit, this.#optionsOf(inputs)),
     });
+    this.#history = new HistoryCheck(setup);
+    this.pins = new Pins(setup, parts, {
+      inputs: this.inputs,
+      renderer: this.#renderer,
+      load: async (commit, inputs, rendered) => this.#load(commit, inputs, rendered),
+    });
   }
 
   /** The newest fetched commit. Empty until the first successful fetch. */
@@ -130,12 +132,22 @@ export class SourceTracker {
     return this.#tip;
   }
 
+  /** The commit that the stack should be at: the pinned one, or else the tip. */
+  get target(): string {
+    return this.pins.commit ?? this.#tip;
+  }
+
   get active(): ActiveRevision | undefined {
-    return this.#active;
+    return this.#active?.revision;
+  }
+
+  /** The valid checkout of the tip with the current inputs, even while another revision is pinned. */
+  get atTip(): ActiveRevision | undefined {
+    return this.#isTipRendered() ? this.#newest?.revision : undefined;
   }
 
   get desired(): DesiredState | undefined {
-    return this.#active?.desired;
+    return this.active?.desired;
   }
 
   /** The values in the active revision that must not be published. */
@@ -158,12 +170,14 @@ export class SourceTracker {
 
   /** Whether the tip is being rendered in the background. Meanwhile only drift is reverted. */
   get isRendering(): boolean {
-    return this.#tipRender !== undefined;
+    return this.#tipRender !== undefined && !this.pins.isPinned;
   }
 
   /** Whether a revision may still be applied. A newer tip supersedes it, unless that tip is invalid or unreadable. */
   isCurrent(revision: string): boolean {
     if (this.desired?.revision !== revision || this.isRendering) return false;
+    if (this.pins.isOutdated) return false;
+    if (this.pins.isPinned) return true;
     return (
       ["", revision, this.#rejectedTip?.commit].includes(this.#tip) ||
       this.#parts.errors.has("source") ||
@@ -178,8 +192,7 @@ export class SourceTracker {
   reset(): void {
     this.#epoch += 1;
     this.#tip = "";
-    this.#lastComparedRevision = "";
-    this.#hasCaughtUpWithCluster = false;
+    this.#history.reset();
     this.#deactivate();
     this.#renderer.reset();
     this.chart.reset();
@@ -231,7 +244,7 @@ export class SourceTracker {
 
   observeTip(commit: string): boolean {
     if (commit !== this.#unreadableTip) {
-      if (commit !== this.#historyError?.commit) this.#clearError();
+      if (commit !== this.#history.failedCommit) this.#clearError();
       this.#fetchedAtMs = this.#setup.ports.clock.now();
     }
     if (commit === this.#tip) return false;
@@ -257,6 +270,20 @@ export class SourceTracker {
   }
 
   /**
+   * Ends a rollback if the tip has changed the stack since. Only the leader calls it.
+   *
+   * @returns whether it has ended, so that another revision must be activated.
+   * @throws {ClusterError}
+   */
+  async reviewRollback(isLeader: () => boolean): Promise<boolean> {
+    const { errors } = this.#parts;
+    // Without a successful check, a version range stays at the version that was rolled back to.
+    const isKnown = !this.chart.isProvisional && !errors.has("chart") && !errors.has("source");
+    const rendered = isKnown && this.#isTipRendered() ? this.#newest : undefined;
+    return this.pins.review(this.#tip, rendered, isLeader);
+  }
+
+  /**
    * Checks the Helm release of the active revision against the cluster.
    *
    * @returns false if the snapshot's revision must not be applied, and another must be activated.
@@ -265,7 +292,7 @@ export class SourceTracker {
     const { release, storedRelease } = this.inputs;
     const active = this.#active;
     if (release === undefined || active === undefined) return true;
-    if (snapshot.desired !== active.desired) return false;
+    if (snapshot.desired !== active.revision.desired) return false;
     const verdict = this.#renderer.review(release, storedRelease, snapshot);
     if (verdict === "wrong") {
       this.#deactivate();
@@ -284,8 +311,10 @@ export class SourceTracker {
       });
     if (edited?.result.ok !== true) return true;
     if (this.#active === active) {
-      this.#active = { ...active, ...edited.result.value };
-      this.inputs.activate(edited.result.value.desired, inputs, edited.release);
+      const revision = { ...active.revision, ...edited.result.value };
+      const loaded = { ...active, revision, release: edited.release };
+      if (this.#newest === active) this.#newest = loaded;
+      this.#setActive(loaded);
     }
     return false;
   }
@@ -297,19 +326,18 @@ export class SourceTracker {
    */
   async checkHistory(recordedRevision: string): Promise<boolean> {
     const commit = this.desired?.revision ?? "";
-    if (commit !== this.#lastComparedRevision) {
-      const epoch = this.#epoch;
-      const error = await this.#compareWithRecorded(recordedRevision, commit);
-      if (epoch !== this.#epoch) return false;
-      if (error !== undefined) {
-        this.#historyError = { recordedRevision, commit, error };
-        this.#parts.errors.set("source", error);
-        return false;
-      }
-      this.#lastComparedRevision = commit;
+    const epoch = this.#epoch;
+    const error =
+      this.pins.isPinned || this.pins.isRollback
+        ? undefined
+        : await this.#history.check(recordedRevision, commit, commit === this.#tip);
+    if (epoch !== this.#epoch) return false;
+    if (error !== undefined) {
+      this.#parts.errors.set("source", error);
+      return false;
     }
-    if (this.#historyError !== undefined && this.#unreadableTip === undefined) this.#clearError();
-    if (commit === this.#tip) this.#hasCaughtUpWithCluster = true;
+    const hasFailed = this.#history.failedCommit !== undefined;
+    if (hasFailed && this.#unreadableTip === undefined) this.#clearError();
     return true;
   }
 
@@ -328,67 +356,6 @@ export class SourceTracker {
     });
   }
 
-  /**
-   * Compares a commit with the recorded revision. @returns an error if the commit must not be
-   * applied.
-   */
-  async #compareWithRecorded(
-    recordedRevision: string,
-    commit: string,
-  ): Promise<SourceError | undefined> {
-    if (recordedRevision === "" || recordedRevision === commit) return undefined;
-    if (leavesHistoryToParent(this.#setup.config)) return undefined;
-    const lastError = this.#historyError;
-    // Searching for a missing commit is too costly to repeat in each pass.
-    if (
-      lastError?.error.code === "behind-cluster" &&
-      lastError.recordedRevision === recordedRevision &&
-      lastError.commit === commit
-    ) {
-      return lastError.error;
-    }
-    try {
-      return await this.#checkRewrite(recordedRevision, commit);
-    } catch (error) {
-      if (!(error instanceof SourceError)) throw error;
-      // The recorded commit may have been signed with a key that has since been removed.
-      const mayLag =
-        this.#setup.config.source.mirror === true && error.code !== "unverified-commit";
-      if (this.#hasCaughtUpWithCluster || (error.retry !== "after-wait" && !mayLag)) {
-        return undefined;
-      }
-      return new SourceError(
-        error.code,
-        `nothing is applied until commit ${shortCommit(recordedRevision)}, which the cluster records, can be read: ${error.message}`,
-      );
-    }
-  }
-
-  /**
-   * Warns if history was rewritten, or returns an error if a mirror may be lagging. @throws
-   * {SourceError} if the recorded revision cannot be read.
-   */
-  async #checkRewrite(recordedRevision: string, commit: string): Promise<SourceError | undefined> {
-    const { config, ports } = this.#setup;
-    // Tags and pinned commits need not descend from one another.
-    const isBranch = followsBranch(config.source);
-    if (!isBranch && this.#hasCaughtUpWithCluster) return undefined;
-    const rewrite = await findRewrite(ports.source, recordedRevision, commit);
-    if (rewrite === undefined) return undefined;
-    if (!this.#hasCaughtUpWithCluster && mayBeLag(rewrite, config.source)) {
-      return new SourceError(
-        "behind-cluster",
-        `nothing is applied: commit ${shortCommit(commit)} may be older than ${shortCommit(recordedRevision)}, which the cluster records. Waiting for the mirror to catch up. After a force-push or a change of source, run: lockstep sync --stack ${config.name} --confirm-reset ${shortCommit(commit)}`,
-      );
-    }
-    if (!isBranch) return undefined;
-    ports.log.warn(
-      `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(recordedRevision)}: ${REWRITES[rewrite]}`,
-      { stack: config.name, commit, before: recordedRevision },
-    );
-    return undefined;
-  }
-
   async #activate(): Promise<void> {
     const { inputs } = this;
     const helm = await this.chart.pin(async () => inputs.readAppliedChart());
@@ -396,56 +363,83 @@ export class SourceTracker {
     if (hasNewInputs && this.#rejectedTip !== undefined) {
       this.#rejectedTip = { ...this.#rejectedTip, commit: "", retryAtMs: undefined };
     }
-    if (await this.#isUnknownKindServed()) await this.#reactivate();
+    const epoch = this.#epoch;
+    // A parent passes its commit on at once, even before its own pass has read the state.
+    if (declaresChildren(this.#setup.config)) await this.#parts.state.read();
+    const isStale = await this.#isUnknownKindServed();
+    if (isStale && !this.pins.isPinned) await this.#reload();
+    await this.#loadNewest();
+    const wasPinned = this.pins.isPinned;
+    const choice = await this.pins.choose(this.#newest, isStale ? undefined : this.#active);
+    if (wasPinned && choice.pin === undefined && epoch === this.#epoch) {
+      // The tip's Helm revision follows the pinned one, and its lookups may be old by now.
+      this.#newest = this.#active;
+      await this.#loadNewest(true);
+    }
+    if (epoch !== this.#epoch) return;
+    this.#setActive(choice.pin === undefined ? this.#newest : choice.pin.loaded);
+    this.pins.adopt(
+      choice,
+      this.#active,
+      this.#active?.commit === this.#tip && !this.isTipRejected,
+    );
+  }
+
+  /** Renders the tip if it is due, or else the recorded revision if there is no other. */
+  async #loadNewest(isForced = false): Promise<void> {
     const { problems, isWaiting } = this.#setup.config.parent?.invalid ?? {};
-    if (problems === undefined && this.#isTipActive()) {
+    if (problems === undefined && !isForced && this.#isTipRendered()) {
       // The branch may have been reset from a rejected commit.
       this.#rejectedTip = undefined;
       this.#tipRender = undefined;
       return;
     }
     if (this.#tip !== "" && !this.chart.isUnresolved && !isWaiting) {
-      if (problems === undefined) await this.#tryActivateTip(this.#tip, inputs.current);
+      if (problems === undefined) await this.#tryLoadTip(this.#tip, this.inputs.current);
       else this.#rejectedTip = { commit: this.#tip, problems, retryAtMs: undefined };
     }
-    if (this.#active === undefined) await this.#tryActivateRecorded();
-    if (this.#active === undefined && this.#tipRender !== undefined) {
+    if (this.#newest === undefined && !this.pins.wantsRollback) await this.#loadFallback();
+  }
+
+  async #loadFallback(): Promise<void> {
+    await this.#tryLoadRecorded();
+    if (this.#newest === undefined && this.#tipRender !== undefined) {
       // There is no drift to revert meanwhile.
       await this.#finishTipRender(this.#tipRender);
     }
   }
 
-  async #reactivate(): Promise<void> {
-    const inputs = await this.inputs.readLastGood();
-    if (this.desired !== undefined) await this.#tryActivateApplied(this.desired.revision, inputs);
+  async #reload(): Promise<void> {
+    if (this.#active) await this.#tryLoadApplied(this.#active.commit, this.#active.inputs);
   }
 
-  /** Whether the active revision is the tip with the current inputs, and need not be checked again. */
-  #isTipActive(): boolean {
+  /** Whether the newest valid revision is the tip with the current inputs, and need not be checked again. */
+  #isTipRendered(): boolean {
     const doubtfulCommits = [
       this.#rejectedTip?.commit,
       this.#unreadableTip,
       this.#tipRender?.commit,
     ];
     return (
-      this.#tip === this.desired?.revision &&
-      this.inputs.areActive &&
+      this.#tip === this.#newest?.commit &&
+      this.#newest.inputs === this.inputs.current &&
+      (this.pins.isPinned || this.inputs.isActive) &&
       !this.#areLookupsDue &&
       !doubtfulCommits.includes(this.#tip)
     );
   }
 
-  async #tryActivateRecorded(): Promise<void> {
+  async #tryLoadRecorded(): Promise<void> {
     const epoch = this.#epoch;
     const { content } = await this.#parts.state.read();
     const inputs = await findFallbackInputs(this.#setup.config, content, this);
     if (inputs !== undefined && epoch === this.#epoch) {
-      await this.#tryActivateApplied(content.revision, inputs);
+      await this.#tryLoadApplied(content.revision, inputs);
     }
   }
 
   /** Checks out the tip. If that is slow, it continues in the background, for a later call. */
-  async #tryActivateTip(commit: string, inputs: InputOptions): Promise<void> {
+  async #tryLoadTip(commit: string, inputs: InputOptions): Promise<void> {
     const { requests } = this.#parts;
     const previous = this.#tipRender;
     if (previous?.commit === commit && previous.inputs === inputs) {
@@ -460,7 +454,7 @@ export class SourceTracker {
     const render = { commit, inputs, rendered, epoch: this.#epoch, isSettled: false };
     await requests.run({
       keys: [],
-      waitMs: this.#active === undefined ? FIRST_RENDER_MS : undefined,
+      waitMs: this.#active === undefined && !this.pins.wantsRollback ? FIRST_RENDER_MS : undefined,
       async send() {
         await Promise.allSettled([rendered]);
         render.isSettled = true;
@@ -472,7 +466,7 @@ export class SourceTracker {
 
   async #finishTipRender({ commit, inputs, rendered, epoch }: TipRender): Promise<void> {
     try {
-      if (epoch === this.#epoch) await this.#tryActivate(commit, inputs, rendered, true);
+      if (epoch === this.#epoch) await this.#tryLoad(commit, inputs, rendered, true);
     } catch (error) {
       // A failed read of the cluster leaves the lookups unchecked.
       this.#areLookupsDue = true;
@@ -482,29 +476,23 @@ export class SourceTracker {
     }
   }
 
-  async #tryActivateApplied(commit: string, inputs: InputOptions): Promise<void> {
-    await this.#tryActivate(commit, inputs, this.#renderer.checkOutApplied(commit, inputs), false);
+  async #tryLoadApplied(commit: string, inputs: InputOptions): Promise<void> {
+    await this.#tryLoad(commit, inputs, this.#renderer.checkOutApplied(commit, inputs), false);
   }
 
-  /** Activates a checkout if it is valid. Validation errors are reported for the tip only. */
-  async #tryActivate(
+  /** Makes a valid checkout the newest revision. Validation errors are reported for the tip only. */
+  async #tryLoad(
     commit: string,
     inputs: InputOptions,
     rendered: Promise<Rendered>,
     isTip: boolean,
   ): Promise<void> {
-    const { config, ports } = this.#setup;
     const epoch = this.#epoch;
     try {
       const { result, release } = await rendered;
-      // A removed child is at its parent's commit, which its own repository may not have.
-      const hasCommit = result.ok && config.parent?.isRemoved !== true;
-      const message = hasCommit ? (await ports.source.readCommit(commit)).message : "";
+      const loaded = await this.#load(commit, inputs, { result, release });
       if (epoch !== this.#epoch) return;
-      if (result.ok) {
-        this.#active = { ...result.value, message };
-        this.inputs.activate(result.value.desired, inputs, release);
-      }
+      this.#newest = loaded ?? this.#newest;
       if (!isTip) return;
       this.#rejectedTip = result.ok
         ? undefined
@@ -517,8 +505,30 @@ export class SourceTracker {
     }
   }
 
+  /** `undefined` if the checkout is invalid. @throws {SourceError} */
+  async #load(
+    commit: string,
+    inputs: InputOptions,
+    { result, release }: Rendered,
+  ): Promise<LoadedRevision | undefined> {
+    if (!result.ok) return undefined;
+    const { config, ports } = this.#setup;
+    // A removed child is at its parent's commit, which its own repository may not have.
+    const message = config.parent?.isRemoved ? "" : (await ports.source.readCommit(commit)).message;
+    const inputsId = await this.inputs.identify(inputs, result.value);
+    return { commit, revision: { ...result.value, message }, inputs, inputsId, release };
+  }
+
+  #setActive(loaded: LoadedRevision | undefined): void {
+    if (loaded === this.#active) return;
+    this.#active = loaded;
+    if (loaded === undefined) this.inputs.deactivate();
+    else this.inputs.activate(loaded);
+  }
+
   #deactivate(): void {
     this.#active = undefined;
+    this.#newest = undefined;
     this.#rejectedTip = undefined;
     this.#tipRender = undefined;
     this.inputs.deactivate();
@@ -534,7 +544,7 @@ export class SourceTracker {
    * and must then be repeated.
    */
   async #isUnknownKindServed(): Promise<boolean> {
-    const kinds = this.#active?.unknownKinds ?? [];
+    const kinds = this.active?.unknownKinds ?? [];
     const servedKinds = await Promise.all(
       kinds.map(async (kind) => this.#setup.ports.cluster.findKind(kind)),
     );
@@ -542,59 +552,8 @@ export class SourceTracker {
   }
 
   #clearError(): void {
-    this.#historyError = undefined;
+    this.#history.clearFailure();
     this.#unreadableTip = undefined;
     if (this.#parts.errors.clear("source")) this.#parts.queue.requestPass();
   }
-}
-
-/** The parent warns of a rewrite. Each child would have to fetch its own old commit. */
-function leavesHistoryToParent({ parent, source }: StackConfig): boolean {
-  return parent?.sharesCommit === true && source.mirror !== true;
-}
-
-/** Why a tip does not descend from the revision before it. */
-const REWRITES = {
-  reset: "the branch was reset to an earlier commit",
-  replaced: "the branch's history was rewritten",
-  older: "it is not newer, so the branch was reset or its history was rewritten",
-  lost: "the previous revision is not in the repository; the history was rewritten or this is a different repository",
-};
-
-type Rewrite = keyof typeof REWRITES;
-
-/**
- * Classifies how history was rewritten. Returns `undefined` if nothing suggests a rewrite. @throws
- * {SourceError}
- */
-async function findRewrite(
-  source: SourcePort,
-  recordedRevision: string,
-  tip: string,
-): Promise<Rewrite | undefined> {
-  const relation = await source.relate(recordedRevision, tip).catch((error: unknown) => {
-    if (!(error instanceof SourceError)) throw error;
-    return "unknown";
-  });
-  if (relation === "ancestor") return undefined;
-  if (relation === "descendant") return "reset";
-  try {
-    // Fall back to commit dates, because the history has diverged or the clone is too shallow.
-    const { committedAtMs: recordedMs = -Infinity } = await source.readCommit(recordedRevision);
-    const { committedAtMs: tipMs = Infinity } = await source.readCommit(tip);
-    if (tipMs <= recordedMs) return "older";
-    return relation === "diverged" ? "replaced" : undefined;
-  } catch (error) {
-    if (!(error instanceof SourceError) || error.code !== "lost-commit") throw error;
-    return "lost";
-  }
-}
-
-/**
- * Whether the rewrite could be a lagging mirror. A tag or commit in the configuration may go back
- * on purpose.
- */
-function mayBeLag(rewrite: Rewrite, { mirror, tag, commit }: SourceConfig): boolean {
-  if (mirror !== true || commit !== undefined) return false;
-  return tag === undefined ? rewrite !== "replaced" : rewrite === "lost";
 }

@@ -84,8 +84,13 @@ export class StackDependencies {
   }
 
   /** Starts a pass. Returns the last result if it is still valid, and otherwise `unread`. */
-  beginPass({ revision }: DesiredState): readonly StackWait[] | "unread" {
+  beginPass({ revision }: DesiredState, isRollback: boolean): readonly StackWait[] | "unread" {
     const { config, stacks } = this.#parts.setup;
+    // A rollback must not wait for a dependency that has failed, or that is rolled back too.
+    if (isRollback) {
+      this.#waits = [];
+      return this.#waits;
+    }
     // Include indirect dependencies: a direct one that a commit does not change counts as rolled
     // out at once.
     this.#stacks = stacks.current.withDependencies([config]).slice(1);

@@ -177,7 +177,7 @@ export class OtherStacks {
   progressKey(stacks: readonly StackConfig[]): string {
     return stacks
       .map(({ name }) => this.#registry.get(name)?.status)
-      .map((status) => `${status?.tip} ${status?.revision} ${status?.rollout}`)
+      .map((status) => `${status?.tip} ${status?.revision} ${status?.rollout} ${status?.inSync}`)
       .join();
   }
 
@@ -226,7 +226,7 @@ export class OtherStacks {
     const { name, associations } = stack;
     const { applySetId, earlierApplySetIds } = this.#setup.idsOf(stack);
     const localStack = this.#reader.localOf(stack);
-    const { checkout, isAtTip } = this.#reader.read(stack);
+    const { checkout, upcoming, isAtTip } = this.#reader.read(stack);
     const areKeysKnown = checkout !== undefined && isAtTip && !hasGuessedKeys(checkout, orphans);
     // For a stack that this one may not see, use only the object keys, so that an object which
     // moves there is not pruned.
@@ -240,7 +240,7 @@ export class OtherStacks {
       associations,
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
       ...(areKeysKnown
-        ? this.#registry.memos.call(describeKeys, checkout.desired.manifests)
+        ? this.#registry.memos.call(describeKeys, checkout.desired.manifests, upcoming)
         : { keys: undefined }),
       loadProblem: this.#findLoadProblem(stack),
       rollouts,
@@ -264,11 +264,13 @@ export class OtherStacks {
 }
 
 function describeKeys(
-  manifests: OtherStack["manifests"],
+  active: OtherStack["manifests"],
+  upcoming: Checkout | undefined,
 ): Pick<OtherStack, "keys" | "implicitKey"> {
+  const manifests = [...active, ...(upcoming?.desired.manifests ?? [])];
   const implicit = manifests.find(({ isImplicit }) => isImplicit === true);
   return {
-    keys: keysOf(manifests.filter((each) => each !== implicit)),
+    keys: keysOf(manifests.filter((each) => each.isImplicit !== true)),
     implicitKey: implicit && objectKey(implicit.id),
   };
 }

@@ -24,6 +24,9 @@ export interface RegisteredStack extends Pick<RunningStack, "health" | "reports"
   readonly source: Pick<
     SourceTracker,
     | "tip"
+    | "target"
+    | "atTip"
+    | "pins"
     | "active"
     | "isTipRejected"
     | "problems"

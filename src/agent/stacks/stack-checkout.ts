@@ -28,6 +28,7 @@ import type { SecretCollector } from "./secrets.ts";
 export const FAULTS = {
   invalid: "whose newest commit is invalid",
   unreadable: "whose repository or chart cannot be read",
+  pinned: "whose newest commit waits for a window, or for the end of a rollback",
 };
 
 /** The checkout of a stack that is in the configuration but does not run in this process. */

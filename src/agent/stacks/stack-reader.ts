@@ -4,6 +4,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
 import { type Children, declaresChildren } from "../../core/config/children/tree.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
+import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { discoverChildren } from "../children/discovery.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -17,7 +18,9 @@ export interface SourceView {
   readonly tip: string;
   /** The last valid checkout. */
   readonly checkout: Checkout | undefined;
-  /** Whether `checkout` is that of the tip. */
+  /** The tip's checkout, while `checkout` is a pinned one. The objects of both are wanted. */
+  readonly upcoming?: Checkout | undefined;
+  /** Whether `checkout` is that of the tip, or else the pinned one. */
   readonly isAtTip: boolean;
   /** Why the tip has no checkout; `undefined` if it has one, or is still loading. */
   readonly fault: string | undefined;
@@ -99,7 +102,29 @@ export class StackReader {
     }
     const { tip, active: checkout } = localStack.source;
     if (!this.#hasParentCommit(stack, localStack)) return { ...LOADING, checkout };
+    if (localStack.source.pins.isPinned) return this.#readPinned(stack, localStack);
     return { tip, checkout, isAtTip: isAtTip(localStack), fault: faultOf(localStack) };
+  }
+
+  /** An object may be moving to the tip of a pinned stack, which applies it later. */
+  #readPinned({ name }: StackConfig, localStack: RegisteredStack): SourceView {
+    const { source, errors } = localStack;
+    const { config } = this.#setup;
+    const { tip, target, active, atTip } = source;
+    const isFollowing = name === config.name || descendsFrom(config, name);
+    const isRollback = [source, this.#registry.get(config.name)?.source].every(
+      (each) => each?.pins.isRollback,
+    );
+    if (isFollowing || isRollback) {
+      return { tip: target, checkout: active, isAtTip: source.isCurrent(target), fault: undefined };
+    }
+    const checkout = active ?? atTip;
+    // Its children have not rendered the tip.
+    const isParent = [active, atTip].some((each) => (each?.declarations?.children.length ?? 0) > 0);
+    if (isParent) return { tip, checkout, isAtTip: false, fault: FAULTS.pinned };
+    const isKnown = atTip !== undefined && !errors.has("source");
+    const fault = isKnown ? undefined : faultOf(localStack, false);
+    return { tip, checkout, upcoming: atTip, isAtTip: isKnown, fault };
   }
 
   /** Fetches and checks out the stacks for which `isWanted` holds, and their parents. */
@@ -274,9 +299,9 @@ function isAtTip({ source, errors }: RegisteredStack): boolean {
   return source.isCurrent(source.tip) && !errors.has("source") && !source.chart.isUnresolved;
 }
 
-function faultOf(stack: RegisteredStack): string | undefined {
+function faultOf(stack: RegisteredStack, isCurrent = isAtTip(stack)): string | undefined {
   const { source, errors } = stack;
-  if (isAtTip(stack)) return undefined;
+  if (isCurrent) return undefined;
   const code = errors.get("source")?.code;
   if (code !== undefined) return code === "held-by-parent" ? undefined : FAULTS.unreadable;
   if (source.chart.isUnresolved && errors.has("chart")) return FAULTS.unreadable;

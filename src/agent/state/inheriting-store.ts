@@ -1,6 +1,7 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import {
   activeSuspension,
   readStoredState,
@@ -9,6 +10,7 @@ import {
   type Suspension,
   stateConfigMapId,
 } from "../../core/plan/inventory/state-config-map.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import { inheritSuspension } from "../../core/report/status/suspension.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -19,9 +21,13 @@ const REUSE_MS = 2_000;
 
 interface RunningStacks {
   readonly children: { isAt(stack: StackConfig, commit: string): boolean };
-  get(
-    name: string,
-  ): { readonly state: object; readonly queue: Pick<WorkQueue, "requestPass"> } | undefined;
+  get(name: string): RunningStack | undefined;
+}
+
+interface RunningStack {
+  readonly state: object;
+  readonly queue: Pick<WorkQueue, "requestPass">;
+  readonly source: { readonly pins: { readonly rollback: object | undefined } };
 }
 
 /**
@@ -57,10 +63,22 @@ export class InheritingStateStore extends StateStore {
     return undefined;
   }
 
-  /** Whether `apply.manual` stops all writes, because no sync of the stack or an ancestor is running. */
+  /** The newest rollout of each ancestor. */
+  get ancestorRollouts(): readonly RolloutRecord[] {
+    const { lineage = [] } = this.#setup.config.parent ?? {};
+    return lineage.flatMap((name) =>
+      parseRollouts(this.#contentOf(name)?.rollouts?.split("\n", 1)[0]),
+    );
+  }
+
+  /**
+   * Whether `apply.manual` stops all writes, because no sync of the stack or an ancestor is running.
+   * A rollback is a request too.
+   */
   get awaitsSync(): boolean {
     const { config, stacks } = this.#setup;
     if (config.apply.manual !== true) return false;
+    if (this.#running.get(config.name)?.source.pins.rollback !== undefined) return false;
     // A request names a commit of its own stack, which this one is at unless another ref lies between.
     let subject: StackConfig = config;
     let sharesCommit = true;

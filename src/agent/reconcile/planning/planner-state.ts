@@ -246,6 +246,7 @@ export class PlannerState {
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, family, otherStacks, requests, state } = this.#parts;
     const { ports, stacks } = this.#setup;
+    const { isRollback } = this.#parts.source.pins;
     const rules = await this.otherAgent.beginPass();
     const { desired, unknownKinds } = active;
     const observed = await cache.observe(desired, {
@@ -290,11 +291,13 @@ export class PlannerState {
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,
+      isRollback,
       otherStacks: otherStacks.describe(cache.orphans),
-      stackWaits: this.#parts.dependencies.beginPass(desired),
+      stackWaits: this.#parts.dependencies.beginPass(desired, isRollback),
       family: family.describe(cache.orphans.size > 0),
       confirmedPrune:
-        confirmsPrune(active.message, rules.name) || family.isConfirmed(desired.revision)
+        (!isRollback && confirmsPrune(active.message, rules.name)) ||
+        family.isConfirmed(desired.revision)
           ? desired.revision
           : await this.#checkConfirmation(content.confirmedPrune),
       hooks: {

@@ -182,12 +182,26 @@ export class TrackedSnapshot {
  * changes of `nowMs`, and a new revision is compared object by object.
  */
 function commonFields(snapshot: Snapshot): Partial<Snapshot> {
-  const { nowMs, desired, rules, digest, memos, isSuspended = false } = snapshot;
-  return { nowMs, desired, rules, digest, memos, isSuspended };
+  const {
+    nowMs,
+    desired,
+    rules,
+    digest,
+    memos,
+    isSuspended = false,
+    isRollback = false,
+  } = snapshot;
+  return { nowMs, desired, rules, digest, memos, isSuspended, isRollback };
 }
 
 function settingsOf(snapshot: Snapshot): readonly unknown[] {
-  return [snapshot.rules, snapshot.digest, snapshot.isSuspended, new Set(fieldsOf(snapshot))];
+  return [
+    snapshot.rules,
+    snapshot.digest,
+    snapshot.isSuspended,
+    snapshot.isRollback,
+    new Set(fieldsOf(snapshot)),
+  ];
 }
 
 function fieldsOf(snapshot: Snapshot): readonly (keyof Snapshot)[] {

@@ -5,6 +5,8 @@ const storedRollbackSchema = rollbackSchema.omit({ inheritedFrom: true }).extend
   /** The `inputs` of the rollouts that `to` and `from` belong to. */
   toInputs: z.string().exactOptional(),
   fromInputs: z.string().exactOptional(),
+  /** The tip and its inputs when the leader first saw the rollback. They may be ahead of `from`. */
+  seen: z.object({ commit: z.string(), inputs: z.string().exactOptional() }).exactOptional(),
 });
 
 /** What `lockstep rollback` or `onFailure.rollback` stores for the leader. */

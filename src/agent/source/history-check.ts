@@ -1,0 +1,168 @@
+import type { SourceConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { followsBranch } from "../../core/config/git/ref.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+
+/** Detects a commit that does not descend from the one that the cluster records. */
+export class HistoryCheck {
+  readonly #setup: Pick<StackSetup, "config" | "ports">;
+  #lastAccepted = "";
+  /**
+   * Whether a tip has passed since this replica became the leader. Until then, the repository may
+   * lag behind the cluster.
+   */
+  #hasCaughtUpWithCluster = false;
+  #failure:
+    | { readonly recordedRevision: string; readonly commit: string; readonly error: SourceError }
+    | undefined;
+  #epoch = 0;
+
+  constructor(setup: Pick<StackSetup, "config" | "ports">) {
+    this.#setup = setup;
+  }
+
+  /** The commit of the last failure. */
+  get failedCommit(): string | undefined {
+    return this.#failure?.commit;
+  }
+
+  reset(): void {
+    this.#epoch += 1;
+    this.#lastAccepted = "";
+    this.#hasCaughtUpWithCluster = false;
+  }
+
+  clearFailure(): void {
+    this.#failure = undefined;
+  }
+
+  /** Warns if history was rewritten. @returns an error if the commit must not be applied. */
+  async check(
+    recordedRevision: string,
+    commit: string,
+    isTip: boolean,
+  ): Promise<SourceError | undefined> {
+    if (commit !== this.#lastAccepted) {
+      const epoch = this.#epoch;
+      const error = await this.#compareWithRecorded(recordedRevision, commit);
+      if (epoch !== this.#epoch) return error;
+      if (error !== undefined) {
+        this.#failure = { recordedRevision, commit, error };
+        return error;
+      }
+      this.#lastAccepted = commit;
+    }
+    if (isTip) this.#hasCaughtUpWithCluster = true;
+    return undefined;
+  }
+
+  async #compareWithRecorded(
+    recordedRevision: string,
+    commit: string,
+  ): Promise<SourceError | undefined> {
+    if (recordedRevision === "" || recordedRevision === commit) return undefined;
+    if (leavesHistoryToParent(this.#setup.config)) return undefined;
+    const lastError = this.#failure;
+    // Searching for a missing commit is too costly to repeat in each pass.
+    if (
+      lastError?.error.code === "behind-cluster" &&
+      lastError.recordedRevision === recordedRevision &&
+      lastError.commit === commit
+    ) {
+      return lastError.error;
+    }
+    try {
+      return await this.#checkRewrite(recordedRevision, commit);
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      // The recorded commit may have been signed with a key that has since been removed.
+      const mayLag =
+        this.#setup.config.source.mirror === true && error.code !== "unverified-commit";
+      if (this.#hasCaughtUpWithCluster || (error.retry !== "after-wait" && !mayLag)) {
+        return undefined;
+      }
+      return new SourceError(
+        error.code,
+        `nothing is applied until commit ${shortCommit(recordedRevision)}, which the cluster records, can be read: ${error.message}`,
+      );
+    }
+  }
+
+  /**
+   * Warns if history was rewritten, or returns an error if a mirror may be lagging. @throws
+   * {SourceError} if the recorded revision cannot be read.
+   */
+  async #checkRewrite(recordedRevision: string, commit: string): Promise<SourceError | undefined> {
+    const { config, ports } = this.#setup;
+    // Tags and pinned commits need not descend from one another.
+    const isBranch = followsBranch(config.source);
+    if (!isBranch && this.#hasCaughtUpWithCluster) return undefined;
+    const rewrite = await findRewrite(ports.source, recordedRevision, commit);
+    if (rewrite === undefined) return undefined;
+    if (!this.#hasCaughtUpWithCluster && mayBeLag(rewrite, config.source)) {
+      return new SourceError(
+        "behind-cluster",
+        `nothing is applied: commit ${shortCommit(commit)} may be older than ${shortCommit(recordedRevision)}, which the cluster records. Waiting for the mirror to catch up. After a force-push or a change of source, run: lockstep sync --stack ${config.name} --confirm-reset ${shortCommit(commit)}`,
+      );
+    }
+    if (!isBranch) return undefined;
+    ports.log.warn(
+      `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(recordedRevision)}: ${REWRITES[rewrite]}`,
+      { stack: config.name, commit, before: recordedRevision },
+    );
+    return undefined;
+  }
+}
+
+/** The parent warns of a rewrite. Each child would have to fetch its own old commit. */
+function leavesHistoryToParent({ parent, source }: StackConfig): boolean {
+  return parent?.sharesCommit === true && source.mirror !== true;
+}
+
+/** Why a tip does not descend from the revision before it. */
+const REWRITES = {
+  reset: "the branch was reset to an earlier commit",
+  replaced: "the branch's history was rewritten",
+  older: "it is not newer, so the branch was reset or its history was rewritten",
+  lost: "the previous revision is not in the repository; the history was rewritten or this is a different repository",
+};
+
+type Rewrite = keyof typeof REWRITES;
+
+/**
+ * Classifies how history was rewritten. Returns `undefined` if nothing suggests a rewrite. @throws
+ * {SourceError}
+ */
+async function findRewrite(
+  source: SourcePort,
+  recordedRevision: string,
+  tip: string,
+): Promise<Rewrite | undefined> {
+  const relation = await source.relate(recordedRevision, tip).catch((error: unknown) => {
+    if (!(error instanceof SourceError)) throw error;
+    return "unknown";
+  });
+  if (relation === "ancestor") return undefined;
+  if (relation === "descendant") return "reset";
+  try {
+    // Fall back to commit dates, because the history has diverged or the clone is too shallow.
+    const { committedAtMs: recordedMs = -Infinity } = await source.readCommit(recordedRevision);
+    const { committedAtMs: tipMs = Infinity } = await source.readCommit(tip);
+    if (tipMs <= recordedMs) return "older";
+    return relation === "diverged" ? "replaced" : undefined;
+  } catch (error) {
+    if (!(error instanceof SourceError) || error.code !== "lost-commit") throw error;
+    return "lost";
+  }
+}
+
+/**
+ * Whether the rewrite could be a lagging mirror. A tag or commit in the configuration may go back
+ * on purpose.
+ */
+function mayBeLag(rewrite: Rewrite, { mirror, tag, commit }: SourceConfig): boolean {
+  if (mirror !== true || commit !== undefined) return false;
+  return tag === undefined ? rewrite !== "replaced" : rewrite === "lost";
+}

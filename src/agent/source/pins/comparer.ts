@@ -1,0 +1,108 @@
+import { LRUCache } from "lru-cache";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
+import type { Checkout } from "../checkout.ts";
+import type { InputOptions, StackInputs } from "../inputs.ts";
+import type { ReleaseRenderer } from "../release-renderer.ts";
+import { findRedeclared, haveSameContent } from "./content.ts";
+
+/** How long a comparison that failed is not repeated. */
+export const RETRY_MS = 30_000;
+
+/** A rollback and a window each need up to three comparisons at a time. */
+const RESULTS_MAX = 8;
+
+/** A commit, and the id of its inputs. */
+export interface Point {
+  readonly commit: string;
+  readonly inputs?: string | undefined;
+}
+
+/**
+ * The stacks of a family whose content differs between two points. `pending`: a child is starting.
+ * `unknown`: a commit or its inputs cannot be read.
+ */
+export type Difference = ReadonlySet<string> | "pending" | "unknown";
+
+/** Compares the children that share the stack's commits. */
+export type CompareChildren = (before: string, after: Checkout) => Promise<Difference>;
+
+interface Parts {
+  readonly inputs: Pick<StackInputs, "find" | "current">;
+  readonly renderer: Pick<ReleaseRenderer, "checkOutToCompare">;
+  readonly compareChildren: CompareChildren;
+}
+
+const NONE: ReadonlySet<string> = new Set();
+
+/** Tells whether a change of commit or inputs changes a stack. Methods throw `ClusterError`. */
+export class Comparer {
+  readonly #setup: Pick<StackSetup, "config" | "ports">;
+  readonly #parts: Parts;
+  /** Created at the first use, because most stacks never compare. */
+  #results: LRUCache<string, { difference: Difference; untilMs: number }> | undefined;
+
+  constructor(setup: Pick<StackSetup, "config" | "ports">, parts: Parts) {
+    this.#setup = setup;
+    this.#parts = parts;
+  }
+
+  async compare(before: Point, after: Point): Promise<Difference> {
+    const key = [before.commit, before.inputs, after.commit, after.inputs].join();
+    if (before.commit === after.commit && before.inputs === after.inputs) return NONE;
+    const { clock } = this.#setup.ports;
+    this.#results ??= new LRUCache({ max: RESULTS_MAX });
+    const known = this.#results.get(key);
+    if (known !== undefined && clock.now() < known.untilMs) return known.difference;
+    const { inputs } = this.#parts;
+    const difference = await this.#compare(
+      [before.commit, await inputs.find(before.inputs)],
+      [after.commit, await inputs.find(after.inputs)],
+    );
+    const untilMs = difference === "unknown" ? clock.now() + RETRY_MS : Infinity;
+    if (difference !== "pending") this.#results.set(key, { difference, untilMs });
+    return difference;
+  }
+
+  /** Compares two commits of a child's parent, with the child's current inputs. */
+  async compareCommits(before: string, after: string): Promise<Difference> {
+    const { current } = this.#parts.inputs;
+    return this.#compare([before, current], [after, current]);
+  }
+
+  async #compare(first: Subject, second: Subject): Promise<Difference> {
+    try {
+      const after = await this.#render(second);
+      // An invalid commit is never applied.
+      if (after === "invalid") return NONE;
+      const before = await this.#render(first);
+      if (before === "unknown" || after === "unknown") return "unknown";
+      const { name } = this.#setup.config;
+      if (before === "invalid") return new Set([name]);
+      const own = haveSameContent(before, after) ? [] : [name, ...findRedeclared(before, after)];
+      const below = await this.#parts.compareChildren(before.desired.revision, after);
+      if (typeof below !== "string") return new Set([...own, ...below]);
+      return below === "unknown" && own.length > 0 ? new Set(own) : below;
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      return "unknown";
+    }
+  }
+
+  async #render([commit, inputs]: Subject): Promise<Checkout | "invalid" | "unknown"> {
+    if (inputs === undefined) return "unknown";
+    const result = await this.#parts.renderer.checkOutToCompare(commit, inputs);
+    if (result.ok) return result.value;
+    return result.retryAtMs === undefined ? "invalid" : "unknown";
+  }
+}
+
+type Subject = readonly [commit: string, inputs: InputOptions | undefined];
+
+export function isSame(difference: Difference): boolean {
+  return typeof difference !== "string" && difference.size === 0;
+}
+
+export function isChange(difference: Difference): boolean {
+  return typeof difference !== "string" && difference.size > 0;
+}

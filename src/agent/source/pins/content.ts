@@ -1,0 +1,56 @@
+import { dequal } from "dequal";
+import type { Declaration } from "../../../core/config/children/declarations.ts";
+import type { ToolObject } from "../../../core/config/tools/tool.ts";
+import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
+import type { Manifest } from "../../../core/manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
+import { annotationOf } from "../../../core/model/object/live-object.ts";
+import { objectKey } from "../../../core/model/object/object-id.ts";
+import type { Checkout } from "../checkout.ts";
+
+/** Whether two checkouts have the same objects and declarations, wherever in the files they are. */
+export function haveSameContent(a: Checkout, b: Checkout): boolean {
+  const [before, after] = [a.desired.manifests, b.desired.manifests];
+  return (
+    before.length === after.length &&
+    before.every((each, index) => isSameManifest(each, after[index])) &&
+    dequal(toolBodiesOf(a), toolBodiesOf(b)) &&
+    findRedeclared(a, b).length === 0
+  );
+}
+
+/** The children whose declaration differs, or is in only one of the checkouts. */
+export function findRedeclared(a: Checkout, b: Checkout): readonly string[] {
+  const [before, after] = [declarationsByName(a), declarationsByName(b)];
+  return [...new Set([...before.keys(), ...after.keys()])].filter(
+    (name) => !dequal(settingsOf(before.get(name)), settingsOf(after.get(name))),
+  );
+}
+
+export function declarationsByName({ declarations }: Checkout): ReadonlyMap<string, Declaration> {
+  return new Map(declarations?.children.map((each) => [each.name, each]));
+}
+
+/** The paths that a declaration of any tool may read in its parent's repository. */
+export function pathsIn(declaration: Declaration | undefined): readonly string[] {
+  const text = JSON.stringify(settingsOf(declaration) ?? {});
+  return (text.match(/(?<="(?:path|chart)":")[^"]+/g) ?? []).map(normalizeFolder);
+}
+
+function settingsOf(declaration: Declaration | undefined): unknown {
+  return declaration?.object?.body ?? declaration?.spec;
+}
+
+function toolBodiesOf({ declarations }: Checkout): ReadonlyMap<string, ToolObject["body"]> {
+  return new Map(declarations?.toolObjects?.map(({ id, body }) => [objectKey(id), body]));
+}
+
+/** A digest leaves out generated values, which differ in each render, but also the mode. */
+function isSameManifest(a: Manifest, b: Manifest | undefined): boolean {
+  if (a === b || b === undefined) return a === b;
+  if (a.digest === undefined || b.digest === undefined) return dequal(a.body, b.body);
+  return (
+    a.digest === b.digest &&
+    annotationOf(a.body, CONTROL_KEYS.mode) === annotationOf(b.body, CONTROL_KEYS.mode)
+  );
+}

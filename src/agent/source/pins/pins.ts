@@ -1,0 +1,385 @@
+import { SourceError } from "../../../core/model/base/errors.ts";
+import { shortCommit } from "../../../core/model/base/text.ts";
+import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
+import {
+  parseRollback,
+  type StoredRollback,
+} from "../../../core/plan/inventory/stored-rollback.ts";
+import type {
+  RollbackStatus,
+  WindowHoldStatus,
+} from "../../../core/report/documents/incident-status.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { describeValidationError } from "../../../core/report/messages/errors.ts";
+import type { StackErrors } from "../../runtime/errors.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
+import type { InheritingStateStore } from "../../state/inheriting-store.ts";
+import type { Checkout } from "../checkout.ts";
+import type { InputOptions, RenderedInputs, StackInputs } from "../inputs.ts";
+import type { ReleaseRenderer, Rendered } from "../release-renderer.ts";
+import { type CompareChildren, Comparer, type Point, RETRY_MS } from "./comparer.ts";
+import { explainUncompared, isRollbackOver } from "./rollback-review.ts";
+import { decideWindow, type WindowDecision } from "./window-hold.ts";
+
+/** How long a pinned revision that cannot be rendered is not tried again. */
+const LOAD_RETRY_MS = 10_000;
+
+/** A valid checkout that can be activated. */
+export interface LoadedRevision extends RenderedInputs {
+  readonly commit: string;
+  /** With the commit message, which may confirm deletes above the prune limit. */
+  readonly revision: Checkout & { readonly message: string };
+}
+
+/** What a parent's pin means for its children. */
+export interface PassedPin {
+  /** RFC 3339. Set if the parent's revision is that of a rollback. */
+  readonly rolledBackAt?: string | undefined;
+  /** Absent once that rollback has ended, even if the parent cannot move on yet. */
+  readonly rollback?: RollbackStatus | undefined;
+  /** Set while a window holds changes of these stacks. */
+  readonly window?: { readonly status: WindowHoldStatus; readonly stacks: ReadonlySet<string> };
+  readonly isPinned?: boolean;
+  readonly overrodeWindow?: boolean;
+}
+
+export interface PinParts {
+  readonly state: Pick<
+    InheritingStateStore,
+    "ancestorRollouts" | "current" | "read" | "readStatus" | "write"
+  >;
+  readonly errors: StackErrors;
+  /** The pin that came with the stack's commit and declaration. */
+  readonly parentPin: () => PassedPin | undefined;
+  readonly compareChildren: CompareChildren;
+}
+
+interface Loader {
+  readonly inputs: StackInputs;
+  readonly renderer: ReleaseRenderer;
+  readonly load: (
+    commit: string,
+    inputs: InputOptions,
+    rendered: Rendered,
+  ) => Promise<LoadedRevision | undefined>;
+}
+
+interface Choice {
+  /** Set if the newest valid revision must not be active. */
+  readonly pin?: { readonly point?: Point; readonly loaded?: LoadedRevision | undefined };
+  readonly rollback?: StoredRollback;
+  readonly window?: WindowDecision;
+}
+
+const NO_CHOICE: Choice = {};
+
+/**
+ * Chooses an earlier revision over the tip, for a rollback or outside a window. Async methods throw
+ * `ClusterError`.
+ */
+export class Pins {
+  readonly comparer: Comparer;
+  readonly #setup: StackSetup;
+  readonly #parts: PinParts;
+  readonly #loader: Loader;
+  #choice = NO_CHOICE;
+  #passed: PassedPin = {};
+  #isPreview = false;
+  #previewed: StoredRollback | undefined;
+  #stored: { readonly text: string; readonly rollback?: StoredRollback | undefined } = { text: "" };
+  #failure: { readonly key: string; readonly untilMs: number } | undefined;
+  #isUncompared = false;
+
+  constructor(setup: StackSetup, parts: PinParts, loader: Loader) {
+    this.#setup = setup;
+    this.#parts = parts;
+    this.#loader = loader;
+    this.comparer = new Comparer(setup, { ...loader, compareChildren: parts.compareChildren });
+  }
+
+  /** Whether the stack itself has chosen another revision than its tip, or none. */
+  get isPinned(): boolean {
+    return this.#choice.pin !== undefined;
+  }
+
+  /** Whether a pin of the stack or of an ancestor keeps it from being in sync. */
+  get isBehind(): boolean {
+    return this.isPinned || Object.keys(this.status).length > 0;
+  }
+
+  get hasChosen(): boolean {
+    return this.#choice !== NO_CHOICE;
+  }
+
+  get commit(): string | undefined {
+    return this.#choice.pin?.point?.commit;
+  }
+
+  /** Whether the active revision is that of a rollback, of this stack or of an ancestor. */
+  get isRollback(): boolean {
+    return this.#passed.rolledBackAt !== undefined;
+  }
+
+  get rollback(): RollbackStatus | undefined {
+    return this.#passed.rollback;
+  }
+
+  /** Whether a trailer has let the active revision begin outside a window. */
+  get overrodeWindow(): boolean {
+    return this.#passed.overrodeWindow === true;
+  }
+
+  get passed(): PassedPin {
+    return this.#passed;
+  }
+
+  get wantsRollback(): boolean {
+    return this.#wanted !== undefined;
+  }
+
+  /** Whether a rollback was requested or ended after the last activation. */
+  get isOutdated(): boolean {
+    return keyOf(this.#wanted) !== keyOf(this.#choice.rollback);
+  }
+
+  /** Whether it is not known yet if a window holds a change, because a child is starting. */
+  get isPending(): boolean {
+    const { window } = this.#choice;
+    return window?.kind === "held" && window.difference === "pending";
+  }
+
+  get status(): Pick<StackStatus, "rollback" | "window"> {
+    const { rollback, window } = this.#passed;
+    const isHeld = window !== undefined && (this.isPinned || window.stacks.has(this.#name));
+    return { ...(rollback && { rollback }), ...(isHeld && { window: window.status }) };
+  }
+
+  get warnings(): Checkout["warnings"] {
+    const { rollback } = this.#choice;
+    if (rollback === undefined || !this.#isUncompared) return [];
+    return [{ where: "rollback", what: explainUncompared(rollback, this.#name) }];
+  }
+
+  /** When the choice may change without an event. */
+  get retryAtMs(): number | undefined {
+    const { window, rollback } = this.#choice;
+    const laterMs = this.#setup.ports.clock.now() + RETRY_MS;
+    if (window?.kind !== "held") return rollback && this.#isUncompared ? laterMs : undefined;
+    const opensAtMs = Date.parse(window.status.opensAt) || undefined;
+    return typeof window.difference === "string"
+      ? Math.min(laterMs, opensAtMs ?? laterMs)
+      : opensAtMs;
+  }
+
+  /** A preview shows the tip, or the rollback that was given to `preview`. */
+  beginPass(isPreview: boolean): void {
+    this.#isPreview = isPreview;
+  }
+
+  /** Makes preview passes plan this rollback, which need not be stored. */
+  preview(rollback: StoredRollback | undefined): void {
+    this.#previewed = rollback;
+  }
+
+  /** @param active Reused if it is the revision to pin. */
+  async choose(
+    newest: LoadedRevision | undefined,
+    active: LoadedRevision | undefined,
+  ): Promise<Choice> {
+    const rollback = this.#wanted;
+    if (rollback !== undefined) {
+      const point = { commit: rollback.to, inputs: rollback.toInputs };
+      return { rollback, pin: { point, loaded: await this.#load(point, active, true) } };
+    }
+    const window = await this.#decideWindow(newest);
+    if (window?.kind !== "held" || window.point === undefined) {
+      this.#failure = undefined;
+      this.#parts.errors.clear("pin");
+      return { ...(window && { window }), ...(window?.kind === "held" && { pin: {} }) };
+    }
+    const { point } = window;
+    return { window, pin: { point, loaded: await this.#load(point, active, false) } };
+  }
+
+  /** Call it together with the activation. @param isTip Whether `active` is the stack's valid tip. */
+  adopt(choice: Choice, active: LoadedRevision | undefined, isTip: boolean): void {
+    const { pin, rollback, window } = choice;
+    this.#choice = choice;
+    const parent = this.#parts.parentPin();
+    const isAtTip = isTip && pin === undefined;
+    const own = rollback && { rolledBackAt: rollback.since, rollback: statusOf(rollback) };
+    const inherited = isAtTip ? this.#inheritRollback(active?.commit) : this.#findLeftover(active);
+    const hold = window?.kind === "held" ? describeHold(window) : parent?.window;
+    this.#passed = {
+      ...(own ?? inherited),
+      ...(hold && { window: hold }),
+      isPinned: pin !== undefined || parent?.isPinned === true,
+      overrodeWindow: window?.kind === "overridden",
+    };
+  }
+
+  /**
+   * Ends the stored rollback if the tip calls for it. The first call notes the tip.
+   * @param rendered The tip's checkout, if it is valid.
+   * @returns whether the rollback has ended.
+   */
+  async review(
+    tip: string,
+    rendered: LoadedRevision | undefined,
+    isLeader: () => boolean,
+  ): Promise<boolean> {
+    const { comparer } = this;
+    const { state } = this.#parts;
+    const rollback = this.#wanted;
+    if (rollback === undefined || this.isOutdated) return false;
+    async function replace(text: string): Promise<boolean> {
+      return state.write((newest) =>
+        isLeader() && keyOf(parseRollback(newest.rollback)) === keyOf(rollback)
+          ? { rollback: text }
+          : {},
+      );
+    }
+    if (rollback.seen === undefined) {
+      const { inputs } = this.#loader;
+      const id = rendered ? rendered.inputsId : await inputs.idOf(inputs.current);
+      const seen = { commit: tip || rollback.from, inputs: id };
+      await replace(JSON.stringify({ ...rollback, seen }));
+    }
+    if (rendered === undefined) return false;
+    const point = { commit: rendered.commit, inputs: rendered.inputsId };
+    const from = { commit: rollback.from, inputs: rollback.fromInputs };
+    this.#isUncompared = (await comparer.compare(from, point)) === "unknown";
+    const isOver = await isRollbackOver(this.#wanted ?? rollback, point, {
+      setup: this.#setup,
+      state,
+      comparer,
+    });
+    if (!isOver || !(await replace(""))) return false;
+    this.#setup.ports.log.info(`commit ${shortCommit(point.commit)} ends the rollback`, {
+      stack: this.#name,
+      commit: point.commit,
+    });
+    return true;
+  }
+
+  get #name(): string {
+    return this.#setup.config.name;
+  }
+
+  /** A removed child has nothing to return to. */
+  get #wanted(): StoredRollback | undefined {
+    if (this.#isPreview) return this.#previewed;
+    if (this.#setup.config.parent?.isRemoved === true) return undefined;
+    const content = this.#parts.state.current?.content;
+    const text = content === undefined ? this.#stored.text : (content.rollback ?? "");
+    if (text !== this.#stored.text) this.#stored = { text, rollback: parseRollback(text) };
+    return this.#stored.rollback;
+  }
+
+  async #decideWindow(newest: LoadedRevision | undefined): Promise<WindowDecision | undefined> {
+    const { config } = this.#setup;
+    if (newest === undefined || this.#isPreview || (config.windows?.length ?? 0) === 0)
+      return undefined;
+    const { commit, inputsId: inputs, revision } = newest;
+    if (config.parent?.isRemoved === true || this.#inheritRollback(commit)) return undefined;
+    const isOverriddenAbove = this.#parts.parentPin()?.overrodeWindow === true;
+    return decideWindow(
+      { commit, inputs, message: revision.message, isOverriddenAbove },
+      { ...this.#parts, ...this.#loader, setup: this.#setup, comparer: this.comparer },
+    );
+  }
+
+  /** A child with its own repository follows its parent's rollback only to a commit that it has been at. */
+  #inheritRollback(commit: string | undefined): PassedPin | undefined {
+    const { rolledBackAt, rollback } = this.#parts.parentPin() ?? {};
+    const { parent } = this.#setup.config;
+    if (rolledBackAt === undefined || parent === undefined) return undefined;
+    if (!parent.sharesCommit) {
+      const records = parseRollouts(this.#parts.state.current?.content.rollouts);
+      const isKnown = records.some(
+        (each) =>
+          each.commit === commit && (each.start <= rolledBackAt || each.trigger === "rollback"),
+      );
+      if (!isKnown) return undefined;
+    }
+    const inheritedFrom = rollback?.inheritedFrom ?? parent.name;
+    return { rolledBackAt, rollback: rollback && { ...rollback, inheritedFrom } };
+  }
+
+  /**
+   * A stack that cannot move on after a rollback has ended keeps its rules. It would otherwise run
+   * the old hooks, and prune the data that the rollback has kept.
+   */
+  #findLeftover(active: LoadedRevision | undefined): PassedPin | undefined {
+    const [newest] = parseRollouts(this.#parts.state.current?.content.rollouts);
+    const isLeftover = newest?.trigger === "rollback" && newest.commit === active?.commit;
+    return isLeftover ? { rolledBackAt: newest.start } : undefined;
+  }
+
+  /** `undefined` if the revision is unavailable, which becomes the stack's error. */
+  async #load(
+    point: Point,
+    active: LoadedRevision | undefined,
+    isRollback: boolean,
+  ): Promise<LoadedRevision | undefined> {
+    const { errors } = this.#parts;
+    const { clock } = this.#setup.ports;
+    const key = `${point.commit} ${point.inputs}`;
+    const isLoaded =
+      this.commit === point.commit && this.#choice.pin?.point?.inputs === point.inputs;
+    if (isLoaded && active !== undefined) return active;
+    if (this.#failure?.key === key && clock.now() < this.#failure.untilMs) return undefined;
+    try {
+      const loaded = await this.#render(point, isRollback);
+      errors.clear("pin");
+      return loaded;
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      this.#failure = { key, untilMs: clock.now() + LOAD_RETRY_MS };
+      const commit = shortCommit(point.commit);
+      const message = isRollback
+        ? `cannot roll back to ${commit}, so nothing is applied: ${error.message}. Choose another commit, or run: lockstep resume ${this.#name}`
+        : `cannot stay at ${commit}, so nothing is applied until a window opens: ${error.message}`;
+      errors.set("pin", { code: error.code, message });
+      return undefined;
+    }
+  }
+
+  /** @throws {SourceError} */
+  async #render({ commit, inputs: id }: Point, isRollback: boolean): Promise<LoadedRevision> {
+    const { inputs, renderer, load } = this.#loader;
+    const options = await inputs.find(id);
+    if (options === undefined) {
+      throw new SourceError(
+        "not-found",
+        "the settings and variables of that rollout are no longer stored",
+      );
+    }
+    // As with `helm rollback`, the release gets a new revision, which sees the objects as they are now.
+    const rendered = isRollback
+      ? await renderer.checkOutTip(commit, options)
+      : await renderer.checkOutApplied(commit, options);
+    const loaded = await load(commit, options, rendered);
+    if (loaded !== undefined) return loaded;
+    const problems = rendered.result.ok ? [] : rendered.result.problems.slice(0, 1);
+    const detail = problems.map((each) => describeValidationError(each)).join("");
+    throw new SourceError("not-found", `it is no longer valid: ${detail}`);
+  }
+}
+
+function keyOf(rollback: StoredRollback | undefined): string {
+  return rollback === undefined ? "" : `${rollback.to} ${rollback.toInputs} ${rollback.since}`;
+}
+
+function statusOf(rollback: StoredRollback): RollbackStatus {
+  const { toInputs: _, fromInputs: __, seen: ___, ...status } = rollback;
+  return status;
+}
+
+function describeHold({
+  status,
+  difference,
+}: Extract<WindowDecision, { kind: "held" }>): PassedPin["window"] {
+  if (difference === "pending") return undefined;
+  return { status, stacks: difference === "unknown" ? new Set() : difference };
+}

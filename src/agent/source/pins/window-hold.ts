@@ -1,0 +1,93 @@
+import { assessWindows } from "../../../core/config/windows/calendar.ts";
+import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
+import type { WindowHoldStatus } from "../../../core/report/documents/incident-status.ts";
+import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
+import type { InheritingStateStore } from "../../state/inheriting-store.ts";
+import type { StackInputs } from "../inputs.ts";
+import { type Comparer, type Difference, isSame, type Point } from "./comparer.ts";
+
+interface Parts {
+  readonly setup: Pick<StackSetup, "config" | "ports">;
+  readonly state: Pick<InheritingStateStore, "read" | "readStatus" | "ancestorRollouts">;
+  readonly inputs: Pick<StackInputs, "readNewest" | "idOf">;
+  readonly comparer: Comparer;
+}
+
+/** The newest valid revision. */
+interface Candidate extends Point {
+  readonly message: string;
+  /** Whether an ancestor passes it on after a trailer has overridden the windows. */
+  readonly isOverriddenAbove: boolean;
+}
+
+export type WindowDecision =
+  | { readonly kind: "open" | "overridden" }
+  | {
+      readonly kind: "held";
+      /** Where the stack stays. `undefined` if it has applied nothing yet. */
+      readonly point: Point | undefined;
+      readonly difference: Difference;
+      readonly status: WindowHoldStatus;
+    };
+
+/** Decides whether a revision may become active, given the stack's windows. @throws {ClusterError} */
+export async function decideWindow(candidate: Candidate, parts: Parts): Promise<WindowDecision> {
+  const { config, ports } = parts.setup;
+  const nowMs = ports.clock.now();
+  const isWriting = !["observe", "off"].includes(config.mode);
+  if (!isWriting || assessWindows(config, nowMs, "").kind === "open") return { kind: "open" };
+  const [newest] = parseRollouts((await parts.state.read()).content.rollouts);
+  // A trailer covers one rollout, and not later changes of the inputs at the same commit.
+  const message = newest?.commit === candidate.commit ? "" : candidate.message;
+  const isBegunAbove =
+    candidate.isOverriddenAbove ||
+    parts.state.ancestorRollouts.some((each) => covers(each, newest, parts.setup.config));
+  const windows = config.windows?.filter((each) => !isBegunAbove || !each.inheritedFrom);
+  const verdict = assessWindows({ ...config, windows }, nowMs, message);
+  if (verdict.kind !== "closed")
+    return candidate.isOverriddenAbove ? { kind: "overridden" } : verdict;
+  const point = await findBegun(newest, parts);
+  const difference = point
+    ? await parts.comparer.compare(point, candidate)
+    : new Set([config.name]);
+  if (isSame(difference)) return { kind: "open" };
+  const { opensAtMs, mayOverride } = verdict;
+  const opensAt = opensAtMs === undefined ? "" : new Date(opensAtMs).toISOString();
+  return { kind: "held", point, difference, status: { opensAt, mayOverride } };
+}
+
+/** Whether an ancestor's unfinished rollout has yet to reach the stack. */
+function covers(
+  { outcome, start, held = [] }: RolloutRecord,
+  own: RolloutRecord | undefined,
+  { name, parent }: Parts["setup"]["config"],
+): boolean {
+  const names = [name, ...(parent?.lineage ?? [])];
+  const isHeld = outcome === "failed" && names.some((each) => held.includes(`Stack//${each}`));
+  return (outcome === "in-progress" || isHeld) && start > (own?.start ?? "");
+}
+
+/** The newest begun rollout, at the last commit that has not changed it. */
+async function findBegun(
+  newest: RolloutRecord | undefined,
+  { state, inputs, comparer }: Parts,
+): Promise<Point | undefined> {
+  const { revision } = (await state.read()).content;
+  if (newest === undefined) {
+    // A revision is recorded even while all its objects wait, as for another stack.
+    const { objects = [] } = (await state.readStatus()) ?? {};
+    const isNew = objects.length > 0 && objects.every((each) => each.appliedRevision === "");
+    if (revision === "" || isNew) return undefined;
+    const applied = await inputs.readNewest();
+    return { commit: revision, inputs: applied && (await inputs.idOf(applied.options)) };
+  }
+  if (revision === "" || newest.trigger === "rollback") return newest;
+  const recorded = { commit: revision, inputs: newest.inputs };
+  const difference = await comparer.compare(newest, recorded);
+  // A force-push may have removed the commit of an old rollout.
+  const isLost = difference === "unknown" && newest.outcome === "succeeded";
+  return isSame(difference) || (isLost && (await state.readStatus())?.rollout === "complete")
+    ? recorded
+    : newest;
+}

@@ -1,0 +1,39 @@
+import { objectAt, textAt } from "../../../src/core/model/object/json.ts";
+import { parseRollouts } from "../../../src/core/plan/inventory/rollout-history.ts";
+import { keyFrom } from "../plan/snapshot-builder.ts";
+import type { FakeCluster } from "./fake-cluster.ts";
+import { applyObject } from "./server-side-apply.ts";
+
+export function stateText(cluster: FakeCluster, stack: string, key: string): string {
+  const live = cluster.objects.get(keyFrom(`ConfigMap/agents/lockstep-${stack}`));
+  return textAt(live, "data", key) ?? "";
+}
+
+/** Sets a key of a stack's state ConfigMap, as a command would. */
+export function setStateText(cluster: FakeCluster, stack: string, key: string, text: string): void {
+  const live = cluster.objects.get(keyFrom(`ConfigMap/agents/lockstep-${stack}`));
+  const { labels = {}, annotations = {}, name = "" } = objectAt(live, "metadata") ?? {};
+  const metadata = { name, namespace: "agents", labels, annotations };
+  const data = { ...objectAt(live, "data"), [key]: text };
+  cluster.put(applyObject(live, { ...live, metadata, data }));
+}
+
+/** Requests a rollback from the stack's newest rollout to the one before it. */
+export function requestRollback(cluster: FakeCluster, stack: string, nowMs: number): void {
+  const [from, to] = parseRollouts(stateText(cluster, stack, "rollouts"));
+  if (from === undefined || to === undefined) throw new Error(`${stack} has no two rollouts`);
+  const rollback = {
+    to: to.commit,
+    toInputs: to.inputs,
+    from: from.commit,
+    fromInputs: from.inputs,
+    since: new Date(nowMs).toISOString(),
+    reason: "INC-1",
+  };
+  setStateText(cluster, stack, "rollback", JSON.stringify(rollback));
+}
+
+/** The value of a ConfigMap from `configMapText`. */
+export function liveValue(cluster: FakeCluster, id: string): string | undefined {
+  return textAt(cluster.objects.get(keyFrom(`ConfigMap/${id}`)), "data", "x");
+}

@@ -1,0 +1,217 @@
+import { describe, expect, test } from "vitest";
+import { SourceError } from "../../../../../src/core/model/base/errors.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import {
+  liveValue,
+  requestRollback,
+  setStateText,
+  stateText,
+} from "../../../../support/agent/pins.ts";
+import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
+
+/** Rolls out `good` and then `bad`. */
+async function runShop(settings: JsonObject = {}) {
+  const agent = runFakeManager();
+  const { clock, cluster } = agent;
+  const source = agent.repository("shop");
+  async function push(value: string, others: Record<string, string> = {}): Promise<string> {
+    const commit = source.commit({ "a.yaml": configMapText("a", value), ...others });
+    await clock.advance(10_000);
+    return commit;
+  }
+  async function stopShop(): Promise<void> {
+    agent.manager.setStacks([]);
+    await clock.advance(1_000);
+  }
+  async function restart(shop = settings): Promise<void> {
+    await stopShop();
+    await agent.install({ shop });
+  }
+  const good = await push("good");
+  await agent.install({ shop: settings });
+  const bad = await push("bad");
+  return {
+    ...agent,
+    source,
+    good,
+    bad,
+    push,
+    restart,
+    stopShop,
+    value: () => liveValue(cluster, "shop/a"),
+    status: () => agent.statusOf("shop"),
+    async rollBack(): Promise<void> {
+      requestRollback(cluster, "shop", clock.now());
+      await clock.advance(10_000);
+    },
+  };
+}
+
+test("returns to the earlier commit, reverts drift there, and stays after a restart", async () => {
+  const shop = await runShop();
+  shop.source.relation = "descendant";
+  await shop.rollBack();
+  expect(shop.value()).toBe("good");
+  expect(shop.status()).toMatchObject({
+    revision: shop.good,
+    tip: shop.bad,
+    inSync: false,
+    rollout: "complete",
+    rollback: { to: shop.good, from: shop.bad, reason: "INC-1" },
+    refusals: [],
+  });
+  expect(shop.stackOf("shop")?.hasFinished).toBe(true);
+  await shop.stopShop();
+  shop.cluster.objects.delete(keyFrom("ConfigMap/shop/a"));
+  await shop.install({ shop: {} });
+  expect(shop.value()).toBe("good");
+  await shop.clock.advance(60_000);
+  expect(shop.cluster.requests).toEqual([]);
+});
+
+test("applies the tip again when the key is removed", async () => {
+  const shop = await runShop();
+  await shop.rollBack();
+  setStateText(shop.cluster, "shop", "rollback", "");
+  await shop.clock.advance(10_000);
+  expect([shop.value(), shop.status()?.inSync, shop.status()?.rollback]).toEqual([
+    "bad",
+    true,
+    undefined,
+  ]);
+});
+
+describe("a later commit", () => {
+  test.each([
+    ["changes another file", "bad", { "README.md": "" }, "good"],
+    ["adds a comment", "bad", { "a.yaml": `# why\n${configMapText("a", "bad")}` }, "good"],
+    ["is invalid", "bad", { "a.yaml": "kind: [" }, "good"],
+  ])("that %s does not end it", async (_, value, others, expected) => {
+    const shop = await runShop();
+    await shop.rollBack();
+    await shop.push(value, others);
+    await shop.restart();
+    expect([shop.value(), shop.status()?.rollback?.to]).toEqual([expected, shop.good]);
+  });
+
+  test.each(["fixed", "good"])("with the value %s ends it", async (value) => {
+    const shop = await runShop();
+    await shop.rollBack();
+    await shop.push(value, { "README.md": "" });
+    expect([shop.value(), shop.status()?.inSync]).toEqual([value, true]);
+    expect(stateText(shop.cluster, "shop", "rollback")).toBe("");
+  });
+
+  test("that was already waiting at the request does not end it", async () => {
+    const shop = await runShop();
+    await shop.stopShop();
+    await shop.push("worse");
+    await shop.rollBack();
+    await shop.restart();
+    expect(shop.value()).toBe("good");
+    await shop.push("fixed");
+    expect(shop.value()).toBe("fixed");
+  });
+
+  test("that cannot be compared with a lost commit leaves it, with a warning", async () => {
+    const shop = await runShop();
+    await shop.rollBack();
+    shop.source.removeCommit(shop.bad);
+    await shop.push("bad", { "README.md": "" });
+    expect(shop.value()).toBe("good");
+    expect(shop.status()?.lints[0]?.what).toMatch(/cannot be compared.*lockstep resume shop/);
+  });
+});
+
+test("works while the tip cannot be fetched, also after a restart", async () => {
+  const shop = await runShop();
+  shop.source.findTip = async () => Promise.reject(new SourceError("unreachable", "down"));
+  await shop.restart();
+  await shop.rollBack();
+  expect(shop.value()).toBe("good");
+});
+
+test("applies nothing while its commit is unavailable", async () => {
+  const shop = await runShop();
+  shop.source.removeCommit(shop.good);
+  await shop.rollBack();
+  await shop.stopShop();
+  shop.cluster.objects.delete(keyFrom("ConfigMap/shop/a"));
+  await shop.restart();
+  expect(shop.value()).toBeUndefined();
+  expect(shop.status()?.refusals[0]?.message).toMatch(/^cannot roll back to \w{7}, so nothing/);
+  expect(shop.stackOf("shop")?.hasFinished).toBe(true);
+  setStateText(shop.cluster, "shop", "rollback", "");
+  await shop.clock.advance(10_000);
+  expect([shop.value(), shop.status()?.inSync, shop.status()?.refusals]).toEqual(["bad", true, []]);
+});
+
+test("keeps the rules of a rollback after a resume at an invalid tip", async () => {
+  const shop = await runShop();
+  await shop.rollBack();
+  await shop.push("bad", { "a.yaml": "kind: [" });
+  setStateText(shop.cluster, "shop", "rollback", "");
+  await shop.clock.advance(10_000);
+  expect([shop.value(), shop.status()?.rollback]).toEqual(["good", undefined]);
+  expect(shop.stackOf("shop")?.source.pins.isRollback).toBe(true);
+});
+
+test("proceeds in a manual stack, and with a missing dependency of its commit", async () => {
+  const shop = await runShop();
+  shop.repository("db").commit({ "db.yaml": "kind: [" });
+  await shop.install({ db: {}, shop: { apply: { manual: true }, dependsOn: ["db"] } });
+  await shop.rollBack();
+  expect(shop.value()).toBe("good");
+});
+
+test("a preview shows the tip, or the rollback that it is given", async () => {
+  const shop = await runShop();
+  await shop.rollBack();
+  const stack = shop.stackOf("shop");
+  await shop.stopShop();
+  expect((await stack?.pass({ isPreview: true }))?.status.revision).toBe(shop.bad);
+  stack?.source.pins.preview({ to: shop.good, from: shop.bad, since: "", reason: "" });
+  expect((await stack?.pass({ isPreview: true }))?.status.revision).toBe(shop.good);
+});
+
+describe("variables", () => {
+  const withValue = (X: string) => ({ substitute: { vars: { X } } });
+
+  async function runWithVariables() {
+    const shop = await runShop(withValue("1"));
+    await shop.push("${X}");
+    await shop.restart(withValue("2"));
+    return shop;
+  }
+
+  test("go back too, until they change again", async () => {
+    const shop = await runWithVariables();
+    await shop.rollBack();
+    await shop.restart(withValue("2"));
+    expect(shop.value()).toBe("1");
+    await shop.restart({ substitute: { vars: { X: "2", UNUSED: "1" } } });
+    expect(shop.value()).toBe("1");
+    await shop.restart(withValue("3"));
+    expect([shop.value(), shop.status()?.inSync]).toEqual(["3", true]);
+  });
+
+  test("of an earlier rollout outlast ten newer sets", async () => {
+    const shop = await runWithVariables();
+    for (let index = 0; index < 11; index += 1) {
+      await shop.restart({ substitute: { vars: { X: "2", UNUSED: String(index) } } });
+    }
+    await shop.rollBack();
+    expect(shop.value()).toBe("1");
+  });
+
+  test("that are lost give an error", async () => {
+    const shop = await runWithVariables();
+    await shop.stopShop();
+    shop.cluster.objects.delete(keyFrom("Secret/agents/lockstep-shop-inputs"));
+    await shop.rollBack();
+    await shop.restart(withValue("2"));
+    expect(shop.status()?.refusals[0]?.message).toMatch(/no longer stored/);
+  });
+});
