@@ -169,6 +169,7 @@ export type ChildDefaults = Pick<
   | "health"
   | "ignore"
   | "namespace"
+  | "onFailure"
   | "prune"
   | "source"
 >;
@@ -184,6 +185,7 @@ export function defaultsOf(stack: StackConfig): ChildDefaults {
       health,
       ignore,
       namespace,
+      onFailure: stack.onFailure,
       prune,
       source,
     }

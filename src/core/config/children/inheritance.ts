@@ -87,6 +87,7 @@ export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildCo
         .progressDeadlineMs,
       unknownVersion: parent.gates.unknownVersion,
     },
+    ...(own.onFailure && { onFailure: { ...parent.onFailure, ...own.onFailure } }),
     prune: { ...parent.prune, isEnabled: parent.prune.isEnabled && own.prune.isEnabled },
     associations: [...parent.associations, ...own.associations],
     health: uniqueBy([...own.health, ...parent.health], ({ kind }) => kind),

@@ -48,6 +48,7 @@ const CHILD_KEYS: ReadonlyMap<string, readonly string[] | "all"> = new Map<
   ["mode", "all"],
   ["dependsOn", "all"],
   ["windows", "all"],
+  ["onFailure", ["rollback", "after"]],
   ["apply", ["force", "selfHeal", "manual"]],
   ["gates", ["progressDeadline", "healthChecks"]],
   ["prune", ["enabled"]],

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { checkWindowDuration } from "../values/duration.ts";
+import { checkDuration, checkWindowDuration } from "../values/duration.ts";
 import { parseWindowSchedule } from "../values/schedule.ts";
 import { checkTimeZone } from "../values/time-zone.ts";
 import { boundedList, section, text } from "./fields.ts";
@@ -8,6 +8,8 @@ import { boundedList, section, text } from "./fields.ts";
 export const onFailureConfig = section({
   pullRequest: z.boolean().optional(),
   rollback: z.boolean().optional(),
+  /** How long an object must be stalled before either acts. */
+  after: text(checkDuration("0s", "24h")).optional(),
 });
 
 /** `stacks[].windows`: when rollouts may begin. */

@@ -37,11 +37,30 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
     ...commonKeysOf(release, chart.value.isSuspended),
     apply: (driftDetection.mode ?? "enabled") === "enabled" ? undefined : { selfHeal: false },
     gates: { progressDeadline: toProgressDeadline(seconds) },
+    // Helm waits for this long before an upgrade has failed.
+    onFailure: rollsBack(upgrade)
+      ? { rollback: true, after: toProgressDeadline(secondsOf(upgrade.timeout ?? timeout)) }
+      : undefined,
     ignore: ignoreKeysOf(driftDetection.ignore).map((rule) => ({ ...rule, driftOnly: true })),
   });
   const prunesOnRemoval = isRemovable(release) && spec.uninstall.deletionPropagation !== "orphan";
   const warnings = warnOfPause(release, chart.value.isSuspended);
   return { type: "stack", spec: keys, prunesOnRemoval, warnings };
+}
+
+/**
+ * Whether helm-controller leaves a stalled upgrade rolled back. With retries left it rolls back and
+ * tries again, and only negative `retries` never run out. Without waiting, it sees no stall.
+ * Source: `UpgradeRemediation`, and `actionForState` in internal/reconcile/atomic_release.go.
+ */
+function rollsBack({ remediation, strategy, disableWait }: HelmReleaseSpec["upgrade"]): boolean {
+  const {
+    retries,
+    remediateLastFailure = retries > 0,
+    strategy: remedy = "rollback",
+  } = remediation;
+  if (strategy.name === "RetryOnFailure" || disableWait === true) return false;
+  return remedy === "rollback" && (retries < 0 || remediateLastFailure);
 }
 
 function helmKeysOf({ object: { id }, spec }: Application<HelmReleaseSpec>): JsonObject {

@@ -100,7 +100,13 @@ export const HELM_RELEASE_SPEC = application.extend({
   storageNamespace: text,
   uninstall: z.object({ deletionPropagation: text }).prefault({}),
   upgrade: action
-    .extend({ serverSideApply: z.enum(["auto", "enabled", "disabled"]).optional() })
+    .extend({
+      remediation: z
+        .object({ remediateLastFailure: flag, retries: z.int().default(0), strategy: text })
+        .prefault({}),
+      serverSideApply: z.enum(["auto", "enabled", "disabled"]).optional(),
+      strategy: z.object({ name: text }).prefault({}),
+    })
     .prefault({}),
   values: unchanged,
   valuesFrom: list(mapping),

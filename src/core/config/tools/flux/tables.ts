@@ -23,7 +23,7 @@ function former(table: FieldTable): FieldTable {
 }
 
 const NO_EFFECT: FieldRule = { status: "no-effect" };
-const ON_FAILURE: FieldRule = { status: "warns", note: "Lockstep retries, and never rolls back" };
+const NO_UNINSTALL: FieldRule = { status: "warns", note: "Lockstep retries, and never uninstalls" };
 const VERIFY: FieldRule = {
   ...unsupported("Lockstep cannot check this signature"),
   countsWhenEmpty: true,
@@ -99,7 +99,6 @@ function actionFields(path: string): FieldTable {
     [`${path}.timeout`]: honoured("gates.progressDeadline"),
     [`${path}.disableOpenAPIValidation`]: NO_EFFECT,
     [`${path}.serverSideApply`]: honoured("helm.crds"),
-    ...each(path, "remediation strategy", ON_FAILURE),
   };
 }
 
@@ -121,6 +120,7 @@ const HELM_RELEASE: FieldTable = {
     note: "`apply.selfHeal`; if it is not set, drift is reverted",
   },
   ...actionFields("spec.install"),
+  ...each("spec.install", "remediation strategy", NO_UNINSTALL),
   "spec.install.createNamespace": honoured("createNamespace"),
   // The controller no longer reads `skipCRDs`.
   ...each("spec.install", "replace skipCRDs", NO_EFFECT),
@@ -128,7 +128,10 @@ const HELM_RELEASE: FieldTable = {
   "spec.postRenderStrategy": honoured("helm.postRenderStrategy"),
   ...each("spec.postRenderers.kustomize", "images patches", honoured("helm.postRenderers")),
   "spec.releaseName": honoured("helm.releaseName"),
-  "spec.rollback": ON_FAILURE,
+  "spec.rollback": {
+    status: "warns",
+    note: "a rollback has the settings of an upgrade, and runs no hooks",
+  },
   "spec.storageNamespace": honoured("helm.storageNamespace"),
   "spec.targetNamespace": honoured("namespace"),
   "spec.test": { status: "warns", note: "Lockstep runs no Helm tests" },
@@ -140,7 +143,21 @@ const HELM_RELEASE: FieldTable = {
     note: "Lockstep always updates in place",
     values: ["InPlaceUpdate"],
   },
-  "spec.upgrade.cleanupOnFail": ON_FAILURE,
+  "spec.upgrade.cleanupOnFail": {
+    status: "warns",
+    note: "only a rollback prunes what a failed upgrade created",
+  },
+  ...each("spec.upgrade.remediation", "remediateLastFailure retries", {
+    status: "honoured",
+    note: "`onFailure.rollback`, if Flux would leave the release rolled back; the upgrade is not tried again",
+  }),
+  "spec.upgrade.remediation.ignoreTestFailures": NO_EFFECT,
+  "spec.upgrade.remediation.strategy": { ...NO_UNINSTALL, values: ["rollback"] },
+  "spec.upgrade.strategy.name": {
+    status: "honoured",
+    note: "`RetryOnFailure` turns the remediation off",
+  },
+  "spec.upgrade.strategy.retryInterval": NO_EFFECT,
   "spec.upgrade.force": NO_EFFECT,
   "spec.upgrade.preserveValues": unsupported("the values of earlier releases are not in Git"),
   "spec.values": honoured("helm.values"),

@@ -429,13 +429,29 @@ describe("a HelmRelease", () => {
     [{}, { verify: {} }, "unsupported HelmRelease.spec.chart.spec.verify"],
     [{ install: { disableHooks: true } }, {}, "unsupported HelmRelease.spec.install.disableHooks"],
     [
-      { upgrade: { remediation: { retries: 3 } } },
+      { upgrade: { remediation: { retries: 3, strategy: "uninstall" } } },
       {},
-      "warns HelmRelease.spec.upgrade.remediation",
+      "warns HelmRelease.spec.upgrade.remediation.strategy",
     ],
     [{ install: { crd: "Skip" } }, {}, "unknown HelmRelease.spec.install.crd"],
   ])("with %j and %j has the finding %s", (spec, chart, finding) => {
     expect(map(release(spec, chart), repository).findings).toEqual([finding]);
+  });
+
+  test.each<[JsonObject, string | undefined]>([
+    [{}, undefined],
+    [{ remediation: { retries: 0 } }, undefined],
+    [{ remediation: { retries: 1 } }, "300s"],
+    [{ remediation: { remediateLastFailure: true }, timeout: "10m" }, "600s"],
+    [{ remediation: { retries: 3, remediateLastFailure: false } }, undefined],
+    [{ remediation: { retries: -1, remediateLastFailure: false } }, "300s"],
+    [{ remediation: { retries: 3, strategy: "uninstall" } }, undefined],
+    [{ remediation: { retries: 3 }, strategy: { name: "RetryOnFailure" } }, undefined],
+    [{ remediation: { retries: 3 }, strategy: { name: "RemediateOnFailure" } }, "300s"],
+    [{ remediation: { retries: 3 }, disableWait: true }, undefined],
+  ])("with the upgrade settings %j rolls back after %s", (upgrade, after) => {
+    const { spec } = map(release({ upgrade }), repository);
+    expect(spec["onFailure"]).toEqual(after && { rollback: true, after });
   });
 
   test("shortens a name of more than 53 characters with its SHA-256", () => {
