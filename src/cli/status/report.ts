@@ -101,7 +101,12 @@ function listTiers(stack: StackStatus, nowMs: number): readonly Line[] {
     return !isSummarized || !hasNothingToReport(object);
   }
   const columns = widestText(stack.objects.filter(isListed).map(({ id }) => name(id)));
-  const view = { name, nowMs, columns: Math.min(columns, NAME_COLUMNS_MAX) };
+  const view = {
+    name,
+    nowMs,
+    columns: Math.min(columns, NAME_COLUMNS_MAX),
+    isRollback: stack.rollback !== undefined,
+  };
   const isStale = stack.notEnforcing !== undefined;
   const listRows = isStale ? listLastSeen : listObject;
   return groupByTier(stack.objects).flatMap(([tier, members]) => {
@@ -122,6 +127,7 @@ function hasNothingToReport(object: ObjectStatus): boolean {
 
 interface ObjectView extends TextOptions {
   readonly columns: number;
+  readonly isRollback: boolean;
 }
 
 function listLastSeen({ id, phase, version }: ObjectStatus, view: ObjectView): readonly Line[] {
@@ -142,7 +148,7 @@ function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
       `    ${padText(view.name(id), view.columns)}  `,
       { text: PHASE_NAMES[phase], tone: TONES[phase] },
       `${" ".repeat(PHASE_COLUMNS - PHASE_NAMES[phase].length)}  `,
-      describeVersion(version),
+      describeVersion(version, view.isRollback),
     ],
     ...listDetails(object, view),
   ];

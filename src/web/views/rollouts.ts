@@ -45,7 +45,10 @@ export function renderRollouts(context: StackContext): PageNode | undefined {
   if (records.length === 0) return undefined;
   const lastGood = findLastGood(records);
   const entries = records.map((record, at) => {
-    const [next, previous] = [records[at - 1], records[at + 1]];
+    // The last good rollouts are kept after a gap.
+    const [next, previous] = [-1, 1].map((step) =>
+      records[at + step]?.number === record.number - step ? records[at + step] : undefined,
+    );
     return renderEntry({ record, previous, next, isLastGood: record === lastGood }, context);
   });
   const count = Math.max(EXPANDED_MIN, records.findIndex((each) => each === lastGood) + 1);

@@ -47,14 +47,18 @@ function partsOf(id: string): ReturnType<typeof parseKind> & { readonly suffix: 
 /**
  * Shows one version if Git and the cluster agree, and both otherwise. Empty if the object has no
  * version.
+ *
+ * @param isRollback The declared version is then not that of Git's newest commit.
  */
-export function describeVersion({ declared, running }: ObjectStatus["version"]): string {
+export function describeVersion(
+  { declared, running }: ObjectStatus["version"],
+  isRollback = false,
+): string {
+  const wanted = `${isRollback ? "going back to" : "Git says"} ${declared}`;
   const runningText = running.length === 0 ? "" : `runs ${running.join(" and ")}`;
   if (declared === null) return runningText;
-  if (runningText === "") return `Git says ${declared}`;
-  return running.every((version) => version === declared)
-    ? declared
-    : `${runningText}, Git says ${declared}`;
+  if (runningText === "") return wanted;
+  return running.every((version) => version === declared) ? declared : `${runningText}, ${wanted}`;
 }
 
 /** The display name of each phase. JSON output and metric labels use the keys. */

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { findPullRequest } from "../../../../src/core/report/messages/rollouts.ts";
 import { renderHtml } from "../../../../src/web/html/serializer.ts";
-import { BAD, GOOD } from "../../../support/documents/incidents.ts";
-import { NOW_MS } from "../../../support/documents/status-builder.ts";
+import { BAD, GOOD, ROLLBACK } from "../../../support/documents/incidents.ts";
+import { NOW_MS, objectStatus } from "../../../support/documents/status-builder.ts";
 import { incidentPage, ROLLOUTS, rolledBackPage } from "../../../support/web/incident-pages.ts";
 import { linkTargets, pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
 
@@ -37,6 +37,18 @@ test("a rollback links to the same comparison as the rollout that it undid", () 
     `${REPOSITORY}/pull/412`,
     `${REPOSITORY}/pull/411`,
   ]);
+});
+
+test("a rollout is neither compared with one before a gap, nor rolled back by one after it", () => {
+  const timeline = timelineOf([ROLLED_BACK, ROLLOUTS[10]]);
+  expect(pageLines(timeline).join("\n")).not.toMatch(/changes|rolled back/);
+});
+
+test("during a rollback, an object's version is not said to be that of Git", () => {
+  const version = { declared: "1.4.0", running: ["1.5.0"] };
+  const objects = [objectStatus("Deployment.apps/shop/db", { version })];
+  const lines = pageLines(renderPage(incidentPage({ objects, rollback: ROLLBACK })));
+  expect(lines.join("\n")).toContain("runs 1.5.0, going back to 1.4.0");
 });
 
 test("older rollouts are collapsed, but never the last good one", () => {
