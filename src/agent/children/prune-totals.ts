@@ -6,7 +6,12 @@ import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { countPlannedPrunes, exceedsLimit } from "../../core/plan/prune/limit.ts";
 import { findMoves } from "../../core/plan/prune/removal.ts";
-import { ancestorsOf, findRemovalHold, type StackLookup } from "./removal-holds.ts";
+import {
+  ancestorsOf,
+  findKeptDependent,
+  findRemovalHold,
+  type StackLookup,
+} from "./removal-holds.ts";
 import { explainUnreadyReplacement, findReplacements } from "./replacements.ts";
 import type { RunningStack } from "./running-stack.ts";
 
@@ -55,7 +60,7 @@ export class PruneTotals {
     return this.#describe(config, this.#sum(rootNameOf(config)));
   }
 
-  /** Whether a trailer or `--confirm-prune` names the stack, or an ancestor at the same commit. */
+  /** Whether a trailer or `--confirm-prune` names the stack, or an ancestor at the same commit. In a rollback no trailer counts. */
   isConfirmed(config: StackConfig, revision: string): boolean {
     const names = [...(config.parent?.lineage ?? []), config.name];
     return names.some((name) => {
@@ -64,7 +69,8 @@ export class PruneTotals {
       if (active?.desired.revision !== revision) return false;
       return (
         stack?.state.current?.content.confirmedPrune === revision ||
-        names.some((each) => confirmsPrune(active.message, each))
+        (stack?.source.pins.isRollback !== true &&
+          names.some((each) => confirmsPrune(active.message, each)))
       );
     });
   }
@@ -121,7 +127,7 @@ export class PruneTotals {
     return JSON.stringify([
       unplanned === undefined ? limit : "unplanned",
       isConfirmed,
-      removal?.hold,
+      removal,
       successors.map((name) => this.#lookup.running(name)?.ownStatus.inSync),
     ]);
   }
@@ -135,6 +141,7 @@ export class PruneTotals {
       otherMembers: totals.members - (own?.members ?? 0),
       unplanned: totals.unplanned.find((name) => name !== config.name),
       removal: config.parent?.isRemoved && {
+        keptFor: findKeptDependent(config, this.#lookup),
         hold:
           findRemovalHold(config, this.#lookup) ??
           explainUnreadyReplacement(this.#replacements.get(config) ?? [], this.#lookup),
@@ -169,7 +176,7 @@ export class PruneTotals {
       this.#lookup.relayOf(parent?.name ?? "")?.isAtTip === true;
     if (isAboutToFollow) return undefined;
     if (isBroken(stack)) return { orphans: 0, members: planned?.members ?? 0 };
-    return planned?.revision === source.tip ? planned : undefined;
+    return planned?.revision === source.target ? planned : undefined;
   }
 }
 

@@ -66,13 +66,7 @@ export function ancestorsOf({ parent }: StackConfig, tree: StackTree): readonly 
 /** Why nothing of a removed child may be deleted yet; `undefined` if its removal may proceed. */
 export function findRemovalHold(child: StackConfig, lookup: StackLookup): string | undefined {
   const ancestors = ancestorsOf(child, lookup.tree());
-  const { dependents, outsideDependents } = lookup.index();
-  const dependent =
-    dependents.get(child.name) ??
-    ancestors
-      .filter(({ parent }) => parent?.isRemoved === true)
-      .map(({ name }) => outsideDependents.get(name))
-      .find((name) => name !== undefined);
+  const dependent = findDependent(child, lookup);
   return (
     explainPossibleDeclaration(child, ancestors, lookup) ??
     (isAtTip(lookup.running(child.name)) ? undefined : "waits for its parent's newest commit") ??
@@ -81,6 +75,26 @@ export function findRemovalHold(child: StackConfig, lookup: StackLookup): string
       .find((each) => each !== undefined) ??
     (dependent && `waits for stack ${dependent}, which still depends on it`)
   );
+}
+
+function findDependent(child: StackConfig, lookup: StackLookup): string | undefined {
+  const { dependents, outsideDependents } = lookup.index();
+  return (
+    dependents.get(child.name) ??
+    ancestorsOf(child, lookup.tree())
+      .filter(({ parent }) => parent?.isRemoved === true)
+      .map(({ name }) => outsideDependents.get(name))
+      .find((name) => name !== undefined)
+  );
+}
+
+/** The dependent that a removed child would wait for until the rollback ends, because it has data. */
+export function findKeptDependent(child: StackConfig, lookup: StackLookup): string | undefined {
+  const name = findDependent(child, lookup);
+  const dependent = name === undefined ? undefined : lookup.running(name);
+  if (dependent?.source.pins.isRollback !== true) return undefined;
+  const { children, orphans, rollout } = dependent.status;
+  return rollout === "complete" && orphans.length + (children?.total ?? 0) > 0 ? name : undefined;
 }
 
 /**

@@ -53,7 +53,9 @@ export async function continueRemoval(
   // What a rollback keeps stays managed, because the commit that declares the child may return.
   if (snapshot.isRollback === true && plan.orphans.length > 0) return;
   if (!removeReport(plan, stack, mayWrite)) return;
-  if (!stack.ownStatus.inSync || !mayRelease(plan, snapshot, lookup)) return;
+  const { inSync, rollback, rollout } = stack.ownStatus;
+  const isDone = inSync || (rollback !== undefined && rollout === "complete");
+  if (!isDone || !mayRelease(plan, snapshot, lookup)) return;
   await setup.stacks.refresh();
   for (const { ref } of plan.orphans) if (mayWrite()) await release(ref, setup);
   if (plan.orphans.length === 0 && mayDeleteState(setup, stack)) {

@@ -14,6 +14,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { OtherStacks } from "./other-stacks.ts";
 import type { StackRegistry } from "./registry.ts";
+import { RollbackOrder } from "./rollback-order.ts";
 
 /** How long a result is reused, and so how often a held stack reads its dependencies. */
 const RESULT_TTL_MS = 2_000;
@@ -32,7 +33,7 @@ interface Parts {
   readonly setup: StackSetup;
   readonly requests: SlowRequests;
   readonly otherStacks: Pick<OtherStacks, "readStatus" | "plan" | "findTip" | "progressKey">;
-  readonly registry: Pick<StackRegistry, "children">;
+  readonly registry: Pick<StackRegistry, "children" | "get">;
   readonly currentStatus: () => StackStatus;
 }
 
@@ -55,9 +56,14 @@ export class StackDependencies {
   #lastUnblocked: { readonly revision: string; readonly atMs: number } | undefined;
   #passAtMs = 0;
   readonly #startedAtMs: number;
+  readonly #rollbackOrder: RollbackOrder;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#rollbackOrder = new RollbackOrder(
+      parts.setup,
+      (name) => parts.registry.get(name)?.status,
+    );
     this.#startedAtMs = parts.setup.ports.clock.now();
   }
 
@@ -88,7 +94,8 @@ export class StackDependencies {
     const { config, stacks } = this.#parts.setup;
     // A rollback must not wait for a dependency that has failed, or that is rolled back too.
     if (isRollback) {
-      this.#waits = [];
+      const rollback = this.#parts.registry.get(config.name)?.source.pins.rollback;
+      this.#waits = this.#rollbackOrder.check(rollback, this.#parts.currentStatus());
       return this.#waits;
     }
     // Include indirect dependencies: a direct one that a commit does not change counts as rolled

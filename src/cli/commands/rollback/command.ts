@@ -115,6 +115,7 @@ async function planRollback(
   rollback: StoredRollback,
   { signal }: CommandContext,
 ): Promise<Pick<RollbackDocument, "plan" | "planError">> {
+  stack.source.pins.preview(rollback);
   const plan = await Promise.race([
     previewStack(stack, { hasDiffs: true }),
     once(AbortSignal.any([signal, AbortSignal.timeout(PLAN_TIMEOUT_MS)]), "abort").then(

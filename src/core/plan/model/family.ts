@@ -27,4 +27,6 @@ export interface FamilyPrunes {
 interface ChildRemoval {
   /** Why nothing is deleted yet. */
   readonly hold: string | undefined;
+  /** A stack that depends on it, and that a rollback keeps. */
+  readonly keptFor?: string | undefined;
 }

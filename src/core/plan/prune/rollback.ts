@@ -23,13 +23,16 @@ export function keepRollbackData(
     holders.map(({ key }) => [key, "a rollback deletes nothing that may hold data"]),
   );
   const namespaces = new Set(context.select(selectDataNamespace).values());
+  const keptFor = snapshot.family?.removal?.keptFor;
   const childData =
     snapshot.family?.removal && holders.find(({ ref }) => !CONTAINER_KINDS.has(kindKey(ref.id)));
   for (const { key, ref, object } of orphans) {
     if (reasons.has(key)) continue;
     // A generated password exists only in its Secret, and no reference need show who reads it.
     const isPassword = kindKey(ref.id) === "Secret" && retentionOf(object) !== "disposable";
-    if (childData !== undefined) {
+    if (keptFor !== undefined) {
+      reasons.set(key, `stack ${keptFor} needs it, and a rollback keeps that`);
+    } else if (childData !== undefined) {
       reasons.set(key, `a rollback removes no child stack with data, such as ${childData.key}`);
     } else if (isPassword && namespaces.has(ref.id.namespace)) {
       reasons.set(key, "a rollback deletes no Secret that may have the password of data");

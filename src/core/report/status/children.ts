@@ -43,7 +43,8 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
     ...(hold && { hold }),
     isInSync: inSync,
     isRolledOut: isAssessed && rollout !== "incomplete" && problems.length === 0,
-    isPruning: rollout === "pruning" || status.removed === true,
+    // A rollback keeps a removed child that has data.
+    isPruning: rollout === "pruning" || (status.removed === true && status.rollback === undefined),
     isProgressing: !inSync && !isFailing && hold === undefined && !(isAssessed && isAtRest(status)),
     // The deepest come first, because they are why the stacks above them are not in sync.
     below: (status.children?.notInSync ?? [])

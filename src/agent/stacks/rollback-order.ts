@@ -1,0 +1,67 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
+import type { StackWait } from "../../core/plan/model/snapshot.ts";
+import { rolloutOf, waitForStack } from "../../core/plan/stacks/rollout.ts";
+import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
+import type { RollbackStatus } from "../../core/report/documents/incident-status.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+import { isAtRest } from "../../core/report/status/at-rest.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+
+/** How long a dependent may take to report on the rollback. One with its own source may never follow it. */
+const START_WAIT_MS = 15_000;
+
+/** Reverses `dependsOn` among the stacks that follow one ancestor's rollback. */
+export class RollbackOrder {
+  readonly #setup: StackSetup;
+  readonly #statusOf: (name: string) => StackStatus | undefined;
+  /** Once the wait has ended it does not return, because this stack's rollout may upset its dependents. */
+  #wait: { readonly since: string; readonly startMs: number; isOver: boolean } | undefined;
+
+  constructor(setup: StackSetup, statusOf: (name: string) => StackStatus | undefined) {
+    this.#setup = setup;
+    this.#statusOf = statusOf;
+  }
+
+  /**
+   * Waits for a dependent that is on its way back, for at most the progress deadline. A stack that
+   * has stalled goes first, because its dependents may need it to become ready.
+   */
+  check(rollback: RollbackStatus | undefined, own: StackStatus): readonly StackWait[] {
+    const { ports, rules } = this.#setup;
+    if (rollback?.inheritedFrom === undefined) return [];
+    const { inheritedFrom, since } = rollback;
+    if (this.#wait?.since !== since)
+      this.#wait = { since, startMs: ports.clock.now(), isOver: false };
+    const waitedMs = ports.clock.now() - this.#wait.startMs;
+    this.#wait.isOver ||=
+      waitedMs >= rules.progressDeadlineMs ||
+      withoutReady(own.objects).some(({ phase }) => phase === "Stalled");
+    if (this.#wait.isOver) return [];
+    const returning = this.#listDependents(inheritedFrom).find(({ name }) => {
+      const status = this.#statusOf(name);
+      const hasReported = status?.rollback?.since === since && status.tip === status.revision;
+      if (!hasReported) return waitedMs < START_WAIT_MS;
+      return rolloutOf(status) === "incomplete" && !isAtRest(status);
+    });
+    this.#wait.isOver = returning === undefined;
+    return returning ? [waitForStack(returning.name, "DependentFirst", "it is not back yet")] : [];
+  }
+
+  /** The direct and indirect dependents below the ancestor. */
+  #listDependents(ancestor: string): readonly StackConfig[] {
+    const { config, stacks } = this.#setup;
+    const pairs = stacks.current.all.flatMap((stack) =>
+      (stack.dependsOn ?? []).map((target) => ({ stack, target })),
+    );
+    const byTarget = groupBy(pairs, ({ target }) => target);
+    const found = new Map([[config.name, config]]);
+    for (const name of found.keys()) {
+      for (const { stack } of byTarget.get(name) ?? []) found.set(stack.name, stack);
+    }
+    return [...found.values()].filter(
+      (each) => each.name !== config.name && descendsFrom(each, ancestor),
+    );
+  }
+}

@@ -1,0 +1,82 @@
+import { assert, expect, test } from "vitest";
+import { endRollback, requestRollback } from "../../../../src/agent/operations/rollback.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
+import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
+import { helmHook, hookJob, runnerAccount } from "../../../support/manifests/hook-manifests.ts";
+import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
+
+const POST = helmHook("post-install,post-upgrade", "hook-succeeded");
+const PAUSED = { spec: { suspend: true } };
+const OUT_OF_SYNC = { inSync: false };
+
+function app(version: number): JsonObject {
+  return configMapManifest("app", { version: String(version) });
+}
+
+/** Rolls out the first commit, and the second as far as it goes. */
+async function open(good: readonly JsonObject[], bad: readonly JsonObject[]) {
+  const stack = new FakeHookStack();
+  stack.commit(...good);
+  await stack.sync();
+  stack.commit(...bad);
+  await stack.passes(8);
+  stack.writes();
+  return stack;
+}
+
+/** @returns the writes of the rollback, which must complete. */
+async function rollBack(stack: FakeHookStack): Promise<readonly string[]> {
+  const { records } = stack.reconciler.rollouts;
+  const request = { stack: "shop", records, reason: "", nowMs: stack.clock.now() };
+  const choice = chooseRollback(request);
+  assert(choice.kind === "chosen");
+  await requestRollback(stack.reconciler, request, choice.rollback);
+  const writes = await stack.sync(OUT_OF_SYNC);
+  expect(stack.reconciler.status.rollout).toBe("complete");
+  return writes;
+}
+
+test.each([
+  ["failed", { conditions: [{ type: "Failed", status: "True" }] }],
+  ["running", { active: 1 }],
+])("a %s hook neither holds a rollback, nor is it replaced", async (_title, status) => {
+  const hook = hookJob("check", POST, PAUSED);
+  const account = runnerAccount(POST).slice(0, 1);
+  const stack = await open(
+    [...account, hookJob("check", POST), app(1)],
+    [...account, hook, app(2)],
+  );
+  stack.setStatus(stack.find(hook), status);
+  await stack.passes(1);
+  expect(await rollBack(stack)).toEqual(["~configmaps/app"]);
+  stack.restart();
+  expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+});
+
+test("after a rollback, a revert runs no hook, but a new commit does", async () => {
+  const hook = hookJob("check", POST);
+  const stack = await open([hook, app(1)], [hook, app(2)]);
+  expect(await rollBack(stack)).toEqual(["~configmaps/app"]);
+  stack.commit(hook, app(1));
+  expect(await stack.sync()).toEqual([]);
+  stack.commit(hook, app(3));
+  expect(await stack.sync()).toEqual(["~configmaps/app", "+jobs/check", "-jobs/check"]);
+});
+
+test("resume runs the hooks of the newest commit again", async () => {
+  const hook = hookJob("migrate", helmHook("pre-install,pre-upgrade"));
+  const stack = await open([hook, app(1)], [hook, app(2)]);
+  await rollBack(stack);
+  await endRollback(stack.reconciler);
+  expect(await stack.sync()).toEqual(["-jobs/migrate", "+jobs/migrate", "~configmaps/app"]);
+});
+
+test("a Job that the bad commit replaced does not run again, even after a revert", async () => {
+  const good = [hookJob("seed-1", {}), app(1)];
+  const stack = await open(good, [hookJob("seed-2", {}), app(2)]);
+  expect(await rollBack(stack)).toEqual(["~configmaps/app", "-jobs/seed-2"]);
+  stack.restart();
+  stack.commit(...good);
+  expect(await stack.sync()).toEqual([]);
+});

@@ -1,0 +1,59 @@
+import { expect, test } from "vitest";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { runFakeCommand } from "../../../support/cli/fake-command.ts";
+
+/** A stack that has rolled out two commits, and whose agent has stopped. */
+async function open() {
+  const fake = openFakeStack();
+  const good = fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  const agent = runFakeStack(fake);
+  await fake.clock.advance(5_000);
+  fake.source.commit({ "a.yaml": configMapText("a", "2") });
+  await fake.clock.advance(120_000);
+  await agent.stop();
+  fake.cluster.requests.length = 0;
+  return {
+    fake,
+    good,
+    run: async (line: string, ...config: string[]) => runFakeCommand(fake, line, { config }),
+    writes: () => fake.cluster.requests.filter((line) => line.startsWith("apply")),
+  };
+}
+
+test("a dry run shows the plan and writes nothing", async () => {
+  const { run, writes } = await open();
+  const { code, stdout } = await run("rollback shop --dry-run");
+  expect(stdout).toMatch(/what the rollback to \w+ would do[^]*would change ConfigMap\/shop\/a/);
+  expect([code, writes()]).toEqual([0, []]);
+});
+
+test("without Git or an agent, the request is stored, and the output says so", async () => {
+  const { fake, good, run } = await open();
+  fake.source.error = new SourceError("unreachable", "no route to the repository");
+  const first = await run("rollback shop");
+  expect(first.code).toBe(1);
+  expect(first.stdout).toMatch(/no full plan: .*no route[^]*stored, but no agent is running/);
+  const second = await run("rollback shop -o json");
+  expect(JSON.parse(second.stdout)).toMatchObject({ rollback: { to: good }, outcome: "no-agent" });
+});
+
+test.each([
+  ["rollback shop --to abcdef0", [], 'no rollout of "abcdef0"'],
+  ["rollback shop", ["mode: observe"], "has mode observe"],
+])("%s with %j is refused", async (line, config, message) => {
+  const { run, writes } = await open();
+  const { code, stderr } = await run(line, ...config);
+  expect(stderr).toContain(message);
+  expect([code, writes()]).toEqual([2, []]);
+});
+
+test("resume ends a suspension first, and only then the rollback", async () => {
+  const { run } = await open();
+  await run("suspend shop --reason backup");
+  expect((await run("rollback shop")).stdout).toContain("the stack is suspended (backup)");
+  expect((await run("resume shop")).stdout).toContain("it stays rolled back");
+  expect((await run("resume shop")).stdout).toContain("the newest commit will be applied again");
+  expect((await run("resume shop")).stdout).toBe("shop: resumed\n");
+});
