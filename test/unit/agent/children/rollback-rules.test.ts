@@ -41,7 +41,7 @@ test("a rollback removes a new child, unless it has data or such a child needs i
   expect(parent.deletes()).toEqual([]);
   await parent.editState("prod", { rollback: "" });
   await parent.clock.advance(30_000);
-  expect(parent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 4 } });
+  expect(parent.statusOf("db")).toMatchObject({ orphans: [], objects: [{}, {}] });
   expect(parent.deletes()).toEqual([]);
 });
 
