@@ -6,7 +6,9 @@ import type {
   StackDifferences,
 } from "../../core/report/documents/difference.ts";
 import { isTipRejected } from "../../core/report/documents/status-predicates.ts";
+import { describeStoredDifferences } from "../../core/report/messages/differences.ts";
 import { explainFailedRequests } from "../../core/report/messages/errors.ts";
+import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import { withoutQuietChildren } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
@@ -16,9 +18,11 @@ import { showDocument } from "../output/document.ts";
 import { EXIT_CODES, hasStackError } from "../output/exit-code.ts";
 import { driftAgeSuffix } from "../status/descriptions.ts";
 import { overflowNotice } from "../status/findings.ts";
+import { statusAgeText } from "../status/report.ts";
 import { listErrors } from "../status/summary.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { View } from "../terminal/palette.ts";
+import { readStatuses } from "./status.ts";
 
 /** `drift`: describes how the cluster differs from Git. Writes nothing. @returns the exit code. */
 export async function showDrift(
@@ -26,7 +30,11 @@ export async function showDrift(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  const stacks = await withStacks(loaded, context, async ({ stack }) => findDifferences(stack));
+  const { installed } = loaded.config;
+  const stacks =
+    installed === undefined
+      ? await withStacks(loaded, context, async ({ stack }) => findDifferences(stack))
+      : (await readStatuses(loaded, context)).map(describeStoredDifferences);
   const shown = withoutQuietChildren(
     stacks,
     loaded,
@@ -34,11 +42,15 @@ export async function showDrift(
   );
   const hiddenCount = stacks.length - shown.length;
   const note = hiddenCount === 0 ? "" : `no drift in ${countText(hiddenCount, "child stack")}\n`;
+  const origin =
+    installed === undefined
+      ? ""
+      : `this is what the agent ${installed} stored; to compare with Git now, pass --config\n`;
   showDocument(
     command,
     { stacks },
     context,
-    (_, view) => renderDifferences({ stacks: shown }, view) + note,
+    (_, view) => renderDifferences({ stacks: shown }, view) + note + origin,
   );
   return exitCodeOf(stacks);
 }
@@ -50,8 +62,14 @@ export async function showDrift(
 function exitCodeOf(stacks: readonly StackDifferences[]): number {
   if (stacks.some(hasStackError)) return EXIT_CODES.requestFailed;
   if (stacks.some(isTipRejected)) return EXIT_CODES.invalidInput;
-  const isClean = stacks.every(({ refusals, open }) => refusals.length === 0 && open === 0);
+  const isClean = stacks.every((each) => each.refusals.length + each.open === 0 && !isStale(each));
   return isClean ? EXIT_CODES.success : EXIT_CODES.notInSync;
+}
+
+/** Whether a stored result may be outdated, because no agent is known to keep it current. */
+function isStale({ stored }: StackDifferences): boolean {
+  if (stored === undefined) return false;
+  return stored.watch?.state !== "watched" || stored.notEnforcing !== undefined;
 }
 
 /** The most past differences in the text output. The JSON output has all. */
@@ -70,7 +88,10 @@ function listDifferences(stack: StackDifferences, nowMs: number): readonly Line[
   const currentDifferences = stack.differences.filter(({ state }) => state === "present");
   const pastDifferences = stack.differences.filter(({ state }) => state === "past");
   return [
-    [{ text: stack.name, tone: "strong" }, `: ${headlineOf(stack, currentDifferences.length)}`],
+    [
+      { text: stack.name, tone: "strong" },
+      `: ${headlineOf(stack, currentDifferences.length)}${staleSuffix(stack, nowMs)}`,
+    ],
     ...listErrors(stack),
     ...currentDifferences.flatMap((each) => listDifference(each, nowMs)),
     ...(pastDifferences.length === 0 ? [] : [["  previously reverted"] as Line]),
@@ -81,9 +102,17 @@ function listDifferences(stack: StackDifferences, nowMs: number): readonly Line[
   ];
 }
 
+function staleSuffix(stack: StackDifferences, nowMs: number): string {
+  const { stored, revision } = stack;
+  if (stored === undefined || revision === "" || !isStale(stack)) return "";
+  if (stored.notEnforcing !== undefined) return `; ${explainNotEnforcing(stored.notEnforcing)}`;
+  return `${statusAgeText(stored, nowMs)}; no agent is known to keep this current`;
+}
+
 function headlineOf(stack: StackDifferences, count: number): string {
   const { revision, open, suspended, unapplied } = stack;
-  if (hasStackError(stack)) {
+  // An agent that cannot reach Git still compares the cluster with its active revision.
+  if (hasStackError(stack) && (stack.stored === undefined || isStale(stack))) {
     return `drift is unknown because ${explainFailedRequests(stack.refusals)}`;
   }
   if (revision === "") return "no active revision yet";

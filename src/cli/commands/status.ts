@@ -29,6 +29,18 @@ export async function showStatus(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
+  const stacks = await readStatuses(loaded, context);
+  showDocument(command, { stacks }, context, (document, view) =>
+    renderClusterStatus(document, view, command.stack),
+  );
+  return chooseExitCode({ stacks });
+}
+
+/** The stored statuses of the selected stacks, each after its parent. @throws {ClusterError} */
+export async function readStatuses(
+  loaded: LoadedConfig,
+  context: CommandContext,
+): Promise<readonly StackStatus[]> {
   const tops = { ...loaded, stacks: topStacks(loaded.stacks) };
   const families = await withStacks(tops, context, async ({ stack }) => {
     const status = (await readStatusWithLiveness(stack)) ?? (await statusBeforeFirstSync(stack));
@@ -38,9 +50,5 @@ export async function showStatus(
     });
     return [status, ...(await readChildStatuses(stack, children))];
   });
-  const stacks = withLaggingChildren(families.flat());
-  showDocument(command, { stacks }, context, (document, view) =>
-    renderClusterStatus(document, view, command.stack),
-  );
-  return chooseExitCode({ stacks });
+  return withLaggingChildren(families.flat());
 }

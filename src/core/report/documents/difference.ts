@@ -42,6 +42,8 @@ const differences = z.object({
   /** Errors from the API server, Git or the forge. */
   refusals: stack.refusals,
   suspended: stack.suspended,
+  /** Set if this is what the agent stored, not a new comparison with Git. */
+  stored: z.object({ watch: stack.watch, notEnforcing: stack.notEnforcing }).exactOptional(),
 });
 export type StackDifferences = Published<typeof differences>;
 

@@ -45,6 +45,16 @@ export function describeDifferences(
   };
 }
 
+/** The differences that the agent last saw, for a command that cannot read Git. */
+export function describeStoredDifferences(status: StackStatus): StackDifferences {
+  const { drift, notEnforcing, watch } = status;
+  const present = drift.filter(({ action }) => action !== "reverted");
+  return {
+    ...describeDifferences({ ...status, drift: present }, status),
+    stored: { ...(watch && { watch }), ...(notEnforcing && { notEnforcing }) },
+  };
+}
+
 function describe(
   drift: DriftStatus,
   { state, outcome }: Pick<Difference, "state"> & Pick<Difference["words"], "outcome">,
