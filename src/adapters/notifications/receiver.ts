@@ -1,8 +1,13 @@
-import { createHmac, randomUUID } from "node:crypto";
+import { createHash, createHmac } from "node:crypto";
 import { resolve } from "node:path";
 import { checkReceiverUrl } from "../../core/config/values/network.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
-import type { Notification, ReceiverConfig } from "../../core/report/documents/notification.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import {
+  isWanted,
+  type Notification,
+  type ReceiverConfig,
+} from "../../core/report/documents/notification.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { NotificationMetrics } from "../../ports/metrics-port.ts";
@@ -30,6 +35,11 @@ interface ReceiverOptions extends NetworkSettings {
   readonly metrics: NotificationMetrics;
 }
 
+interface Queued {
+  readonly delivery: Delivery;
+  readonly finish: (isAccepted: boolean) => void;
+}
+
 interface Failure {
   readonly reason: string;
   /** The least time to wait before a retry. Unset if a retry would not help. */
@@ -41,7 +51,7 @@ export class Receiver implements NotificationPort {
   readonly #config: ReceiverConfig;
   readonly #options: ReceiverOptions;
   readonly #client: HttpClient;
-  readonly #queue: Delivery[] = [];
+  readonly #queue: Queued[] = [];
   #drainPromise: Promise<void> | undefined;
   #endPause: (() => void) | undefined;
   #isClosed = false;
@@ -53,14 +63,22 @@ export class Receiver implements NotificationPort {
     this.#client = new HttpClient({ httpsProxy, noProxy, connectTimeoutMs: REQUEST_TIMEOUT_MS });
   }
 
-  send(notification: Notification): void {
-    if (!this.#config.events.includes(notification.event)) return;
+  async send(notification: Notification): Promise<boolean> {
+    if (!isWanted(notification, this.#config)) return false;
     const { cluster, clock } = this.#options;
-    const time = new Date(clock.now()).toISOString();
-    this.#queue.push({ id: randomUUID(), time, cluster, ...notification });
-    const oldest = this.#queue.length > QUEUE_LENGTH_MAX ? this.#queue.shift() : undefined;
-    if (oldest !== undefined) this.#recordOutcome(oldest, { reason: "the queue is full" });
-    this.#drainPromise ??= this.#drain();
+    const time = notification.time ?? new Date(clock.now()).toISOString();
+    const delivery = {
+      id: idOf({ ...notification, time }, cluster),
+      cluster,
+      ...notification,
+      time,
+    };
+    return new Promise((finish) => {
+      this.#queue.push({ delivery, finish });
+      const oldest = this.#queue.length > QUEUE_LENGTH_MAX ? this.#queue.shift() : undefined;
+      if (oldest !== undefined) this.#recordOutcome(oldest, { reason: "the queue is full" });
+      this.#drainPromise ??= this.#drain();
+    });
   }
 
   async close(): Promise<void> {
@@ -76,7 +94,7 @@ export class Receiver implements NotificationPort {
 
   async #drain(): Promise<void> {
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
-      this.#recordOutcome(next, await this.#deliver(next));
+      this.#recordOutcome(next, await this.#deliver(next.delivery));
     }
     this.#drainPromise = undefined;
   }
@@ -133,7 +151,11 @@ export class Receiver implements NotificationPort {
     return { reason: `the request failed (${code})`, retryAfterMs: 0 };
   }
 
-  #recordOutcome({ stack, event }: Delivery, failure: Failure | undefined): void {
+  #recordOutcome(
+    { delivery: { stack, event }, finish }: Queued,
+    failure: Failure | undefined,
+  ): void {
+    finish(failure === undefined);
     const { log, metrics, name } = this.#options;
     metrics.notified({ stack, outcome: failure === undefined ? "sent" : "dropped" });
     if (failure === undefined) return;
@@ -152,9 +174,14 @@ function findFailure({ status, headers }: HttpResponse): Failure | undefined {
 /** The body of a generic webhook. Retries repeat it exactly, so a receiver can drop duplicates by `id`. */
 interface Delivery extends Notification {
   readonly id: string;
-  /** When the notification was queued, as an RFC 3339 time. */
-  readonly time: string;
   readonly cluster: string;
+}
+
+/** A UUID that follows from the notification, so that it is the same when the next leader sends it. */
+function idOf({ time, event, stack, summary, details }: Notification, cluster: string): string {
+  const text = JSON.stringify([cluster, time, event, stack, summary, details]);
+  const hex = createHash("sha256").update(text).digest("hex");
+  return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, "$1-$2-4$3-8$4-$5");
 }
 
 /**
@@ -162,13 +189,22 @@ interface Delivery extends Notification {
  * cannot carry mentions or markup.
  * @see https://api.slack.com/reference/surfaces/formatting#escaping
  */
-function slackBody({ cluster, stack, summary, details }: Delivery): string {
-  const block = ["```", ...details.map((line) => line.replaceAll("`", "'")), "```"];
-  const text = [`${stack} on ${cluster}: ${summary}`, ...(details.length === 0 ? [] : block)]
+function slackBody(delivery: Delivery): string {
+  const { cluster, stack, summary, commit, subject, details, next, url = "" } = delivery;
+  const lines = subject === undefined ? details : [`${shortCommit(commit)} ${subject}`, ...details];
+  const block = ["```", ...lines.map((line) => line.replaceAll("`", "'")), "```"];
+  const escaped = [
+    `${stack} on ${cluster}: ${summary}`,
+    ...(lines.length === 0 ? [] : block),
+    ...(next === undefined ? [] : [`Next: ${next}`]),
+  ]
     .join("\n")
     .replaceAll("&", "&amp;")
     .replaceAll("<", "&lt;")
     .replaceAll(">", "&gt;");
+  const text = /^https?:\/\/[\w.~%:/-]+$/.test(url)
+    ? `${escaped}\nPull request: <${url}>`
+    : escaped;
   return JSON.stringify({ text, parse: "none", unfurl_links: false, unfurl_media: false });
 }
 

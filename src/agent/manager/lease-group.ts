@@ -161,7 +161,10 @@ class LeaseGroup {
     const statuses = new Map([...this.#members].map((each) => [each, each.status]));
     await warnOnApiError(this.#parts.log, this.root, async () => {
       // The next leader continues from the stored state, which includes the reports that are still to be written.
-      await this.#forEach(async ({ recorder }) => recorder.flush());
+      await this.#forEach(async ({ notifier, recorder }) => {
+        await notifier.settle();
+        await recorder.flush();
+      });
       if (
         this.#isIdle &&
         [...this.#members].every((each) => each.status === statuses.get(each)) &&

@@ -103,6 +103,7 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     stopWatching?.();
     stopSchedule?.();
     await requests.disable();
+    await stack.notifier.settle();
     if (elector.isLeader) await flushStatus(stack);
     if (lease !== undefined && options.keepsLease !== true) await elector.release(lease);
   }

@@ -14,6 +14,7 @@ import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Executor, type PassStep } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
 import { CommitStatusPublisher } from "../publish/commit-statuses.ts";
+import { Notifier } from "../publish/notifier.ts";
 import { Promoter } from "../publish/promoter.ts";
 import { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import { ReportPublisher } from "../publish/reports.ts";
@@ -102,6 +103,7 @@ export class Reconciler {
   readonly reports: ReportPublisher;
   readonly pullRequests: PullRequestPublisher;
   readonly commitStatuses: CommitStatusPublisher;
+  readonly notifier: Notifier;
   readonly recorder: Recorder;
   readonly rollouts: RolloutRecorder;
   readonly #status: StatusTracker;
@@ -161,7 +163,15 @@ export class Reconciler {
     );
     this.commitStatuses = new CommitStatusPublisher({ ...common, elector, errors });
     const { commitStatuses, executor, planning, promoter, pullRequests, reports } = this;
+    this.notifier = new Notifier({
+      ...sharedParts,
+      ...common,
+      elector,
+      registry,
+      rollouts: this.rollouts,
+    });
     this.recorder = new Recorder({
+      notifier: this.notifier,
       ...sharedParts,
       ...common,
       commitStatuses,
@@ -294,6 +304,7 @@ export class Reconciler {
       outcome: this.errors.has("cluster") ? "refusal" : outcomeOf(status),
       durationMs,
     });
+    if (options.isPreview !== true) this.notifier.onPassEnded();
     this.promoter.onPassEnded();
     this.#registry.onPassEnded(stack, waits);
     this.#registry.children.onStatus(this.setup.config);
@@ -355,13 +366,14 @@ export class Reconciler {
     const { content, live } = await this.state.read();
     if (status !== undefined) {
       this.#status.restore(status);
-      this.recorder.restore(status);
+      this.recorder.restore();
     }
     this.planning.restore(status, content);
     this.rollouts.restore(status);
     // `queue` stores the unsent drift reports, and `offers` the pull request's proposals.
     if (this.elector.isLeader) this.reports.restore(content.queue);
     this.pullRequests.restore(live && content.offers);
+    this.notifier.restore(content, status);
     this.commitStatuses.restore(content.revision);
     this.promoter.restore(status?.promotion);
     this.#secretCollector.restore(
@@ -373,6 +385,7 @@ export class Reconciler {
 
   /** Waits for the publishers. */
   async flush(): Promise<void> {
+    await this.notifier.settle();
     await this.reports.flush();
     await this.pullRequests.settle();
     await this.commitStatuses.settle();
@@ -384,6 +397,7 @@ export class Reconciler {
     this.planning.otherAgent.close();
     this.source.inputs.close();
     this.#registry.delete(config.name);
+    this.notifier.stop();
     await this.flush();
     for (const part of [this.recorder, this.reports, this.pullRequests, this.commitStatuses]) {
       part.stop();

@@ -7,13 +7,13 @@ import {
 import { renderStatusText } from "../../core/plan/inventory/stored-status.ts";
 import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
-import { StateChanges } from "../../core/report/status/state-changes.ts";
 import type { PassSummary } from "../../core/report/status/summary.ts";
 import type { Executor } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { CommitStatusPublisher } from "../publish/commit-statuses.ts";
 import type { PublisherContext } from "../publish/context.ts";
 import { recordEvents } from "../publish/events.ts";
+import type { Notifier } from "../publish/notifier.ts";
 import type { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import type { ReportPublisher } from "../publish/reports.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
@@ -44,6 +44,7 @@ interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "elec
   readonly rollouts: Pick<RolloutRecorder, "storedText">;
   readonly pullRequests: PullRequestPublisher;
   readonly commitStatuses: CommitStatusPublisher;
+  readonly notifier: Notifier;
 }
 
 interface RecordedPass extends Omit<PassSummary, "status">, Pick<PlannedPass, "plan" | "index"> {
@@ -54,7 +55,6 @@ interface RecordedPass extends Omit<PassSummary, "status">, Pick<PlannedPass, "p
 export class Recorder {
   readonly #parts: Parts;
   readonly #timer: Timer;
-  readonly #stateChanges: StateChanges;
   readonly #slowKindsUntilMs = new Map<string, number>();
   #writtenAtMs = 0;
   #writeAheadCount = 0;
@@ -65,7 +65,6 @@ export class Recorder {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    this.#stateChanges = new StateChanges(parts.setup.config.parent?.sharesCommit !== true);
     this.#timer = new Timer(parts.setup.ports.clock);
   }
 
@@ -77,7 +76,7 @@ export class Recorder {
     // Report what this pass reverted, even after losing the Lease.
     if (pass !== undefined) reports.publish([...pass.drift, ...pass.stillContested]);
     if (!isLeader()) return;
-    this.#notify(pass);
+    await this.#parts.notifier.publish(pass?.drift);
     commitStatuses.publish();
     if (pass !== undefined) {
       pullRequests.publish(pass);
@@ -103,9 +102,8 @@ export class Recorder {
     planning.history.markStored(storedFights);
   }
 
-  restore(stored: StackStatus): void {
+  restore(): void {
     this.#startRevision = undefined;
-    this.#stateChanges.restore(stored);
   }
 
   stop(): void {
@@ -192,6 +190,7 @@ export class Recorder {
       receipts: this.#parts.planning.receipts.text,
       offers: pullRequests.storedText,
       queue: reports.storedText,
+      ...this.#parts.notifier.storedFields,
       rollouts: this.#parts.rollouts.storedText(stored),
     };
   }
@@ -234,17 +233,6 @@ export class Recorder {
     });
     if (hasMembers === undefined) this.#slowKindsUntilMs.set(kind, nowMs + SLOW_KIND_RETRY_MS);
     return hasMembers ?? true;
-  }
-
-  #notify(pass: RecordedPass | undefined): void {
-    const { receivers = [] } = this.#parts.setup.ports;
-    if (receivers.length === 0) return;
-    for (const notification of this.#stateChanges.next(
-      this.#parts.currentStatus(),
-      pass?.drift ?? [],
-    )) {
-      for (const receiver of receivers) receiver.send(notification);
-    }
   }
 
   #recordMetrics(drift: readonly DriftStatus[]): void {

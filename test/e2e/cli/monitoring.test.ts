@@ -120,7 +120,7 @@ describeReal("Monitoring", () => {
     expect(parseLog(stderr)).toContainEqual(expect.objectContaining({ action: "create" }));
     await lockstep(["sync"], workspace);
     expect(requests.map(({ body }) => JSON.parse(body).text)).toEqual([
-      `shop on test: rolled out commit ${commit.slice(0, 7)}`,
+      expect.stringContaining(`shop on test: rolled out commit ${commit.slice(0, 7)}\n`),
     ]);
 
     await workspace.configure({ stack: { notifications: [{ type: "webhook", url }] } });

@@ -1,14 +1,24 @@
 import type { Notification } from "../../../core/report/documents/notification.ts";
-import { mergeNotifications } from "../../../core/report/status/child-notifications.ts";
+import {
+  groupNotifications,
+  mergeNotifications,
+} from "../../../core/report/notifications/children.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { NotificationPort } from "../../../ports/notification-port.ts";
 import { Timer } from "../../runtime/timers.ts";
+import { sendToAll } from "../outbox.ts";
 
 /** Notifications are sent when no further one has arrived for this long. */
 const QUIET_MS = 5_000;
 /** The maximum delay of a notification, and the maximum number of pending ones. */
 const WAIT_MS_MAX = 30_000;
 const PENDING_MAX = 10_000;
+
+interface Entry {
+  readonly notification: Notification;
+  readonly isObsolete: (() => boolean) | undefined;
+  readonly resolve: (isAccepted: boolean | Promise<boolean>) => void;
+}
 
 /**
  * Batches the notifications of all children, and sends them in the name of the configured stack.
@@ -18,7 +28,7 @@ export class ChildNotifications {
   readonly #clock: ClockPort;
   readonly #timer: Timer;
   readonly #receivers: () => readonly NotificationPort[];
-  #pending: Notification[] = [];
+  readonly #pending: Entry[] = [];
   #sinceMs = 0;
 
   constructor(root: string, clock: ClockPort, receivers: () => readonly NotificationPort[]) {
@@ -28,19 +38,29 @@ export class ChildNotifications {
     this.#receivers = receivers;
   }
 
-  send(notification: Notification): void {
+  async send(notification: Notification, isObsolete?: () => boolean): Promise<boolean> {
     const nowMs = this.#clock.now();
     if (this.#pending.length === 0) this.#sinceMs = nowMs;
-    this.#pending.push(notification);
-    if (this.#pending.length >= PENDING_MAX) return this.flush();
-    this.#timer.set(Math.min(QUIET_MS, this.#sinceMs + WAIT_MS_MAX - nowMs), () => this.flush());
+    return new Promise((resolve) => {
+      this.#pending.push({ notification, isObsolete, resolve });
+      if (this.#pending.length >= PENDING_MAX) return this.flush();
+      this.#timer.set(Math.min(QUIET_MS, this.#sinceMs + WAIT_MS_MAX - nowMs), () => this.flush());
+    });
   }
 
   flush(): void {
     this.#timer.stop();
-    for (const notification of mergeNotifications(this.#root, this.#pending)) {
-      for (const receiver of this.#receivers()) receiver.send(notification);
+    const current: Entry[] = [];
+    for (const entry of this.#pending.splice(0)) {
+      if (entry.isObsolete?.() === true) entry.resolve(false);
+      else current.push(entry);
     }
-    this.#pending = [];
+    for (const group of groupNotifications(current)) {
+      const all = group.map(({ notification }) => notification);
+      const last = all.at(-1);
+      const result =
+        last && sendToAll(this.#receivers(), mergeNotifications(this.#root, last, all));
+      for (const { resolve } of group) resolve(result ?? false);
+    }
   }
 }

@@ -2,6 +2,7 @@ import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { NotificationPort } from "../../../ports/notification-port.ts";
 import type { ReportBranchPort } from "../../../ports/report-branch-port.ts";
+import { sendToAll } from "../outbox.ts";
 import { ChildNotifications } from "./notifications.ts";
 import { SharedReportBranch } from "./report-branch.ts";
 
@@ -43,10 +44,11 @@ export class OutputPool {
     const isChild = stack.parent !== undefined;
     const waitMs = isChild ? BATCH_WAIT_MS : 0;
     const receiver: NotificationPort = {
-      send(notification) {
-        if (isChild) notifications.send(notification);
-        else for (const each of shared.receivers) each.send(notification);
-      },
+      send: async (notification, isObsolete) =>
+        isChild
+          ? notifications.send(notification, isObsolete)
+          : sendToAll(shared.receivers, notification),
+      hurry: () => notifications.flush(),
       close: async () => undefined,
     };
     const outputs: Outputs = {

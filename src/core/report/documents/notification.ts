@@ -1,23 +1,53 @@
+import { z } from "zod";
+
 export const NOTIFICATION_EVENTS = [
   "rolled-out",
   "stalled",
   "commit-rejected",
   "drift",
   "fight",
+  "blocked",
+  "recovered",
+  "suspended",
+  "resumed",
+  "hotfix",
+  "hotfix-ended",
+  "rollback",
 ] as const;
 
-type NotificationEvent = (typeof NOTIFICATION_EVENTS)[number];
+export type NotificationEvent = (typeof NOTIFICATION_EVENTS)[number];
+
+export const notificationSchema = z.object({
+  /** RFC 3339: when the change was seen. */
+  time: z.string().optional(),
+  event: z.enum(NOTIFICATION_EVENTS),
+  stack: z.string(),
+  commit: z.string(),
+  /** A one-line summary, without text from the cluster or from manifests. */
+  summary: z.string(),
+  /** Untrusted text: one line for each object or error. */
+  details: z.array(z.string()).readonly(),
+  /** Untrusted text: the commit's subject. */
+  subject: z.string().optional(),
+  /** The id of the object that a hot-fix is for. */
+  object: z.string().optional(),
+  /** What to do about it. */
+  next: z.string().optional(),
+  /** The web page of its pull request. */
+  url: z.string().optional(),
+  /** With `rolled-out`: the commit changed nothing in the stack or its children. */
+  unchanged: z.literal(true).optional(),
+  /** The events that have said the same already. */
+  repeats: z.array(z.enum(NOTIFICATION_EVENTS)).readonly().optional(),
+});
 
 /** One change in a stack's state. */
-export interface Notification {
-  readonly event: NotificationEvent;
-  readonly stack: string;
-  readonly commit: string;
-  /** A one-line summary, without text from the cluster or from manifests. */
-  readonly summary: string;
-  /** Untrusted text: one line for each object or error. */
-  readonly details: readonly string[];
-}
+export type Notification = Readonly<z.output<typeof notificationSchema>>;
+
+/** A notification without what follows from its stack. `commit` defaults to the active revision. */
+export type Change = Omit<Notification, "time" | "stack" | "commit" | "subject"> & {
+  readonly commit?: string;
+};
 
 /** An entry of `stacks[].notifications`. Exactly one of the URL keys is set. */
 export interface ReceiverConfig {
@@ -28,4 +58,16 @@ export interface ReceiverConfig {
   readonly secretFile?: string | undefined;
   readonly secretEnv?: string | undefined;
   readonly events: readonly NotificationEvent[];
+}
+
+/** Whether a receiver gets a notification. */
+export function isWanted(
+  { event, repeats = [], unchanged }: Notification,
+  { type, events }: ReceiverConfig,
+): boolean {
+  if (!events.includes(event)) return false;
+  // A program may act on each commit that is in sync.
+  if (event === "rolled-out" && type === "webhook") return true;
+  const isRepeat = repeats.length > 0 && repeats.every((each) => events.includes(each));
+  return unchanged !== true && !isRepeat;
 }

@@ -1,0 +1,133 @@
+import { rootNameOf } from "../../core/config/children/tree.ts";
+import type { Notification } from "../../core/report/documents/notification.ts";
+import type { NotificationPort } from "../../ports/notification-port.ts";
+import { pause, Timer } from "../runtime/timers.ts";
+import type { LeaderElector } from "../state/leader-elector.ts";
+import type { PublisherContext } from "./context.ts";
+
+/** How long a message waits for the pull request that is being opened for it. */
+const LINK_WAIT_MS = 10_000;
+/** How long a stack that stops waits for its receivers. */
+const SETTLE_MS = 1_500;
+const PENDING_MAX = 100;
+
+interface Parts extends Pick<PublisherContext, "setup" | "currentStatus"> {
+  readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder" | "term">;
+}
+
+/** The notifications of a stack that no receiver has accepted yet. They are sent in order. */
+export class Outbox {
+  readonly #parts: Parts;
+  readonly #onDelivered: () => void;
+  readonly #timer: Timer;
+  #unsent: readonly Notification[] = [];
+  readonly #deliveries = new Map<Notification, Promise<void>>();
+  #isStopped = false;
+
+  constructor(parts: Parts, onDelivered: () => void) {
+    this.#parts = parts;
+    this.#onDelivered = onDelivered;
+    this.#timer = new Timer(parts.setup.ports.clock);
+  }
+
+  get pending(): readonly Notification[] {
+    return [...this.#deliveries.keys(), ...this.#unsent];
+  }
+
+  /** Takes over what an earlier leader has left. The next `add` sends it. */
+  replace(notifications: readonly Notification[]): void {
+    const running = new Set([...this.#deliveries.keys()].map(keyOf));
+    this.#unsent = notifications.filter((each) => !running.has(keyOf(each)));
+  }
+
+  add(notifications: readonly Notification[]): void {
+    this.#unsent = [...this.#unsent, ...notifications].slice(-PENDING_MAX);
+    this.#sendDue(LINK_WAIT_MS);
+  }
+
+  async settle(): Promise<void> {
+    const { clock, receivers = [] } = this.#parts.setup.ports;
+    if (this.#parts.elector.isLeader) this.#sendDue(0);
+    if (this.#deliveries.size === 0) return;
+    for (const each of receivers) each.hurry?.();
+    const abortController = new AbortController();
+    const deliveries = Promise.all(this.#deliveries.values());
+    await Promise.race([deliveries, pause(clock, SETTLE_MS, abortController.signal)]);
+    abortController.abort();
+  }
+
+  /** What is delivered from now on stays in the stored outbox. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer.stop();
+  }
+
+  #sendDue(linkWaitMs: number): void {
+    const { elector, setup } = this.#parts;
+    this.#timer.stop();
+    for (const notification of this.#unsent) {
+      const link = this.#findLink(notification);
+      const ageMs = setup.ports.clock.now() - Date.parse(notification.time ?? "");
+      if (link.isExpected && link.url === undefined && ageMs >= 0 && ageMs < linkWaitMs) {
+        return this.#timer.set(linkWaitMs - ageMs, () => {
+          if (elector.isLeader) this.#sendDue(0);
+        });
+      }
+      this.#unsent = this.#unsent.slice(1);
+      this.#deliveries.set(notification, this.#deliver(notification, link.url));
+    }
+  }
+
+  async #deliver(notification: Notification, url: string | undefined): Promise<void> {
+    const { elector, setup } = this.#parts;
+    const { term } = elector;
+    let isLeft = false;
+    function isLeftToNextLeader(): boolean {
+      isLeft = !elector.isLeader && elector.term !== term;
+      return isLeft;
+    }
+    const linked = url === undefined ? notification : { ...notification, url };
+    await sendToAll(setup.ports.receivers ?? [], linked, isLeftToNextLeader);
+    this.#deliveries.delete(notification);
+    // This process may be the next leader too.
+    if (isLeft) this.#unsent = [...this.#unsent, notification];
+    else if (!this.#isStopped) this.#onDelivered();
+  }
+
+  #findLink({ event, object, url }: Notification): {
+    isExpected: boolean;
+    url: string | undefined;
+  } {
+    const { config, stacks } = this.#parts.setup;
+    const { hotfixes, revertPullRequest } = this.#parts.currentStatus();
+    if (event === "hotfix") {
+      const hotfix = hotfixes?.find(({ id }) => id === object);
+      const root = stacks.current.get(rootNameOf(config)) ?? config;
+      const isExpected = hotfix !== undefined && root.reports.pullRequest !== undefined;
+      return { isExpected, url: hotfix?.pullRequest?.url };
+    }
+    if (!["stalled", "blocked", "rollback"].includes(event)) return { isExpected: false, url };
+    const isExpected = event === "stalled" && config.onFailure?.pullRequest === true;
+    return { isExpected, url: revertPullRequest?.url };
+  }
+}
+
+function keyOf({ time, event, summary, object }: Notification): string {
+  return JSON.stringify([time, event, summary, object]);
+}
+
+/**
+ * Waits until one receiver has accepted the notification, or all have given up. Waiting for all
+ * would let one that is down cause repetitions for the others.
+ */
+export async function sendToAll(
+  receivers: readonly NotificationPort[],
+  notification: Notification,
+  isObsolete?: () => boolean,
+): Promise<boolean> {
+  const results = receivers.map(async (each) => each.send(notification, isObsolete));
+  return new Promise((resolve, reject) => {
+    const noted = results.map(async (result) => (await result) && resolve(true));
+    Promise.all(noted).then(() => resolve(false), reject);
+  });
+}

@@ -1,0 +1,60 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import type { Notification } from "../documents/notification.ts";
+import { listNames } from "../messages/child-names.ts";
+import { limitDetails } from "./details.ts";
+
+/** What several children did. */
+const SUMMARIES: Readonly<Record<Notification["event"], string>> = {
+  "rolled-out": "rolled out a commit",
+  stalled: "are stalled",
+  "commit-rejected": "rejected a commit",
+  drift: "have drifted",
+  fight: "have a field that another field manager keeps changing",
+  blocked: "have not been able to deploy",
+  recovered: "have recovered",
+  suspended: "are suspended",
+  resumed: "are resumed",
+  hotfix: "have a hot-fix",
+  "hotfix-ended": "no longer have a hot-fix",
+  rollback: "are rolling back",
+};
+
+/** Splits a batch of children's notifications into those that can share a message. */
+export function groupNotifications<Entry extends { readonly notification: Notification }>(
+  entries: readonly Entry[],
+): readonly (readonly Entry[])[] {
+  const groups = groupBy(entries, ({ notification: { event, repeats, unchanged, url } }) =>
+    JSON.stringify([event, repeats, unchanged, url]),
+  );
+  // By their latest entry, so that the last message about a child tells its present state.
+  const positions = new Map(entries.map((each, index) => [each, index]));
+  function lastPosition(group: readonly Entry[]): number {
+    return group.reduce((last, each) => positions.get(each) ?? last, 0);
+  }
+  return [...groups.values()].toSorted((a, b) => lastPosition(a) - lastPosition(b));
+}
+
+/** One notification of the configured stack `root` for a group of its children's. */
+export function mergeNotifications(
+  root: string,
+  last: Notification,
+  all: readonly Notification[],
+): Notification {
+  const names = [...new Set(all.map(({ stack }) => stack))].toSorted();
+  const details = limitDetails(
+    all.flatMap(({ stack, details: lines }) => lines.map((each) => `${stack}: ${each}`)),
+  );
+  if (names.length === 1) {
+    return { ...last, stack: root, summary: `child ${listNames(names)}: ${last.summary}`, details };
+  }
+  const isOneCommit = all.every(({ commit }) => commit === last.commit);
+  return {
+    ...last,
+    stack: root,
+    summary: `${names.length} children ${SUMMARIES[last.event]}: ${listNames(names)}`,
+    details,
+    object: undefined,
+    subject: isOneCommit ? last.subject : undefined,
+    next: last.next && `lockstep status ${root}`,
+  };
+}

@@ -1,0 +1,121 @@
+import { shortCommit } from "../../model/base/text.ts";
+import type { Change } from "../documents/notification.ts";
+import type { StackStatus, SuspensionStatus } from "../documents/status-document.ts";
+import type { Notified } from "./notified.ts";
+
+/** The states that people, or `onFailure`, put a stack in. */
+export type Interventions = Pick<Notified, "suspension" | "rollback" | "hotfixes">;
+
+/** @param suspension The stack's own. An inherited one is its ancestor's to report. */
+export function listInterventions(
+  { rollback, hotfixes = [] }: StackStatus,
+  suspension: SuspensionStatus | undefined,
+): Interventions {
+  const isOwn = rollback !== undefined && rollback.inheritedFrom === undefined;
+  return {
+    suspension: suspension && { since: suspension.since, until: suspension.until },
+    rollback: isOwn ? { since: rollback.since, from: rollback.from } : undefined,
+    hotfixes: hotfixes.length === 0 ? undefined : hotfixes.map(({ id, since }) => ({ id, since })),
+  };
+}
+
+export function findSuspensionChange(
+  before: Notified["suspension"],
+  now: SuspensionStatus | undefined,
+  { name, nowMs }: { readonly name: string; readonly nowMs: number },
+): readonly Change[] {
+  if (before?.since === now?.since && before?.until === now?.until) return [];
+  if (now === undefined) {
+    const hasExpired = Date.parse(before?.until ?? "") <= nowMs;
+    const summary = hasExpired ? "resumed, because its suspension has expired" : "resumed";
+    return [{ event: "resumed", summary, details: [] }];
+  }
+  const summary = `suspended until ${timeText(now.until) ?? "it is resumed"}`;
+  const next = `lockstep resume ${name}`;
+  return [{ event: "suspended", summary, details: withoutEmpty(now.reason), next }];
+}
+
+export function findRollbackChange(
+  before: Notified["rollback"],
+  { name, rollback, tip }: StackStatus,
+): readonly Change[] {
+  if (rollback === undefined) {
+    const summary = `is no longer rolled back, and continues with commit ${shortCommit(tip)}`;
+    // A new commit that ends a rollback gets its own message when it has rolled out.
+    return before?.from === tip ? [{ event: "resumed", commit: tip, summary, details: [] }] : [];
+  }
+  const { automatic, from, inheritedFrom, reason, since, to } = rollback;
+  if (inheritedFrom !== undefined || since === before?.since) return [];
+  const how = automatic === true ? " automatically" : "";
+  return [
+    {
+      event: "rollback",
+      commit: to,
+      summary: `is rolling back${how} from commit ${shortCommit(from)} to ${shortCommit(to)}`,
+      details: withoutEmpty(reason),
+      next: `push a fix; lockstep resume ${name} returns to the newest commit`,
+    },
+  ];
+}
+
+const ENDINGS = {
+  merged: "a hot-fix has ended: it is merged and applied",
+  closed: "a hot-fix has ended: its pull request was closed, so its edits are reverted",
+  expired: "a hot-fix has expired, so its edits are reverted",
+  ended: "a hot-fix was ended, so its edits are reverted",
+} as const;
+
+export function findHotfixChanges(
+  before: Notified["hotfixes"] = [],
+  {
+    hotfixes = [],
+    endedHotfixes = [],
+  }: StackStatus & {
+    readonly endedHotfixes?: readonly {
+      id: string;
+      since: string;
+      reason: string;
+      why: keyof typeof ENDINGS;
+      pullRequest?: { url: string };
+    }[];
+  },
+): readonly Change[] {
+  const ended = before
+    .filter((each) => !hotfixes.some(isSameHotfix(each)))
+    .map((each): Change => {
+      const { why, reason = "", pullRequest } = endedHotfixes.find(isSameHotfix(each)) ?? {};
+      return {
+        event: "hotfix-ended",
+        summary: why === undefined ? "a hot-fix has ended" : ENDINGS[why],
+        details: [withoutEmpty(each.id, reason).join(": ")],
+        object: each.id,
+        url: pullRequest?.url,
+      };
+    });
+  const started = hotfixes
+    .filter((each) => !before.some(isSameHotfix(each)))
+    .map(
+      ({ id, reason, until }): Change => ({
+        event: "hotfix",
+        summary: `has a hot-fix until ${timeText(until) ?? "an unknown time"}`,
+        details: [withoutEmpty(id, reason).join(": ")],
+        object: id,
+        next: "get its edits into Git before then, or they are reverted",
+      }),
+    );
+  return [...ended, ...started];
+}
+
+function isSameHotfix(a: Record<"id" | "since", string>): (b: typeof a) => boolean {
+  return (b) => a.id === b.id && a.since === b.since;
+}
+
+/** The time comes from the cluster, and a summary may not quote that. */
+function timeText(time: string): string | undefined {
+  const atMs = Date.parse(time);
+  return Number.isNaN(atMs) ? undefined : new Date(atMs).toISOString().replace(/\.\d+Z$/, "Z");
+}
+
+function withoutEmpty(...texts: readonly string[]): readonly string[] {
+  return texts.filter((each) => each !== "");
+}

@@ -1,0 +1,56 @@
+import { z } from "zod";
+import { takeFitting } from "../../model/base/encoding.ts";
+import { parseJson } from "../../model/object/json.ts";
+import { notificationSchema } from "../documents/notification.ts";
+
+/** The most findings that are stored. After a restart, the stored status stands in for the rest. */
+export const FINDINGS_MAX = 2_000;
+const OUTBOX_BYTES_MAX = 30_000;
+
+const outageSchema = z.object({
+  sinceMs: z.number(),
+  /** Since when there is a reason that no `stalled` or `commit-rejected` event names. */
+  unreportedSinceMs: z.number().optional(),
+  /** `repeat`: `blocked` was sent, but only repeated those events. */
+  sent: z.enum(["repeat", "new"]).optional(),
+});
+export type Outage = Readonly<z.output<typeof outageSchema>>;
+
+const notifiedSchema = z.object({
+  /** How many notifications the stack has had. It tells which of two states is the later one. */
+  count: z.int().optional(),
+  /** The last commit that was in sync, and the number of the newest rollout at that time. */
+  rolledOut: z.object({ commit: z.string(), rollout: z.int() }).optional(),
+  /** Digests of the present drift, fights, stalls and validation errors that were reported. */
+  findings: z.array(z.string()).readonly().optional(),
+  outage: outageSchema.optional(),
+  suspension: z.object({ since: z.string(), until: z.string() }).optional(),
+  rollback: z.object({ since: z.string(), from: z.string() }).optional(),
+  hotfixes: z
+    .array(z.object({ id: z.string(), since: z.string() }))
+    .readonly()
+    .optional(),
+  /** The notifications that no receiver has accepted yet, oldest first. */
+  outbox: z.array(notificationSchema).readonly().optional(),
+});
+
+/** What a stack has reported, so that another process neither repeats nor omits it. */
+export type Notified = Readonly<z.output<typeof notifiedSchema>>;
+
+/** `undefined` if there is none, or if the text was edited and is invalid. */
+export function parseNotified(text = ""): Notified | undefined {
+  return text === "" ? undefined : notifiedSchema.safeParse(parseJson(text)).data;
+}
+
+/** Empty if there is nothing to remember, as for most children. */
+export function serializeNotified({ findings = [], outbox = [], ...others }: Notified): string {
+  const text = JSON.stringify({
+    ...others,
+    findings: findings.length === 0 ? undefined : findings.slice(0, FINDINGS_MAX),
+    outbox:
+      outbox.length === 0
+        ? undefined
+        : takeFitting(outbox.toReversed(), OUTBOX_BYTES_MAX).toReversed(),
+  });
+  return text === "{}" ? "" : text;
+}

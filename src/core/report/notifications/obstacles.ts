@@ -1,0 +1,155 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import type { NotificationEvent } from "../documents/notification.ts";
+import type { ErrorStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
+import { isSettled, withoutReady } from "../documents/status-predicates.ts";
+import { explainCause, explainHeld } from "../messages/blockers.ts";
+import { describeApiError, describeValidationError } from "../messages/errors.ts";
+
+/** Why a stack cannot deploy. */
+export interface Obstacle {
+  readonly text: string;
+  /** The event that has named it already. */
+  readonly reportedAs?: NotificationEvent | undefined;
+}
+
+/**
+ * - `hidden`: it waits for a relative, which reports its own obstacles, or for a pod to end.
+ * - `paused`: it is suspended, so it is unknown whether it could deploy.
+ * - `free`: it has nothing to do, or waits deliberately.
+ */
+export type Assessment =
+  | { readonly kind: "blocked"; readonly obstacles: readonly Obstacle[] }
+  | { readonly kind: "progressing" | "hidden" | "paused" | "free" };
+
+export interface AssessedStack {
+  readonly status: StackStatus;
+  /** The services that fail for an ancestor, which reports that itself. */
+  readonly failingAbove: readonly ErrorStatus["service"][];
+  /** Whether its mode, or an ancestor's, keeps it from being removed. */
+  readonly isObserved: boolean;
+}
+
+export function assessObstacles({ status, failingAbove, isObserved }: AssessedStack): Assessment {
+  const { refusals, suspended } = status;
+  if (suspended !== undefined && suspended.manual !== true) return { kind: "paused" };
+  // A stack deploys without its report branch and its forge.
+  const errors = refusals.filter(
+    ({ id, service }) => id === "" && service !== "reports" && service !== "forge",
+  );
+  if (
+    errors.some((each) => each.code === "held-by-parent" || failingAbove.includes(each.service))
+  ) {
+    return { kind: "hidden" };
+  }
+  if (isObserved && status.removed === true) return { kind: "paused" };
+  const problems = [...status.problems, ...(status.children?.rejected ?? [])];
+  const obstacles: Obstacle[] = [
+    ...errors.map((each) => ({ text: describeApiError(each) })),
+    ...problems.map(
+      (each): Obstacle => ({ text: describeValidationError(each), reportedAs: "commit-rejected" }),
+    ),
+  ];
+  const objects = listUnfinished(status);
+  if (status.notEnforcing === undefined) obstacles.push(...findInRollout(status, objects));
+  if (obstacles.length > 0) return { kind: "blocked", obstacles };
+  if (status.rollout === undefined) {
+    const text = "no pass has compared the commit with the cluster; a request or a render is slow";
+    return { kind: "blocked", obstacles: [{ text }] };
+  }
+  if (objects.some(isChanging)) return { kind: "progressing" };
+  return { kind: status.orphans.some(({ action }) => action !== "keep") ? "hidden" : "free" };
+}
+
+/** The unfinished objects that Lockstep is meant to change. */
+function listUnfinished({ objects, hotfixes = [] }: StackStatus): readonly ObjectStatus[] {
+  return withoutReady(objects).filter(
+    (each) =>
+      !isSettled(each) &&
+      each.phase !== "Skipped" &&
+      each.mode !== "observe" &&
+      (each.phase === "Stalled" || !hotfixes.some(({ id }) => id === each.id)),
+  );
+}
+
+function isChanging({ phase }: ObjectStatus): boolean {
+  return phase === "ApplyingChanges";
+}
+
+function findInRollout(status: StackStatus, objects: readonly ObjectStatus[]): readonly Obstacle[] {
+  const stalls = objects
+    .filter(({ phase }) => phase === "Stalled")
+    .map((each): Obstacle => ({ text: describeStall(each), reportedAs: "stalled" }));
+  const { otherAgent, suspended, healthChecks = [] } = status;
+  if (otherAgent?.state === "unknown") return [{ text: otherAgent.message }];
+  if (otherAgent !== undefined || suspended !== undefined) return stalls;
+  const observedIds = idsOf(withoutReady(status.objects).filter(({ mode }) => mode === "observe"));
+  const rejections = status.refusals.filter(({ id }) => id !== "" && !observedIds.has(id));
+  const stalledIds = idsOf(objects.filter(({ phase }) => phase === "Stalled"));
+  const ownObstacles = [
+    ...stalls,
+    ...rejections
+      .filter(({ id }) => !stalledIds.has(id))
+      .map((each) => ({ text: describeApiError(each) })),
+    ...findHolds(status, objects, idsOf(rejections)),
+  ];
+  // Prunes and health checks wait for the objects, which are then the cause.
+  if (objects.length > 0) return ownObstacles;
+  return [
+    ...ownObstacles,
+    ...findHeldPrunes(status),
+    ...healthChecks.map(({ target, message }) => ({
+      text: `the health check of ${target} has not passed: ${message}`,
+    })),
+  ];
+}
+
+export function describeStall({ id, cause }: ObjectStatus): string {
+  return cause === undefined ? id : `${id}: ${explainCause(cause)}`;
+}
+
+/**
+ * The gates at the ends of the chains of held objects, one for each target. A target that rolls
+ * out, is stalled or rejected, or waits deliberately accounts for the objects behind it.
+ */
+function findHolds(
+  { hotfixes = [], objects: all }: StackStatus,
+  objects: readonly ObjectStatus[],
+  rejectedIds: ReadonlySet<string>,
+): readonly Obstacle[] {
+  const accountedIds = new Set([
+    ...rejectedIds,
+    ...idsOf(hotfixes),
+    ...idsOf(withoutReady(all).filter(({ mode }) => mode === "observe")),
+    ...idsOf(objects.filter((each) => isChanging(each) || each.phase === "Stalled")),
+  ]);
+  const held = objects.filter(({ id, blockers }) => blockers.length > 0 && !rejectedIds.has(id));
+  const heldIds = idsOf(held);
+  const gates = held.flatMap(({ id, blockers }) => blockers.map((blocker) => ({ id, blocker })));
+  const ends = gates.filter(({ id, blocker }) => blocker.to === id || !heldIds.has(blocker.to));
+  // Objects that hold each other form no chain with an end.
+  const causes = (ends.length === 0 ? gates : ends).filter(
+    ({ blocker }) => !accountedIds.has(blocker.to),
+  );
+  return [...groupBy(causes, ({ blocker }) => blocker.to).values()].flatMap(([first, ...more]) => {
+    if (first === undefined) return [];
+    const subject = more.length === 0 ? first.id : `${first.id} and ${more.length} more`;
+    return { text: `${subject} ${explainHeld(first.blocker, (id) => id)}` };
+  });
+}
+
+function findHeldPrunes(status: StackStatus): readonly Obstacle[] {
+  const { orphans, children, lints, removed, reconciling, name } = status;
+  const waitsForChildren = children?.rolledOut !== children?.total;
+  const held = orphans
+    .filter(({ action, endsByItself }) => action !== "keep" && endsByItself !== true)
+    .filter((each) => each.confirm !== undefined || !waitsForChildren)
+    .map(({ id, reason, terminating }) => ({
+      text: `the prune of ${id} ${terminating === true ? "has not finished" : "is held"}: ${reason}`,
+    }));
+  const isRemovalHeld = removed === true && reconciling !== true && held.length === 0;
+  return isRemovalHeld ? [{ text: lints[0]?.what ?? `${name} is not removed yet` }] : held;
+}
+
+function idsOf(entries: readonly { readonly id: string }[]): ReadonlySet<string> {
+  return new Set(entries.map(({ id }) => id));
+}

@@ -1,0 +1,83 @@
+import { shortCommit } from "../../model/base/text.ts";
+import type { Change } from "../documents/notification.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+import type { Outage } from "./notified.ts";
+import type { Assessment, Obstacle } from "./obstacles.ts";
+
+interface Observation {
+  readonly status: StackStatus;
+  readonly assessment: Assessment;
+  readonly nowMs: number;
+  readonly deadlineMs: number;
+  /** When the rollout last advanced, if it was in progress until this pass. */
+  readonly progressedAtMs: number | undefined;
+}
+
+interface OutageStep {
+  readonly outage: Outage | undefined;
+  readonly changes: readonly Change[];
+}
+
+/** Starts, reports or ends the period in which a stack cannot deploy. */
+export function followOutage(before: Outage | undefined, observation: Observation): OutageStep {
+  const { assessment, deadlineMs, nowMs, status } = observation;
+  if (assessment.kind !== "blocked") {
+    if (before?.sent === undefined) {
+      // After a restart, relatives hide an obstacle for a moment. That must not restart the clock.
+      const isKept = assessment.kind === "hidden" && nowMs < (findDueTime(before, deadlineMs) ?? 0);
+      return { outage: isKept ? before : undefined, changes: [] };
+    }
+    // A crash-looping object seems to progress after each restart, which is no recovery.
+    if (assessment.kind !== "free") {
+      return { outage: { sinceMs: before.sinceMs, sent: before.sent }, changes: [] };
+    }
+    return { outage: undefined, changes: [describeRecovery(status, nowMs - before.sinceMs)] };
+  }
+  const { obstacles } = assessment;
+  const outage = continueOutage(before, obstacles, observation);
+  if (nowMs < (findDueTime(outage, deadlineMs) ?? Infinity)) return { outage, changes: [] };
+  const isRepeat = outage.unreportedSinceMs === undefined;
+  const change: Change = {
+    event: "blocked",
+    commit: status.tip || status.revision,
+    summary: `has not been able to deploy for ${durationText(nowMs - outage.sinceMs)}`,
+    details: obstacles.map(({ text }) => text),
+    next: `lockstep status ${status.name}`,
+    ...(isRepeat && { repeats: [...new Set(obstacles.flatMap((each) => each.reportedAs ?? []))] }),
+  };
+  return { outage: { ...outage, sent: isRepeat ? "repeat" : "new" }, changes: [change] };
+}
+
+function continueOutage(
+  before: Outage | undefined,
+  obstacles: readonly Obstacle[],
+  { nowMs, progressedAtMs }: Observation,
+): Outage {
+  // An object that stalls has been stuck since the rollout last advanced.
+  const isStalled = obstacles.some(({ reportedAs }) => reportedAs === "stalled");
+  const isUnreported = obstacles.some(({ reportedAs }) => reportedAs === undefined);
+  return {
+    sinceMs: before?.sinceMs ?? (isStalled ? progressedAtMs : undefined) ?? nowMs,
+    unreportedSinceMs: isUnreported ? (before?.unreportedSinceMs ?? nowMs) : undefined,
+    sent: before?.sent,
+  };
+}
+
+/** When `blocked` is due. After one that only repeated other events, a new reason gets its own. */
+export function findDueTime(outage: Outage | undefined, deadlineMs: number): number | undefined {
+  if (outage === undefined || outage.sent === "new") return undefined;
+  const sinceMs = outage.sent === "repeat" ? outage.unreportedSinceMs : outage.sinceMs;
+  return sinceMs === undefined ? undefined : sinceMs + deadlineMs;
+}
+
+function describeRecovery({ revision, rollback }: StackStatus, lastedMs: number): Change {
+  const state = rollback === undefined ? "is at" : "is rolled back to";
+  const summary = `recovered after ${durationText(lastedMs)}, and ${state} commit ${shortCommit(revision)}`;
+  return { event: "recovered", summary, details: [] };
+}
+
+function durationText(durationMs: number): string {
+  const minutes = Math.floor(durationMs / 60_000);
+  if (minutes < 1) return `${Math.floor(durationMs / 1_000)}s`;
+  return minutes < 60 ? `${minutes}m` : `${Math.floor(minutes / 60)}h${minutes % 60}m`;
+}

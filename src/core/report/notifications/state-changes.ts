@@ -1,0 +1,167 @@
+import type { Digest } from "../../model/base/digest.ts";
+import { shortCommit } from "../../model/base/text.ts";
+import type { Change } from "../documents/notification.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+import type { DriftStatus, StackStatus, SuspensionStatus } from "../documents/status-document.ts";
+import { isStackOff, withoutReady } from "../documents/status-predicates.ts";
+import { findNew, listPresent } from "./findings.ts";
+import {
+  findHotfixChanges,
+  findRollbackChange,
+  findSuspensionChange,
+  listInterventions,
+} from "./interventions.ts";
+import { FINDINGS_MAX, type Notified } from "./notified.ts";
+import { type AssessedStack, assessObstacles } from "./obstacles.ts";
+import { findDueTime, followOutage } from "./outage.ts";
+
+const DIGEST_LENGTH = 10;
+
+interface Settings {
+  readonly deadlineMs: number;
+  /** False for a child at its parent's commit, whose rollout the parent reports. */
+  readonly reportsRollouts: boolean;
+  readonly digest: Digest;
+}
+
+export interface StackView extends AssessedStack {
+  /** The stack's own suspension, not an inherited one. */
+  readonly suspension: SuspensionStatus | undefined;
+  /** Newest first. */
+  readonly rollouts: readonly RolloutRecord[];
+  readonly nowMs: number;
+}
+
+/** Turns the passes of one stack into one change for each state that begins or ends. */
+export class StateChanges {
+  readonly #settings: Settings;
+  #notified: Notified = {};
+  /** How far the rollout in progress has come, and since when. */
+  #progress: { readonly key: string; readonly atMs: number } | undefined;
+
+  constructor(settings: Settings) {
+    this.#settings = settings;
+  }
+
+  get notified(): Notified {
+    return this.#notified;
+  }
+
+  /** When a `blocked` is due unless the stack recovers. */
+  get dueAtMs(): number | undefined {
+    return findDueTime(this.#notified.outage, this.#settings.deadlineMs);
+  }
+
+  /**
+   * Continues from what an earlier run or another leader stored.
+   * @param stored Without `notified`, as after an upgrade, the states in its status count as reported.
+   */
+  restore(notified: Notified | undefined, stored?: StackView): void {
+    this.#notified = notified ?? {};
+    if (stored === undefined) return;
+    const { status, suspension, rollouts, nowMs } = stored;
+    if (notified !== undefined && (notified.findings?.length ?? 0) < FINDINGS_MAX) return;
+    const findings = listPresent(status, true).map(this.#digest);
+    // A status without a result says only that a pass was under way.
+    const isAssessed = status.rollout !== undefined || status.refusals.length + findings.length > 0;
+    const isBlocked = isAssessed && assessObstacles(stored).kind === "blocked";
+    const isRolledOut = this.#settings.reportsRollouts && status.inSync;
+    const wasSuspended = status.suspended?.since === suspension?.since;
+    this.#notified = {
+      ...(notified ?? {
+        ...listInterventions(status, wasSuspended ? suspension : undefined),
+        outage: isBlocked ? { sinceMs: nowMs, sent: "new" } : undefined,
+        rolledOut: isRolledOut ? rolledOutAt(status, rollouts) : undefined,
+      }),
+      findings,
+    };
+  }
+
+  /**
+   * @param drift What the pass found. It is `undefined` if the pass had no complete plan, and so
+   * cannot show that anything has ended.
+   */
+  next(view: StackView, drift: readonly DriftStatus[] | undefined): readonly Change[] {
+    const { status, suspension, nowMs } = view;
+    const before = this.#notified;
+    const interventions = listInterventions(status, suspension);
+    const isComplete = drift !== undefined;
+    this.#notified = {
+      ...before,
+      ...(isComplete ? interventions : { suspension: interventions.suspension }),
+    };
+    const changes = [
+      ...findSuspensionChange(before.suspension, suspension, { name: status.name, nowMs }),
+      ...this.#findNew(status, drift),
+      ...(isComplete ? findRollbackChange(before.rollback, status) : []),
+      ...(isComplete ? findHotfixChanges(before.hotfixes, status) : []),
+      ...this.nextOutage(view),
+    ];
+    return [...changes, ...this.#findRollout(view, changes)];
+  }
+
+  /** Like `next`, for a pass that could not read the stack's state. */
+  nextOutage(view: StackView): readonly Change[] {
+    const { status, nowMs } = view;
+    const assessment = assessObstacles(view);
+    const { outage, changes } = followOutage(this.#notified.outage, {
+      status,
+      assessment,
+      nowMs,
+      deadlineMs: this.#settings.deadlineMs,
+      progressedAtMs: this.#progress?.atMs,
+    });
+    this.#notified = { ...this.#notified, outage };
+    const key = `${status.revision} ${withoutReady(status.objects).length}`;
+    const isUnderWay = assessment.kind === "progressing" || assessment.kind === "blocked";
+    if (!isUnderWay || key !== this.#progress?.key) {
+      this.#progress = assessment.kind === "progressing" ? { key, atMs: nowMs } : undefined;
+    }
+    return changes;
+  }
+
+  #findNew(status: StackStatus, drift: readonly DriftStatus[] | undefined): readonly Change[] {
+    const reported = new Set(this.#notified.findings);
+    const changes = findNew(status, drift ?? [], (key) => {
+      const digest = this.#digest(key);
+      return !reported.has(digest) && reported.add(digest).has(digest);
+    });
+    const isPruned = drift !== undefined && reported.size > 0;
+    const present = isPruned ? new Set(listPresent(status).map(this.#digest)) : reported;
+    const findings = [...reported].filter((each) => present.has(each));
+    this.#notified = { ...this.#notified, findings };
+    return changes;
+  }
+
+  #findRollout({ status, rollouts }: StackView, others: readonly Change[]): readonly Change[] {
+    if (!this.#settings.reportsRollouts || isStackOff(status)) return [];
+    const before = this.#notified.rolledOut;
+    if (status.rollback !== undefined && before !== undefined) {
+      // The commit that it left may roll out again.
+      this.#notified = { ...this.#notified, rolledOut: { ...before, commit: "" } };
+    }
+    if (!status.inSync) return [];
+    this.#notified = { ...this.#notified, rolledOut: rolledOutAt(status, rollouts) };
+    if (status.revision === before?.commit) return [];
+    const hasChanged = rollouts.some(
+      ({ number, trigger }) => trigger !== "found" && number > (before?.rollout ?? 0),
+    );
+    const change: Change = {
+      event: "rolled-out",
+      summary: `rolled out commit ${shortCommit(status.revision)}`,
+      details: [],
+      ...(!hasChanged && { unchanged: true }),
+      ...(others.some(({ event }) => event === "recovered") && { repeats: ["recovered"] }),
+    };
+    return [change];
+  }
+
+  readonly #digest = (key: string): string => this.#settings.digest(key).slice(0, DIGEST_LENGTH);
+}
+
+function rolledOutAt(
+  { revision }: StackStatus,
+  [newest]: readonly RolloutRecord[],
+): Notified["rolledOut"] {
+  return { commit: revision, rollout: newest?.number ?? 0 };
+}

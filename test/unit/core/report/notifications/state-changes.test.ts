@@ -1,0 +1,212 @@
+import { describe, expect, test } from "vitest";
+import { limitDetails } from "../../../../../src/core/report/notifications/details.ts";
+import {
+  parseNotified,
+  serializeNotified,
+} from "../../../../../src/core/report/notifications/notified.ts";
+import { StateChanges } from "../../../../../src/core/report/notifications/state-changes.ts";
+import { emptyStatus } from "../../../../../src/core/report/status/empty-status.ts";
+import { digest } from "../../../../support/plan/snapshot-builder.ts";
+
+const BASE = { ...emptyStatus("shop"), revision: "a", tip: "a", rollout: "incomplete" };
+const SYNCED = { inSync: true };
+const INVALID = { tip: "b", problems: [{ where: "a.yaml:1:1", what: "is broken", expected: "" }] };
+const FIGHT = { fights: [{ id: "web", path: "/a", managers: ["m"], count: 5, contested: true }] };
+const EDIT = {
+  id: "web",
+  class: "changed",
+  path: "/a",
+  manager: "m",
+  live: "private",
+  action: "reverted",
+};
+const ROLLBACK = { tip: "b", rollback: { to: "a", from: "b", since: "1", reason: "" } };
+const HOTFIX = { id: "db", since: "1", until: "2030-01-31T12:00:00Z", reason: "INC-43" };
+
+function object(id: string, phase: string, ...targets: readonly string[]) {
+  const blockers = targets.map((to) => ({ to, reason: "NotReady", have: "", want: "" }));
+  return { id, phase, blockers, conditions: [], appliedRevision: "a" };
+}
+const [STALLED, ROLLING, READY] = ["Stalled", "ApplyingChanges", "Ready"].map((phase) => ({
+  objects: [object("web", phase)],
+}));
+const HELD = object("web", "DelayingChanges", "db");
+
+function error(service: string) {
+  return { refusals: [{ id: "", code: "unreachable", message: "down", service }] };
+}
+
+function open(): StateChanges {
+  return new StateChanges({ deadlineMs: 120_000, reportsRollouts: true, digest });
+}
+
+function viewOf(status, minute = 0) {
+  const nowMs = minute * 60_000;
+  return { status: { ...BASE, ...status }, rollouts: [], failingAbove: [], nowMs };
+}
+
+/** The changes of each status, one a minute. The deadline is two minutes. */
+function play(statuses, { restarts = false } = {}) {
+  let changes = open();
+  return statuses.map((status, minute) => {
+    const result = changes.next(viewOf(status, minute), status.drift ?? []);
+    if (restarts) {
+      const text = serializeNotified(changes.notified);
+      changes = open();
+      changes.restore(parseNotified(text), viewOf(status, minute));
+    }
+    return result;
+  });
+}
+
+function eventsOf(steps): readonly string[] {
+  return steps.map((step) =>
+    step.map(({ event, repeats }) => (repeats ? `${event}=${repeats}` : event)).join(" "),
+  );
+}
+
+// Each row is a series of statuses, and the events that each causes ("" for none).
+describe.each([false, true])("with a restart after each pass: %s", (restarts) => {
+  test.each([
+    [
+      "each commit causes one rolled-out event",
+      [{}, SYNCED, {}, SYNCED, { ...SYNCED, revision: "b" }],
+      ["", "rolled-out", "", "", "rolled-out"],
+    ],
+    [
+      "a stalled event is repeated only after the object was ready again",
+      [STALLED, ROLLING, STALLED, READY, STALLED],
+      ["stalled", "", "", "", "stalled"],
+    ],
+    [
+      "or when a fix stalls too",
+      [STALLED, { objects: [{ ...object("web", "Stalled"), appliedRevision: "b" }] }],
+      ["stalled", "stalled"],
+    ],
+    [
+      "a crash loop is one outage",
+      [STALLED, STALLED, STALLED, ROLLING, STALLED, STALLED, STALLED, SYNCED],
+      ["stalled", "", "blocked=stalled", "", "", "", "", "recovered rolled-out=recovered"],
+    ],
+    [
+      "each invalid commit is rejected once",
+      [INVALID, INVALID, { ...INVALID, tip: "c" }],
+      ["commit-rejected", "", "commit-rejected blocked=commit-rejected"],
+    ],
+    [
+      "a fight causes one event, and its drift causes no more",
+      [{ drift: [EDIT] }, { ...FIGHT, drift: [EDIT] }, { ...FIGHT, drift: [EDIT] }],
+      ["drift", "fight", ""],
+    ],
+    ["ignored drift causes none", [{ drift: [{ ...EDIT, action: "ignored" }] }], [""]],
+    [
+      "a field that keeps changing without a revert is one drift",
+      ["observed", "open", "failed", "reverted", "reverted"].map((action) => ({
+        drift: [{ ...EDIT, action, live: action }],
+      })),
+      ["drift", "", "", "", "drift"],
+    ],
+    [
+      "a rollback is reported once, and so is the return to the same commit",
+      [{ ...SYNCED, revision: "b" }, ROLLBACK, ROLLBACK, { ...SYNCED, revision: "b", tip: "b" }],
+      ["rolled-out", "rollback", "", "resumed rolled-out"],
+    ],
+    [
+      "an ancestor's rollback is not",
+      [{ rollback: { ...ROLLBACK.rollback, inheritedFrom: "prod" } }, { tip: "b" }],
+      ["", ""],
+    ],
+    [
+      "a held rollback is an outage, which its end resolves",
+      [...Array(3).fill({ ...ROLLBACK, objects: [HELD] }), ROLLBACK],
+      ["rollback", "", "blocked", "recovered"],
+    ],
+    [
+      "a hot-fix is reported when it starts and ends, but not its edits",
+      [
+        { hotfixes: [HOTFIX], drift: [{ ...EDIT, action: "hotfix" }] },
+        { hotfixes: [{ ...HOTFIX, until: "2031-01-31T12:00:00Z" }] },
+        { drift: [{ ...EDIT, rule: "hot-fix" }] },
+        {},
+      ],
+      ["hotfix", "", "hotfix-ended", ""],
+    ],
+  ])("%s", (_, statuses, expected) => {
+    expect(eventsOf(play(statuses, { restarts }))).toEqual(expected);
+  });
+});
+
+test.each([
+  ["a Git error", error("repository"), true],
+  ["a Git error outside a window", { ...error("repository"), window: { opensAt: "" } }, true],
+  ["passes that never finish", { rollout: undefined }, true],
+  ["an error without a revision", { ...error("cluster"), revision: "", rollout: undefined }, true],
+  ["a deadlock", { objects: [HELD, object("db", "DelayingChanges", "web")] }, true],
+  ["a gate behind a skip label", { objects: [HELD, object("db", "Skipped")] }, true],
+  ["a held gate beside a rollout", { objects: [HELD, object("x", "ApplyingChanges")] }, true],
+  ["a health check", { healthChecks: [{ target: "db", message: "missing" }] }, true],
+  ["a finalizer", { orphans: [{ id: "x", action: "prune", terminating: true }] }, true],
+  ["a gate behind a rollout", { objects: [HELD, object("db", "ApplyingChanges")] }, false],
+  ["a gate behind a hot-fix", { objects: [HELD], hotfixes: [HOTFIX] }, false],
+  ["a kept orphan", { orphans: [{ id: "x", action: "keep" }] }, false],
+  ["a window", { tip: "b", window: { opensAt: "" } }, false],
+  ["a finished rollback", ROLLBACK, false],
+  ["a forge error", error("forge"), false],
+  ["an error of the report branch", error("reports"), false],
+])("whether %s is an outage", (_, status, isOutage) => {
+  const events = eventsOf(play([status, status, status, status]));
+  expect(events.slice(1)).toEqual(["", isOutage ? "blocked" : "", ""]);
+});
+
+test("a stall counts from the rollout's last progress, and an error does not", () => {
+  expect(eventsOf(play([ROLLING, ROLLING, STALLED])).at(-1)).toBe("stalled blocked=stalled");
+  expect(eventsOf(play([ROLLING, ROLLING, { ...ROLLING, ...error("repository") }])).at(-1)).toBe(
+    "",
+  );
+});
+
+test.each([SYNCED, INVALID, FIGHT, STALLED, ROLLBACK, { hotfixes: [HOTFIX] }, error("repository")])(
+  "the state %o of an earlier release is not announced",
+  (state) => {
+    const changes = open();
+    changes.restore(undefined, viewOf(state));
+    expect([0, 5].flatMap((minute) => changes.next(viewOf(state, minute), []))).toEqual([]);
+  },
+);
+
+test.each([
+  ["expired", "has expired"],
+  ["merged", "merged and applied"],
+  ["closed", "pull request was closed"],
+])("the end of a hot-fix says why: %s", (why, words) => {
+  const endedHotfixes = [{ ...HOTFIX, why, pullRequest: { url: "https://git.example/1" } }];
+  expect(play([{ hotfixes: [HOTFIX] }, { endedHotfixes }])[1]).toMatchObject([
+    {
+      summary: expect.stringContaining(words),
+      details: ["db: INC-43"],
+      url: "https://git.example/1",
+    },
+  ]);
+});
+
+test.each(["{", "[]", '{"outbox":[{"event":"nope"}]}'])(
+  "the edited state %s is ignored",
+  (text) => {
+    expect(parseNotified(text)).toBeUndefined();
+  },
+);
+
+test("details are limited, and hold no values or control characters", () => {
+  const drift = Array.from({ length: 12 }, (_, index) => ({
+    ...EDIT,
+    manager: "a\nb",
+    path: `/${"x".repeat(400 + index)}`,
+  }));
+  const details = limitDetails(play([{ drift: [EDIT, ...drift] }])[0][0].details);
+  expect([details[0], details[1].length, details[10]]).toEqual([
+    "web: m changed a (reverted)",
+    300,
+    "and 3 more",
+  ]);
+  expect(details.join("")).not.toContain("\n");
+});
