@@ -10,7 +10,7 @@ import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublisherContext } from "./context.ts";
-import { takenBranchError, updateContent } from "./pull-request/content.ts";
+import { takenBranchError, updateContent } from "./pull-request-content.ts";
 
 const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 120_000 };
 

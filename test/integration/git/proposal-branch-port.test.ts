@@ -64,6 +64,29 @@ describe("The branch of a pull request", () => {
     });
   });
 
+  test("restores files from an earlier commit, with their bytes and modes", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    const old = {
+      "shop/logo.png": Buffer.from([0, 255, 254]),
+      "shop/link": { symlink: "logo.png" },
+      "shop/was-file": "a",
+      "shop/was-folder/a": "a",
+    };
+    const good = await commitFiles(folder, { files: old });
+    const added = ["shop/was-file/b", "shop/was-folder", "shop/new/c"];
+    await commitFiles(folder, {
+      files: Object.fromEntries(Object.keys(old).map((path) => [path, null])),
+    });
+    const base = await commitFiles(folder, {
+      files: Object.fromEntries([...added, "shop/link", "README"].map((path) => [path, "b"])),
+    });
+    const files = new Map([...Object.keys(old), ...added].map((path) => [path, { from: good }]));
+    const change = { base, files, message: "Revert", expected: undefined };
+    await fixture.openProposalBranch(url).rebuild(change);
+    expect(await git(folder, ["diff", "--name-only", good, BRANCH])).toBe("README\n");
+    await git(folder, ["fsck", "--strict"]);
+  });
+
   test("keeps a commit that a user pushed to it, and no longer counts as ours", async () => {
     const { folder, base, branch } = await open();
     const agentCommit = await rebuild(branch, { base, files: EDIT });

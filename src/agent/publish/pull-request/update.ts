@@ -22,7 +22,7 @@ import type { ForgePort, PullRequest } from "../../../ports/forge-port.ts";
 import type { ProposalChange, RebuildResult } from "../../../ports/proposal-branch-port.ts";
 import type { ProposalPorts } from "../../../ports/proposal-ports.ts";
 import { nextAttemptAtMs } from "../../runtime/backoff.ts";
-import { takenBranchError, updateContent } from "./content.ts";
+import { takenBranchError, updateContent } from "../pull-request-content.ts";
 import {
   assertLeader,
   currentInputs,

@@ -1,5 +1,5 @@
-import { SourceError } from "../../../core/model/base/errors.ts";
-import type { ForgePort, PullRequest } from "../../../ports/forge-port.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
 
 /**
  * The title prefixes that mark a draft. Gitea's defaults are `WIP:` and `[WIP]`.

@@ -1,0 +1,35 @@
+import { expect, test } from "vitest";
+import { forgeOf } from "../../../../src/core/config/agent-config.ts";
+import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
+
+const source = { url: "https://github.com/team/shop.git", tokenEnv: "GIT" };
+const selfHosted = { ...source, url: "https://git.example/team/shop" };
+
+function parse(stack: object) {
+  const stacks = [{ name: "shop", source, onFailure: { pullRequest: true }, ...stack }];
+  const text = JSON.stringify({ cluster: { name: "a", connect: "kubeconfig" }, stacks });
+  const parsed = parseConfig(text, "a.yaml");
+  return parsed.ok
+    ? parsed.value.config.stacks.map(forgeOf)
+    : parsed.problems.map(({ what }) => what);
+}
+
+test.each([
+  [{}, { forge: "github", repository: "team/shop", tokenEnv: "GIT" }],
+  [{ reports: { pullRequest: { tokenEnv: "API" } } }, { tokenEnv: "API" }],
+  [{ source: selfHosted, previews: { enabled: true, forge: "gitea" } }, { forge: "gitea" }],
+  [{ source: selfHosted, onFailure: { rollback: true } }, undefined],
+])("with %j, the forge is %j", (stack, forge) => {
+  expect(parse(stack)).toMatchObject([forge]);
+});
+
+test.each([
+  [{ url: "./repository" }, "requires a repository on a forge"],
+  [{ url: source.url }, "needs a forge and a token"],
+  [selfHosted, "needs a forge and a token"],
+  [{ ...source, tag: "v1" }, "needs a source that follows a branch"],
+])("the source %j gives one error", (other, what) => {
+  expect(parse({ source: other })).toEqual([
+    expect.stringContaining(`onFailure.pullRequest ${what}`),
+  ]);
+});
