@@ -1,6 +1,5 @@
 import { escapePathComponent } from "fast-json-patch";
 import pLimit from "p-limit";
-import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { annotationOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
@@ -71,7 +70,7 @@ export async function executeSteps(
 }
 
 /**
- * Removes the annotation of each revert request, after the object's write. A crash between the two
+ * Removes the annotation of each fulfilled request, after the object's write. A crash between the two
  * only repeats the revert.
  */
 export async function acknowledgeRevertRequests(
@@ -83,7 +82,7 @@ export async function acknowledgeRevertRequests(
     const live =
       acknowledge &&
       (step === undefined ? acknowledge.live : writes.get(objectKey(ref.id))?.object);
-    return live === undefined ? [] : [{ ref, live }];
+    return acknowledge === undefined || live === undefined ? [] : [{ ...acknowledge, live }];
   });
   return new Map(
     await pLimit(options.concurrency).map(
@@ -91,7 +90,7 @@ export async function acknowledgeRevertRequests(
       async (step) =>
         [
           objectKey(step.ref.id),
-          await attempt(step, options, async () => removeRevertAnnotation(step, options.cluster)),
+          await attempt(step, options, async () => removeAnnotations(step, options.cluster)),
         ] as const,
     ),
   );
@@ -147,20 +146,26 @@ async function remove(request: DeleteRequest, cluster: ClusterPort): Promise<Out
  * Removes the annotation, unless the object has changed since it was reverted or found to be
  * correct.
  */
-async function removeRevertAnnotation(
-  { ref, live }: AcknowledgeStep,
+async function removeAnnotations(
+  { ref, live, annotations }: AcknowledgeStep,
   cluster: ClusterPort,
 ): Promise<Outcome> {
-  if (annotationOf(live, CONTROL_KEYS.revert) === undefined) return SKIPPED;
+  const keys = annotations.filter((key) => annotationOf(live, key) !== undefined);
+  if (keys.length === 0) return SKIPPED;
   return cluster
-    .patchMetadata({ ref, patch: removeAnnotationPatch(live) })
+    .patchMetadata({ ref, patch: removeAnnotationPatch(live, keys) })
     .then((object): Outcome => ({ kind: "written", object }), toFailureOutcome);
 }
 
-function removeAnnotationPatch(live: JsonObject): readonly JsonPatchOperation[] {
-  const key = escapePathComponent(CONTROL_KEYS.revert);
+function removeAnnotationPatch(
+  live: JsonObject,
+  keys: readonly string[],
+): readonly JsonPatchOperation[] {
   return [
-    { op: "remove", path: `/metadata/annotations/${key}` },
+    ...keys.map((key) => ({
+      op: "remove" as const,
+      path: `/metadata/annotations/${escapePathComponent(key)}`,
+    })),
     { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(live) },
   ];
 }

@@ -1,4 +1,5 @@
 import { Index } from "../../core/model/base/collections.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
 import { groupOf, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import type {
   ClusterPort,
@@ -30,6 +31,7 @@ export class Watches {
   readonly #byScope = new Index<ResourceWatch>();
   readonly #listTrigger = new Trigger();
   #needsResync = false;
+  #onObject: ((object: JsonObject) => void) | undefined;
 
   constructor(
     ports: Ports,
@@ -43,6 +45,11 @@ export class Watches {
 
   get all(): readonly ResourceWatch[] {
     return [...this.#watches.values()];
+  }
+
+  /** Shows the listener each version of an object, even one that the next pass will not see. */
+  listen(onObject: (object: JsonObject) => void): void {
+    this.#onObject = onObject;
   }
 
   stateOf(selection: Selection): WatchState | undefined {
@@ -105,6 +112,7 @@ export class Watches {
 
   #onObjectChange(selection: Selection, key: ObjectKey): void {
     const object = this.stateOf(selection)?.objects.get(key);
+    if (object !== undefined) this.#onObject?.(object);
     if (object === undefined || this.#routineUpdates?.defer(key, object) !== true) {
       this.#queue.add(key);
     }

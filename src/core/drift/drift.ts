@@ -10,7 +10,7 @@ export type DriftClass = "changed" | "added" | "removed" | "missing" | "coowned"
 
 /**
  * What was done about a drift. `observed`: the mode does not revert. `contested`: a fight delays or
- * stops the revert. `open`: not reverted yet.
+ * stops the revert. `open`: not reverted yet. `hotfix`: a hot-fix keeps it live.
  */
 export type DriftAction =
   | "reverted"
@@ -19,7 +19,16 @@ export type DriftAction =
   | "skipped"
   | "contested"
   | "failed"
-  | "open";
+  | "open"
+  | "hotfix";
+
+/** The rule of an edit whose hot-fix has ended. */
+export const HOTFIX_RULE = "hot-fix";
+
+/** Whether a drift is the edit of a hot-fix, which has its own pull request and notifications. */
+export function isHotfixDrift(drift: { readonly action: string; readonly rule?: string }): boolean {
+  return drift.action === "hotfix" || drift.rule === HOTFIX_RULE;
+}
 
 /** Modes that detect drift but do not revert it. */
 export type NonEnforcingMode = "observe" | "create-only";

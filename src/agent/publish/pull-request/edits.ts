@@ -70,7 +70,8 @@ export interface PullRequestContext
 }
 
 /** What the edits of one stack are planned with: its own settings, renderers and secrets. */
-interface EditContext extends PullRequestContext {
+interface EditContext extends Pick<PullRequestContext, "setup" | "source" | "elector"> {
+  readonly pullRequestState: Pick<PullRequestState, "proposals" | "renderedEditsCache">;
   readonly desired: DesiredState;
   /** The commit to edit. A child's own revision may be older, but has the same files. */
   readonly revision: string;
@@ -127,6 +128,18 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
       resolvedIds,
     },
   };
+}
+
+/** Plans edits of the stack's own objects at its active revision. @throws {AgentError} */
+export async function planOwnEdits(
+  context: Pick<EditContext, "setup" | "source" | "elector">,
+  desired: DesiredState,
+  drifts: readonly ProposedDrift[],
+): Promise<Adoption<ProposedDrift>> {
+  const pullRequestState = { proposals: [], renderedEditsCache: new WeakMap() };
+  const budget = { remaining: READ_CHARACTERS_MAX };
+  const edits = { ...context, pullRequestState, desired, revision: desired.revision, budget };
+  return (await planFiles(edits, drifts, findProposalBudget([]))).adoption;
 }
 
 /** Plans the stack's own edits and then each child's, within the limits of one pull request. */

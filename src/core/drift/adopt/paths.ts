@@ -65,6 +65,7 @@ const LIVE_CONTROL_KEYS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.skip,
   CONTROL_KEYS.skipUntil,
   CONTROL_KEYS.revert,
+  CONTROL_KEYS.hotfix,
 ]);
 const LIVE_CONTROL_PREFIXES: readonly string[] = Object.values(CONTROL_PREFIXES);
 

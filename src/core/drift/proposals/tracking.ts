@@ -2,6 +2,7 @@ import { isJsonEqual } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { redactValue } from "../../report/documents/redaction.ts";
 import type { DeclinedStatus } from "../../report/documents/status-document.ts";
+import { isHotfixDrift } from "../drift.ts";
 import { isPersonLike, type ManagerPattern } from "../ownership/rules/field-managers.ts";
 import {
   driftIdentity,
@@ -39,10 +40,14 @@ export function updateProposals(
   rules: ProposalRules,
 ): ProposalList {
   const existing = new Map(proposals.map((proposal) => [driftIdentity(proposal.drift), proposal]));
-  const found = scan.proposalCandidates.flatMap((each) =>
-    toProposal(each, existing, { scan, rules }),
+  const hotfixed = new Set(
+    scan.proposalCandidates.filter(({ action, drift }) => isHotfixDrift({ ...drift, action })),
   );
-  const foundFields = new Set(found.map(fieldKey));
+  const found = scan.proposalCandidates
+    .filter((each) => !hotfixed.has(each))
+    .flatMap((each) => toProposal(each, existing, { scan, rules }));
+  // A hot-fix's own pull request replaces an earlier proposal for the same field.
+  const foundFields = new Set([...found, ...hotfixed].map(fieldKey));
   const kept = proposals.filter(
     (proposal) =>
       !foundFields.has(fieldKey(proposal)) &&
@@ -104,6 +109,7 @@ function stateOf(
       return "open";
     case "ignored":
     case "skipped":
+    case "hotfix":
       return undefined;
   }
 }
@@ -114,7 +120,7 @@ function isStillProposed(proposal: ProposedChange, scan: DriftScan, rules: Propo
   return Math.abs(scan.nowMs - proposal.foundAtMs) < rules.proposalMs;
 }
 
-function fieldKey({ drift }: ProposedChange): string {
+function fieldKey({ drift }: Pick<ProposedChange, "drift">): string {
   return `${objectKey(drift.id)} ${drift.path}`;
 }
 

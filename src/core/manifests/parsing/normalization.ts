@@ -52,6 +52,7 @@ const LIVE_ONLY_KEYS: readonly (readonly ["labels" | "annotations", string])[] =
   ["labels", CONTROL_KEYS.skip],
   ["annotations", CONTROL_KEYS.skipUntil],
   ["annotations", CONTROL_KEYS.revert],
+  ["annotations", CONTROL_KEYS.hotfix],
 ];
 
 /** Prefixes of the labels and annotations to strip. */

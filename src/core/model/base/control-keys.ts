@@ -10,6 +10,7 @@ export const CONTROL_KEYS = {
   skip: "lockstep.dev/skip-reconciliation",
   skipUntil: "lockstep.dev/skip-until",
   revert: "lockstep.dev/revert",
+  hotfix: "lockstep.dev/hotfix",
   watchedBy: "lockstep.dev/watched-by",
   /** Label on every applied object: the stack's name. */
   stack: "lockstep.dev/stack",

@@ -162,7 +162,9 @@ function describePlannedEndpoint(context: PlanContext, plan: ObjectPlan): Planne
     isDowngradeHeld: isDowngradeHeld(context, plan),
     isDrifted: plan.drifts.some(
       ({ action, drift }) =>
-        action !== "ignored" && ["changed", "removed", "missing"].includes(drift.class),
+        action !== "ignored" &&
+        action !== "hotfix" &&
+        ["changed", "removed", "missing"].includes(drift.class),
     ),
     error: plan.error?.message,
     // `refused-component`: the object's manifest failed validation.

@@ -12,6 +12,7 @@ import { isDesiredApplied } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { type DriftDecision, decideDrift, NO_DRIFT } from "../drift/detection.ts";
 import { decideFights } from "../drift/fights.ts";
+import { decideHotfix, withKeptEdits } from "../drift/hotfix.ts";
 import {
   findReverted,
   isRevertRequested,
@@ -24,7 +25,7 @@ import { requestExternals } from "../gates/external.ts";
 import { earliest, keepsDesiredState, type ObjectPlan, type Query } from "../model/plan.ts";
 import type { WriteError } from "../model/snapshot.ts";
 import { findSourceQueries } from "../restart/sources.ts";
-import { acknowledgeRevertRequest } from "../result/conditions.ts";
+import { acknowledgeHotfixRequest, acknowledgeRevertRequest } from "../result/conditions.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { describePlan } from "../result/object-plan.ts";
 import { OBJECT_RULES, RECREATE_RULES, WRITE_RULES } from "../rules/apply/order.ts";
@@ -55,11 +56,12 @@ export function decideObject(item: ObjectState, context: PlanContext): ObjectPla
     const skipped = { ...NOTHING_DECIDED, drift, hasQueries: drift.hasQueries, isSkipped: true };
     return completePlan(item, context, skipped);
   }
-  const decision = withOwnershipRelease(item, decideWrites(item, drift, context), context);
+  const writes = decideWrites(item, decideHotfix(item, drift, context.snapshot), context);
+  const decision = acknowledgeRevertRequest(item, withOwnershipRelease(item, writes, context));
   return completePlan(
     item,
     context,
-    withHeldStep(item, acknowledgeRevertRequest(item, decision), context),
+    withHeldStep(item, acknowledgeHotfixRequest(item, decision), context),
   );
 }
 
@@ -100,7 +102,11 @@ function withOwnershipRelease(
 }
 
 /** Decides on the first candidate write that may proceed, or reports what holds them. */
-function decideWrites(item: ObjectState, drift: DriftDecision, context: PlanContext): Decision {
+function decideWrites(
+  item: ObjectState,
+  { drift, hotfix }: Pick<Decision, "drift" | "hotfix">,
+  context: PlanContext,
+): Decision {
   const {
     overrides = [],
     externals = [],
@@ -110,10 +116,13 @@ function decideWrites(item: ObjectState, drift: DriftDecision, context: PlanCont
   requestExternals(context, externals);
   const fight = decideFights(item, drift, context.snapshot);
   const initialFields = { drift, fight, overrides, scope: revertScopeOf(item), error: drift.error };
-  return listCandidateWrites(item, { drift, fight }).reduce<Decision>(
+  const candidates = listCandidateWrites(item, { drift, fight }).flatMap((each) =>
+    withKeptEdits(each.write, item, { drift, hotfix }).map((write) => ({ ...each, write })),
+  );
+  return candidates.reduce<Decision>(
     (before, candidate) =>
       isDecided(before) ? before : decideWrite({ item, ...candidate, before }, context),
-    { ...NOTHING_DECIDED, ...initialFields, hasQueries: drift.hasQueries },
+    { ...NOTHING_DECIDED, ...initialFields, hotfix, hasQueries: drift.hasQueries },
   );
 }
 
@@ -182,7 +191,8 @@ function decideWrite(attempt: WriteAttempt, context: PlanContext): Decision {
 
 function decideAttempt(attempt: WriteAttempt, context: PlanContext): Decision {
   const { item, write } = attempt;
-  const isRecreatable = mayRecreate(item, write, context.snapshot.rules);
+  const hasEdits = attempt.before.hotfix.kept.length > 0;
+  const isRecreatable = !hasEdits && mayRecreate(item, write, context.snapshot.rules);
   // An object that is known to need a recreate is gated like a create, and dry-run again once those
   // gates are open.
   const isRecreate = isRecreatable && isKnownImmutable(item, write);

@@ -16,6 +16,7 @@ import type {
 } from "../../report/documents/status-document.ts";
 import type { Blocker, StallCause } from "../../rollout/verdict.ts";
 import type { ExternalTarget } from "../../rollout/versions/external.ts";
+import type { AnnotatedRequest } from "./hotfix.ts";
 import type { ChosenMode } from "./mode.ts";
 import type { Skip } from "./skip.ts";
 import type { ObjectHistory, PodUser, WriteError } from "./snapshot.ts";
@@ -113,13 +114,12 @@ export interface WriteStep {
   readonly keepsPods?: boolean;
 }
 
-/**
- * Removes the annotation of a fulfilled revert request, after the object's step if there is one.
- */
+/** Removes the annotations of fulfilled requests, after the object's step if there is one. */
 export interface AcknowledgeStep {
   readonly ref: ObjectRef;
   /** The live object that the decision was made on. */
   readonly live: JsonObject;
+  readonly annotations: readonly string[];
 }
 
 /** The inputs of a field diff. Its values are not masked. */
@@ -161,6 +161,8 @@ export interface ObjectPlan {
   readonly skip: Skip | undefined;
   readonly step: WriteStep | undefined;
   readonly acknowledge: AcknowledgeStep | undefined;
+  /** An annotation that asks for a hot-fix, and is still to be stored. */
+  readonly hotfixRequest?: AnnotatedRequest | undefined;
   /** The foreign changes that the step reverts. */
   readonly revertedChanges: readonly ForeignChange[];
   /** The fought-over paths that are no longer reverted. */
@@ -292,6 +294,7 @@ export function isActive(plan: ObjectPlan): boolean {
     (plan.action !== "keep" && plan.action !== "skip") ||
     (step ??
       acknowledge ??
+      plan.hotfixRequest ??
       error ??
       requeueAtMs ??
       nextHistory.refused ??

@@ -29,6 +29,7 @@ import type { Blocker } from "../../rollout/verdict.ts";
 import type { ExternalStatus } from "../../rollout/versions/external.ts";
 import type { ReceiptCheck, Verification } from "../inventory/receipts.ts";
 import type { FamilyPrunes } from "./family.ts";
+import type { HotfixView } from "./hotfix.ts";
 import type { ModeRules } from "./mode.ts";
 import type { SkipRules } from "./skip.ts";
 import type { ToolRules } from "./tools.ts";
@@ -215,6 +216,7 @@ export interface Snapshot {
   readonly isSuspended?: boolean;
   /** The revision is a rollback: it runs no hooks, and deletes nothing that holds data. */
   readonly isRollback?: boolean;
+  readonly hotfixes?: HotfixView;
   /** The stacks of `dependsOn` that have not rolled out. */
   readonly stackWaits?: readonly StackWait[] | "unread";
   /** Only in a preview that has missed a Namespace: those that the stack's ancestors would create. */

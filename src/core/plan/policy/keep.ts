@@ -25,7 +25,7 @@ export const OF_OTHER_TOOL = "it belongs to Flux or Argo CD, so it is released i
 /** Why an orphan is kept instead of pruned; `undefined` if it may be pruned. */
 export function findKeepReason(
   object: JsonObject,
-  { desired, history, nowMs, rules, otherStacks }: Snapshot,
+  { desired, history, hotfixes, nowMs, rules, otherStacks }: Snapshot,
 ): string | undefined {
   const key = objectKey(idOf(object));
   if (desired.skipped?.has(key) === true) {
@@ -36,6 +36,8 @@ export function findKeepReason(
   if (rules.tools?.owns(object) === true) return OF_OTHER_TOOL;
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
+  if (hotfixes?.objects.get(key) === "active")
+    return "it has a hot-fix, and is pruned when that ends";
   const protection = findPruneBan(object);
   if (protection !== undefined) return protection;
   const unappliedMark = history.get(key)?.unappliedMark;

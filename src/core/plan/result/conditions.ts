@@ -19,6 +19,7 @@ import type { ObjectState } from "../desired/object-state.ts";
 import { findReverted, isRevertRequested, revertScopeOf } from "../drift/revert.ts";
 import { type Condition, isBookkeeping } from "../model/plan.ts";
 import { CONFLICTS_MAX, type Snapshot, type StackRules } from "../model/snapshot.ts";
+import { findHotfixRequest } from "../policy/hotfix-request.ts";
 import { findPruneAnnotationError } from "../policy/keep.ts";
 import { findOtherAgent } from "../policy/owner.ts";
 import type { Decision } from "./decision.ts";
@@ -42,6 +43,7 @@ export function describeConditions(
     ...unsettledConditions(item, decision),
     ...skipConditions(item, snapshot.rules),
     ...revertRequestConditions(item, decision),
+    ...hotfixRequestConditions(item, snapshot),
     ...invalidKeyConditions(item),
     ...otherAgentConditions(item, snapshot),
     ...unmarkedConditions(item, decision),
@@ -144,6 +146,11 @@ function revertRequestConditions(item: ObjectState, decision: Decision): readonl
   return [{ type: "RevertRequested", message }];
 }
 
+function hotfixRequestConditions({ live }: ObjectState, snapshot: Snapshot): readonly Condition[] {
+  const { rejection } = findHotfixRequest(live, snapshot);
+  return rejection === undefined ? [] : [rejection];
+}
+
 /** Reports control keys that have no effect, so that they do not appear to work. */
 function invalidKeyConditions(item: ObjectState): readonly Condition[] {
   if (item.mode.mode === "off") return [];
@@ -207,7 +214,14 @@ export function acknowledgeRevertRequest(item: ObjectState, decision: Decision):
   if (decision.hasQueries || decision.waitsForNextPass || !isRequestFulfilled(item, decision)) {
     return decision;
   }
-  return { ...decision, acknowledge: { ref, live } };
+  return { ...decision, acknowledge: { ref, live, annotations: [CONTROL_KEYS.revert] } };
+}
+
+/** Plans the removal of a hot-fix annotation that was acted on, so that it is copied no further. */
+export function acknowledgeHotfixRequest({ live, ref }: ObjectState, decision: Decision): Decision {
+  if (live === undefined || !decision.hotfix.hasUsedRequest) return decision;
+  const annotations = [...(decision.acknowledge?.annotations ?? []), CONTROL_KEYS.hotfix];
+  return { ...decision, acknowledge: { ref, live, annotations } };
 }
 
 function isRequestFulfilled(item: ObjectState, { drift, step }: Decision): boolean {
@@ -234,7 +248,7 @@ const { after, mode, prune, recreate, restart, revert, skip, skipUntil, takeOver
 /** Annotations that have an effect only if they are set in Git. */
 const GIT_ONLY = [after, mode, recreate, restart, takeOver, version];
 
-const ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil];
+const ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil, CONTROL_KEYS.hotfix];
 
 /**
  * Messages about Lockstep's labels and annotations that are invalid or have no effect on a live

@@ -2,6 +2,7 @@ import type { GateOverride } from "../../rollout/gates/result.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import { type DriftDecision, NO_DRIFT } from "../drift/detection.ts";
 import type { FightDecision } from "../drift/fights.ts";
+import { type HotfixDecision, NO_HOTFIX } from "../drift/hotfix.ts";
 import type { AcknowledgeStep, WriteStep } from "../model/plan.ts";
 import type { ObjectHistory, WriteError } from "../model/snapshot.ts";
 import type { RevertScope } from "../policy/revert-request.ts";
@@ -18,6 +19,8 @@ export interface Decision {
   readonly overrides: readonly GateOverride[];
   readonly error: WriteError | undefined;
   readonly drift: DriftDecision;
+  /** Its `kept` edits are not in `drift`. */
+  readonly hotfix: HotfixDecision;
   readonly preflight: ObjectHistory["preflight"];
   /** A cluster read is outstanding, so the decision is provisional. */
   readonly hasQueries: boolean;
@@ -39,6 +42,7 @@ export const NOTHING_DECIDED: Decision = {
   overrides: [],
   error: undefined,
   drift: NO_DRIFT,
+  hotfix: NO_HOTFIX,
   preflight: undefined,
   hasQueries: false,
   waitsForNextPass: false,

@@ -1,5 +1,5 @@
 import type { FoundDrift } from "../../drift/analysis.ts";
-import type { Drift, DriftAction } from "../../drift/drift.ts";
+import { type Drift, type DriftAction, HOTFIX_RULE } from "../../drift/drift.ts";
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { valueIn } from "../../drift/ownership/fields/resolution.ts";
@@ -31,17 +31,21 @@ import { rollsPods } from "./pod-replacement.ts";
 /** The drifts of one object, each with what happens to it if the step succeeds. */
 export function planDrifts(item: ObjectState, decision: Decision): readonly PlannedDrift[] {
   if (item.mode.mode === "off") return [];
+  const { kept, ended } = decision.hotfix;
   const found = markPodRollouts(
     item,
     decision.step,
-    decision.drift.found
+    [...decision.drift.found, ...kept]
       .filter((each) => !isAdopted(each, decision, item) && !isFormerEditor(each.drift))
       .filter((each) => !isLeftByClientSideApply(each.drift))
       .filter((each) => !isOwnAnnotation(each.drift) && !isReleaseMarker(each, item))
-      .map((each) => compareWithGit(each, item))
-      .map((each) =>
-        plannedDrift(attributeDrift(each, item), actionOf(each, decision, item), item),
-      ),
+      .map((each): PlannedDrift => {
+        const compared = compareWithGit(each, item);
+        const drift = attributeDrift(compared, item);
+        if (kept.includes(each)) return { drift, action: "hotfix" };
+        const rule = ended.includes(each) && { rule: HOTFIX_RULE };
+        return plannedDrift({ ...drift, ...rule }, actionOf(compared, decision, item), item);
+      }),
   );
   const ignoredDrifts = [...(decision.step?.retainedFields ?? []), ...decision.drift.ignored].map(
     (drift) => ({

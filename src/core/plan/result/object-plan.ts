@@ -94,6 +94,7 @@ export function describePlan(
     skip: item.mode.mode === "off" ? undefined : item.skipStatus.skip,
     step: effective.step,
     acknowledge: decision.acknowledge,
+    hotfixRequest: decision.hotfix.newRequest,
     revertedChanges: effective.step === undefined ? [] : (decision.fight?.foreignChanges ?? []),
     unenforced: fight.unenforced,
     waitsForNextPass: decision.waitsForNextPass && isWritable(item),

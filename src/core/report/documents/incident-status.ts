@@ -38,8 +38,22 @@ export const hotfixSchema = z.object({
   /** `merged`: its pull request was merged, and it lasts until that commit is applied. */
   state: z.enum(["active", "merged"]),
   pullRequest: pullRequestLink.exactOptional(),
+  /** The number of fields that differ from Git. */
+  edits: z.int().exactOptional(),
+  /** Why it has no pull request, or which edits that leaves out. */
+  note: z.string().exactOptional(),
 });
 export type HotfixStatus = Published<typeof hotfixSchema>;
+
+/** A hot-fix that ended in the last hour. */
+export const endedHotfixSchema = hotfixSchema
+  .pick({ id: true, reason: true, since: true, pullRequest: true })
+  .extend({
+    /** RFC 3339. */
+    at: z.string(),
+    /** `merged`: its commit was applied. `closed`: its pull request was. `ended`: on request. */
+    why: z.enum(["merged", "closed", "expired", "ended"]),
+  });
 
 /** The fields of a stack's status that describe a failed rollout and the responses to it. */
 export const incidentFields = {
@@ -47,6 +61,7 @@ export const incidentFields = {
   /** Set while a window holds a change. */
   window: windowHoldSchema.exactOptional(),
   hotfixes: z.array(hotfixSchema).exactOptional(),
+  endedHotfixes: z.array(endedHotfixSchema).exactOptional(),
   /** The open pull request that restores the files of the last good commit. */
   revertPullRequest: pullRequestLink.exactOptional(),
 };

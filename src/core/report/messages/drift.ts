@@ -12,6 +12,7 @@ const ACTION_TEXTS: ReadonlyMap<string, string> = new Map([
   ["skipped", "left unchanged (skipped)"],
   ["contested", "reverted repeatedly; another client keeps changing it"],
   ["failed", "the revert failed"],
+  ["hotfix", "kept by a hot-fix"],
   ["open", "not reverted yet"],
 ]);
 

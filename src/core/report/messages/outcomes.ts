@@ -25,6 +25,8 @@ export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
       return "the next sync reverts it, with increasing delay: another client keeps changing it";
     case "skipped":
       return `not reverted: ${object?.skip === undefined ? "the object is skipped" : explainSkip(object.skip)}`;
+    case "hotfix":
+      return "not reverted: a hot-fix keeps it";
     case "ignored":
       return drift.rule === undefined
         ? "not reverted: a rule allows this field manager"

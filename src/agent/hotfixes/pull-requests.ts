@@ -1,0 +1,148 @@
+import { explainUnproposed, renderHotfixPullRequest } from "../../core/drift/proposals/hotfix.ts";
+import {
+  driftIdentity,
+  isReportable,
+  withholdValues,
+} from "../../core/drift/proposals/proposal.ts";
+import { formatTime } from "../../core/model/base/time.ts";
+import { canonicalText } from "../../core/model/object/json.ts";
+import type { HotfixObservation } from "../../core/plan/hotfixes/lifecycle.ts";
+import type { HotfixRecord } from "../../core/plan/hotfixes/records.ts";
+import type { PlannedDrift } from "../../core/plan/model/plan.ts";
+import {
+  BranchPullRequest,
+  incidentBranchOf,
+  mayOpenPullRequests,
+  type Proposal,
+} from "../publish/branch-pull-request.ts";
+import type { PublisherContext } from "../publish/context.ts";
+import { findWithholdReason, planOwnEdits } from "../publish/pull-request/edits.ts";
+
+type Parts = Omit<PublisherContext, "currentStatus">;
+
+interface Entry {
+  readonly publisher: BranchPullRequest;
+  goal: "watch" | "propose" | "close";
+  /** The result of planning the edits. */
+  proposal?: HotfixObservation["proposal"];
+}
+
+/** The pull requests of a stack's hot-fixes. The records decide what happens to them. */
+export class HotfixPullRequests {
+  readonly #parts: Parts;
+  readonly #entries = new Map<string, Entry>();
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  observe(record: HotfixRecord): Omit<HotfixObservation, "editedPaths"> {
+    const { setup } = this.#parts;
+    if (!mayOpenPullRequests(setup)) return { unavailable: explainNoPullRequest(setup) };
+    const entry = this.#entries.get(this.#branchOf(record));
+    return {
+      pullRequest: entry?.publisher.current,
+      proposal: entry?.proposal,
+      isClosed: entry?.goal === "close" && entry.publisher.isDone,
+    };
+  }
+
+  /** Opens, updates and closes pull requests in the background, as the stored records ask. */
+  publish(
+    records: readonly HotfixRecord[],
+    findEdits: (record: HotfixRecord) => readonly PlannedDrift[] | undefined,
+  ): void {
+    const proposed = new Map(
+      records.filter(({ isProposed }) => isProposed).map((each) => [this.#branchOf(each), each]),
+    );
+    for (const [branch, { publisher }] of this.#entries) {
+      if (proposed.has(branch)) continue;
+      publisher.stop();
+      this.#entries.delete(branch);
+    }
+    for (const [branch, record] of proposed) {
+      const entry = this.#entries.get(branch) ?? {
+        publisher: new BranchPullRequest(this.#parts, branch),
+        goal: "watch",
+      };
+      this.#entries.set(branch, entry);
+      this.#pursue(entry, record, findEdits(record));
+    }
+  }
+
+  /** Reads the forge at once. */
+  refresh(): void {
+    for (const { publisher } of this.#entries.values()) publisher.refresh();
+  }
+
+  async settle(): Promise<void> {
+    for (const { publisher } of this.#entries.values()) await publisher.settle();
+  }
+
+  stop(): void {
+    this.publish([], () => undefined);
+  }
+
+  #pursue(entry: Entry, record: HotfixRecord, edits: readonly PlannedDrift[] = []): void {
+    const { setup, source } = this.#parts;
+    if (record.end !== undefined || record.isWithdrawn === true) {
+      entry.goal = "close";
+      entry.publisher.close(explainClose(record, setup.ports.clock.now()));
+    } else if (edits.length > 0) {
+      entry.goal = "propose";
+      const key = JSON.stringify([
+        edits.map(({ drift }) => [driftIdentity(drift), canonicalText(drift.desired ?? null)]),
+        record.untilMs,
+        record.reason,
+        // Another commit may allow an edit. It is no reason to push again, which may dismiss reviews.
+        entry.proposal?.paths.length === 0 ? source.desired?.revision : "",
+      ]);
+      entry.publisher.propose(key, async () => this.#build(entry, record, edits));
+    } else if (entry.goal === "watch") entry.publisher.watch();
+  }
+
+  /** @throws {AgentError} */
+  async #build(
+    entry: Entry,
+    hotfix: HotfixRecord,
+    edits: readonly PlannedDrift[],
+  ): Promise<Proposal | undefined> {
+    const { setup, source } = this.#parts;
+    const { desired } = source;
+    if (desired === undefined) return undefined;
+    const drifts = edits
+      .filter(({ drift }) => isReportable(drift))
+      .map((each) => withholdValues(each, findWithholdReason(this.#parts, each.drift)).drift);
+    const adoption = await planOwnEdits(this.#parts, desired, drifts);
+    entry.proposal = {
+      paths: adoption.edited.map(({ drift }) => drift.path),
+      note: explainUnproposed(adoption, edits.length),
+    };
+    if (adoption.edited.length === 0) return undefined;
+    const names = { stack: setup.config.name, cluster: setup.clusterName };
+    const texts = renderHotfixPullRequest({ ...names, hotfix, adoption });
+    return { base: desired.revision, files: adoption.files, ...texts };
+  }
+
+  #branchOf({ id, sinceMs, round }: HotfixRecord): string {
+    const name = (id.split("/").at(-1) ?? "").replaceAll(/[^a-z0-9]+/gi, "-").slice(0, 40);
+    const kind = id.replace(/\W.*/s, "").toLowerCase();
+    // Two namespaces may have an object of this name.
+    const suffix = this.#parts.setup.ports.digest(`${id} ${sinceMs} ${round}`).slice(0, 8);
+    return incidentBranchOf(this.#parts.setup, `hotfix-${kind}-${name}-${suffix}`);
+  }
+}
+
+function explainNoPullRequest({ ports }: Parts["setup"]): string {
+  return ports.pullRequests === undefined
+    ? "no pull request: reports.pullRequest is not set, so commit the fix yourself"
+    : "no pull request: the stack follows another repository or ref than its forge, so commit the fix yourself";
+}
+
+function explainClose({ end, untilMs }: HotfixRecord, nowMs: number): string {
+  if (end?.why === "ended")
+    return "Closing because the hot-fix was ended. Lockstep reverts its edits.";
+  return nowMs >= untilMs
+    ? `Closing because the hot-fix expired at ${formatTime(untilMs)}. Lockstep reverts its edits.`
+    : "Closing because nothing is left to propose: the edits were undone or committed, or cannot be written to Git.";
+}

@@ -1,0 +1,211 @@
+import { HOTFIX_RULE } from "../../core/drift/drift.ts";
+import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { annotationOf, labelOf } from "../../core/model/object/live-object.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import {
+  advanceHotfix,
+  describeHotfixes,
+  type HotfixClock,
+  type HotfixFields,
+  nextChangeAtMs,
+  withExpiry,
+} from "../../core/plan/hotfixes/lifecycle.ts";
+import {
+  applyAnnotation,
+  findActive,
+  HOTFIXES_MAX,
+  type HotfixRecord,
+  parseHotfixes,
+  type StoredHotfixes,
+  serializeHotfixes,
+} from "../../core/plan/hotfixes/records.ts";
+import type { AnnotatedRequest, HotfixView } from "../../core/plan/model/hotfix.ts";
+import type { Plan, PlannedDrift } from "../../core/plan/model/plan.ts";
+import { findHotfixRequest, isNewRequest } from "../../core/plan/policy/hotfix-request.ts";
+import type { Watches } from "../cache/watches.ts";
+import type { PublisherContext } from "../publish/context.ts";
+import { Timer } from "../runtime/timers.ts";
+import type { StateStore } from "../state/store.ts";
+import { HotfixPullRequests } from "./pull-requests.ts";
+
+type Parts = Omit<PublisherContext, "currentStatus"> & {
+  readonly state: Pick<StateStore, "current">;
+  readonly cache: { readonly watches: Pick<Watches, "listen"> };
+};
+
+/** A standby keeps a request that its watch showed for this long, in case the leader stops before storing it. */
+const PENDING_MS_MAX = 60_000;
+
+/** Starts and ends the hot-fixes of one stack. The state ConfigMap holds them, and only the leader changes it. */
+export class HotfixTracker {
+  readonly pullRequests: HotfixPullRequests;
+  readonly #parts: Parts;
+  readonly #timer: Timer;
+  /** Annotations that are not stored yet, by object. */
+  readonly #pending = new Map<string, { request: AnnotatedRequest; seenAtMs: number }>();
+  readonly #parse = memoize((state: { readonly hotfixes?: string | undefined }) =>
+    parseHotfixes(state.hotfixes),
+  );
+  #stored = parseHotfixes();
+  #hasNewRequest = false;
+  #leadingSinceMs: number | undefined;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.pullRequests = new HotfixPullRequests(parts);
+    this.#timer = new Timer(parts.setup.ports.clock);
+    parts.cache.watches.listen((live) => this.#onWatched(live));
+  }
+
+  /** Whether an annotation has arrived that the current plan may not know about. */
+  get hasNewRequest(): boolean {
+    return this.#hasNewRequest;
+  }
+
+  get status(): HotfixFields {
+    return describeHotfixes(this.#read().records, this.#now());
+  }
+
+  /**
+   * Notes the annotation of each version that a watch delivers, because `kubectl rollout undo` may
+   * remove it before the next pass.
+   */
+  #onWatched(live: JsonObject): void {
+    if (annotationOf(live, CONTROL_KEYS.hotfix) === undefined) return;
+    const { ports, rules } = this.#parts.setup;
+    // A ReplicaSet has a copy of its Deployment's annotations.
+    if (labelOf(live, CONTROL_KEYS.partOf) !== rules.applySetId) return;
+    const { request } = findHotfixRequest(live, {
+      digest: ports.digest,
+      nowMs: this.#now(),
+      rules,
+    });
+    if (request === undefined) return;
+    const stored = this.#read();
+    if (!isNewRequest(request, stored.requests)) {
+      if (request.end === undefined || findActive(stored, request.id) !== undefined) return;
+      const message = `its annotation ${CONTROL_KEYS.hotfix} starts no hot-fix: it was used before, or the stack has ${HOTFIXES_MAX}; run lockstep hotfix`;
+      ports.log.warn(message, { id: request.id });
+    } else if (!this.#isPending(request) && this.#addPending(request)) {
+      this.#hasNewRequest = true;
+      this.#parts.queue.requestPass();
+    }
+  }
+
+  /** The input of a plan. Call it after the cache has been read. */
+  beginPlan(): HotfixView {
+    this.#hasNewRequest = false;
+    const stored = this.#read();
+    const { records } = this.#withRequestsAndExpiry(stored);
+    const objects = new Map<string, "active" | "ended">();
+    for (const { id, end, edits } of records) {
+      if (end === undefined || edits > 0) objects.set(id, end === undefined ? "active" : "ended");
+    }
+    return { objects, requests: stored.requests };
+  }
+
+  /** Stores what has changed. @param plan `undefined` if no revision is active. @throws {ClusterError} */
+  async update(plan: Plan | undefined, isLeader: () => boolean): Promise<void> {
+    const { queue, state } = this.#parts;
+    const clock = this.#clock();
+    this.#leadingSinceMs = isLeader() ? clock.leadingSinceMs : undefined;
+    for (const { hotfixRequest } of plan?.active ?? []) {
+      if (hotfixRequest !== undefined) this.#addPending(hotfixRequest);
+    }
+    if (this.#read().records.length + this.#pending.size === 0) return this.stop();
+    if (isLeader()) {
+      const isWritten = await state.write(({ hotfixes = "" }) => {
+        const next = serializeHotfixes(this.#advance(parseHotfixes(hotfixes), plan));
+        return isLeader() && next !== hotfixes ? { hotfixes: next } : {};
+      });
+      if (isWritten) queue.requestPass();
+    }
+    const { records, requests } = this.#read();
+    this.pullRequests.publish(isLeader() ? records : [], (each) => findEdits(each, plan));
+    const nowMs = this.#now();
+    for (const [id, { request, seenAtMs }] of this.#pending) {
+      const isOld = nowMs - seenAtMs > PENDING_MS_MAX;
+      if (isOld || !isNewRequest(request, requests)) this.#pending.delete(id);
+    }
+    const atMs = Math.min(...records.map((each) => nextChangeAtMs(each, clock)));
+    if (atMs < Infinity) this.#timer.set(Math.max(atMs - nowMs, 0), () => queue.requestPass());
+  }
+
+  stop(): void {
+    this.#timer.stop();
+    this.pullRequests.stop();
+  }
+
+  #advance(stored: StoredHotfixes, plan: Plan | undefined): StoredHotfixes {
+    const { records, requests } = this.#withRequestsAndExpiry(stored);
+    return {
+      requests,
+      records: records.flatMap((record) => {
+        const editedPaths = findEdits(record, plan)?.map(({ drift }) => drift.path);
+        return (
+          advanceHotfix(
+            record,
+            { editedPaths, ...this.pullRequests.observe(record) },
+            this.#now(),
+          ) ?? []
+        );
+      }),
+    };
+  }
+
+  #withRequestsAndExpiry(stored: StoredHotfixes): StoredHotfixes {
+    const clock = this.#clock();
+    const { allowSkip } = this.#parts.setup.rules;
+    const records = stored.records.map((each) => withExpiry(each, clock, allowSkip));
+    return [...this.#pending.values()].reduce<StoredHotfixes>(
+      (before, { request }) => applyAnnotation(before, request, clock.nowMs),
+      { ...stored, records },
+    );
+  }
+
+  #isPending({ id, fingerprint, at }: AnnotatedRequest): boolean {
+    const known = this.#pending.get(id)?.request;
+    return known?.fingerprint === fingerprint && known.at === at;
+  }
+
+  #addPending(request: AnnotatedRequest): boolean {
+    if (this.#pending.size >= HOTFIXES_MAX && !this.#pending.has(request.id)) return false;
+    this.#pending.set(request.id, { request, seenAtMs: this.#now() });
+    return true;
+  }
+
+  /** The last known state is kept while the ConfigMap is being read again. */
+  #read(): StoredHotfixes {
+    const content = this.#parts.state.current?.content;
+    if (content !== undefined) this.#stored = this.#parse(content);
+    return this.#stored;
+  }
+
+  #clock(): HotfixClock {
+    return { nowMs: this.#now(), leadingSinceMs: this.#leadingSinceMs ?? this.#now() };
+  }
+
+  #now(): number {
+    return this.#parts.setup.ports.clock.now();
+  }
+}
+
+/** The live edits of a hot-fix, or `undefined` if the plan does not show them all. */
+function findEdits(
+  { id, end, mergedAtMs }: HotfixRecord,
+  plan: Plan | undefined,
+): readonly PlannedDrift[] | undefined {
+  if (plan === undefined) return undefined;
+  const object = plan.objects.find(({ ref }) => objectKey(ref.id) === id);
+  // An object that has left Git has nothing to differ from.
+  if (object === undefined) return [];
+  const edits = object.drifts.filter(({ action, drift }) =>
+    end === undefined ? action === "hotfix" : drift.rule === HOTFIX_RULE,
+  );
+  // A change may still fail, and the edits that it has are not listed.
+  if (object.step?.why === "change" && mergedAtMs !== undefined) return undefined;
+  const isChecked = object.step === undefined && object.nextHistory.verified !== undefined;
+  return edits.length > 0 || isChecked ? edits : undefined;
+}

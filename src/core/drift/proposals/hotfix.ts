@@ -1,0 +1,87 @@
+import { countText, truncate } from "../../model/base/text.ts";
+import { formatTime } from "../../model/base/time.ts";
+import { readablePath } from "../../model/object/pointer.ts";
+import { explainUnadopted } from "../../report/messages/adoption.ts";
+import {
+  codeOfValue,
+  codeOrUnknown,
+  commitText,
+  escapeForgeCommands,
+  markdownCode,
+  markdownRow,
+  markdownSection,
+  markdownTable,
+} from "../../report/messages/markdown.ts";
+import type { Adoption } from "../adopt/adoption.ts";
+import type { ProposedDrift } from "./proposal.ts";
+import type { RenderedPullRequest } from "./pull-request.ts";
+
+interface HotfixContent {
+  readonly stack: string;
+  readonly cluster: string;
+  readonly hotfix: { readonly id: string; readonly reason: string; readonly untilMs: number };
+  readonly adoption: Adoption<ProposedDrift>;
+}
+
+const ROWS_MAX = 25;
+
+/** Renders the pull request of a hot-fix. Equal input gives equal text. */
+export function renderHotfixPullRequest(content: HotfixContent): RenderedPullRequest {
+  const { stack, cluster, hotfix, adoption } = content;
+  const until = formatTime(hotfix.untilMs)
+    .replace("T", " ")
+    .replace(/:\d\dZ$/, " UTC");
+  const reason = escapeForgeCommands(hotfix.reason.split(/\s+/).map(commitText).join(" "));
+  const subject = `Hot-fix of ${commitText(hotfix.id.replace(/\.[^/]*/, ""))} in ${cluster}`;
+  const title = reason === "" ? subject : `${subject}: ${truncate(reason, 60)}`;
+  const edited = adoption.edited.map(({ drift, file, line }) =>
+    markdownRow([
+      [
+        markdownCode(readablePath(drift.path)),
+        `${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
+        `in ${markdownCode(`${file}:${line}`)}`,
+      ].join("<br>"),
+      codeOrUnknown(drift.manager),
+    ]),
+  );
+  const refused = adoption.refused.map((each) =>
+    markdownRow([markdownCode(readablePath(each.drift.path)), explainUnadopted(each.reason)]),
+  );
+  const body = [
+    `${markdownCode(hotfix.id)} of stack ${markdownCode(stack)} was edited by hand in cluster ${markdownCode(cluster)}. **Unless this is merged, Lockstep reverts the fix at ${until}.**`,
+    ...(hotfix.reason === "" ? [] : [`Reason: ${markdownCode(hotfix.reason)}`]),
+    ...markdownSection("Changes", tableOf(["Git → cluster", "Changed by"], edited)),
+    ...markdownSection(
+      "Not included: commit these yourself, or they are reverted",
+      tableOf(["Field", "Why"], refused),
+    ),
+    ...markdownSection("What to do", [
+      "- **Merge** to keep the fix. It stays live until the commit is applied, which restarts no pods.",
+      "- **Close** to revert it now.",
+      `- To get more time, run ${markdownCode(`lockstep hotfix ${hotfix.id} --for 4h`)}.`,
+    ]),
+    "Further edits of the object update this pull request. The values come from the cluster, so review them like an untrusted contribution.",
+  ];
+  const lines = adoption.edited.map(({ drift }) => `- ${commitText(readablePath(drift.path))}`);
+  const message = `${title}\n\n${lines.join("\n")}\n\nLockstep-Offer: ${cluster}/${stack}\n`;
+  return { title, body: `${body.join("\n\n")}\n`, message };
+}
+
+function tableOf(columns: readonly string[], rows: readonly string[]): readonly string[] {
+  return markdownTable({ columns, rows }, ROWS_MAX, (count) =>
+    count === 0 ? [] : [`And ${countText(count, "more field")}.`],
+  );
+}
+
+/** Says which edits have no pull request, and why. `undefined` if it has them all. */
+export function explainUnproposed(
+  { edited, refused }: Adoption<ProposedDrift>,
+  editCount: number,
+): string | undefined {
+  const missingCount = editCount - edited.length;
+  if (missingCount === 0) return undefined;
+  const why = explainUnadopted(refused[0]?.reason ?? "masked");
+  return edited.length === 0
+    ? `no pull request: ${why}`
+    : `the pull request leaves out ${countText(missingCount, "edit")}: ${why}`;
+}

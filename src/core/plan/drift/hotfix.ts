@@ -1,0 +1,121 @@
+import type { FoundDrift } from "../../drift/analysis.ts";
+import { isOwnAnnotation } from "../../drift/own-annotations.ts";
+import { EMPTY_SET } from "../../drift/ownership/fields/field-set.ts";
+import { valueIn } from "../../drift/ownership/fields/resolution.ts";
+import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
+import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
+import { isJsonEqual } from "../../model/object/json.ts";
+import { pointerSegments } from "../../model/object/pointer.ts";
+import { isLastApplied, isSetByAgent } from "../../report/documents/drift-entries.ts";
+import type { CandidateWrite } from "../desired/desired-object.ts";
+import type { ObjectState } from "../desired/object-state.ts";
+import type { AnnotatedRequest } from "../model/hotfix.ts";
+import type { Snapshot } from "../model/snapshot.ts";
+import { findHotfixRequest, isNewRequest } from "../policy/hotfix-request.ts";
+import type { DriftDecision } from "./detection.ts";
+import { attributeDrift } from "./fights.ts";
+import { withoutAllowedPaths } from "./revert.ts";
+
+/** What a hot-fix means for one object. */
+export interface HotfixDecision {
+  /** The edits that stay live. */
+  readonly kept: readonly FoundDrift[];
+  /** The edits of a hot-fix that has ended. */
+  readonly ended: readonly FoundDrift[];
+  /** An annotation that is not stored yet. It protects the edits all the same. */
+  readonly newRequest: AnnotatedRequest | undefined;
+  /** The object has an annotation that was acted on, and is to be removed. */
+  readonly hasUsedRequest: boolean;
+}
+
+export const NO_HOTFIX: HotfixDecision = {
+  kept: [],
+  ended: [],
+  newRequest: undefined,
+  hasUsedRequest: false,
+};
+
+/**
+ * Separates people's edits of a hot-fixed object from the drift that is still reverted. The edits
+ * count as allowed changes, which every write preserves unless Git changes the same value.
+ */
+export function decideHotfix(
+  item: ObjectState,
+  drift: DriftDecision,
+  snapshot: Snapshot,
+): { readonly hotfix: HotfixDecision; readonly drift: DriftDecision } {
+  const { request } = findHotfixRequest(item.live, snapshot);
+  // An object that does not read the hot-fixes is not planned again when they change.
+  if (request === undefined && drift.found.length === 0) return { hotfix: NO_HOTFIX, drift };
+  const { objects, requests } = snapshot.hotfixes ?? {};
+  const isNew = request !== undefined && isNewRequest(request, requests ?? new Map());
+  const requested = {
+    ...NO_HOTFIX,
+    ...(isNew ? { newRequest: request } : { hasUsedRequest: request !== undefined }),
+  };
+  const state = isNew && request.end !== undefined ? "active" : objects?.get(item.key);
+  if (state === undefined) return { hotfix: requested, drift };
+  const edits = drift.found.filter((each) => isEdit(each, item, snapshot));
+  if (state === "ended") return { hotfix: { ...requested, ended: edits }, drift };
+  return { hotfix: { ...requested, kept: edits }, drift: withoutEdits(drift, edits) };
+}
+
+function withoutEdits(drift: DriftDecision, edits: readonly FoundDrift[]): DriftDecision {
+  if (edits.length === 0) return drift;
+  // Taking over the fields of `kubectl apply` would take the edits too.
+  const found = drift.found.filter(
+    (each) => each.concerns === "value" && !edits.includes(each) && !isLastApplied(each.drift.path),
+  );
+  return {
+    ...drift,
+    found,
+    moves: found.flatMap(({ moves }) => moves),
+    claims: EMPTY_SET,
+    allowedPaths: [...drift.allowedPaths, ...edits.map(({ location }) => location)],
+  };
+}
+
+/** Kubernetes does not record who removed a field, so a removal counts unless the watch saw a program do it. */
+function isEdit(found: FoundDrift, item: ObjectState, { rules }: Snapshot): boolean {
+  if (found.concerns !== "value" || isMarking(found)) return false;
+  const { class: kind, manager, sharedWith } = attributeDrift(found, item);
+  if (manager === "") return kind === "removed";
+  return [manager, ...sharedWith].some((each) => isPersonLike(each, rules.people ?? []));
+}
+
+/**
+ * Whether the drift is in the labels and annotations that tools keep on the object itself. The
+ * restart marks on the pod template are part of an edit, because restoring them would restart pods.
+ */
+function isMarking({ drift }: FoundDrift): boolean {
+  const [top, field, key] = pointerSegments(drift.path);
+  if (top !== "metadata") return false;
+  if (key === undefined) return field === "labels" || isOwnAnnotation(drift);
+  return (
+    isSetByAgent(drift.path) ||
+    isOwnAnnotation(drift) ||
+    isLastApplied(drift.path) ||
+    key.startsWith(CONTROL_PREFIXES.source)
+  );
+}
+
+/**
+ * Adapts a write to the kept edits, so that the gates see the values that will run.
+ * @returns no write if it would overwrite them, because without the last applied state it is unknown
+ * which values Git has changed.
+ */
+export function withKeptEdits(
+  write: CandidateWrite,
+  item: ObjectState,
+  { drift, hotfix }: { readonly drift: DriftDecision; readonly hotfix: HotfixDecision },
+): readonly CandidateWrite[] {
+  if (hotfix.kept.length === 0) return [write];
+  if (item.lastApplied.kind !== "known") {
+    const isInGit = hotfix.kept.every((each) =>
+      isJsonEqual(valueIn(write.desired.body, each.location), each.drift.live),
+    );
+    return isInGit ? [write] : [];
+  }
+  const { expected } = withoutAllowedPaths(write.desired, item, drift);
+  return [{ ...write, desired: { ...write.desired, expected }, isPartial: true }];
+}

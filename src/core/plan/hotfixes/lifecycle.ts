@@ -1,0 +1,202 @@
+import { formatTime } from "../../model/base/time.ts";
+import type { StackStatus } from "../../report/documents/status-document.ts";
+import { HOTFIX_MS_MAX } from "../policy/hotfix-request.ts";
+import type { HotfixRecord } from "./records.ts";
+
+/**
+ * How long the expiry waits for the forge. The pull request may just have been merged, and a revert
+ * would then restart the pods twice.
+ */
+const FORGE_WAIT_MS = 30_000;
+
+/** How long an ended hot-fix stays in the status. */
+const ENDED_SHOWN_MS = 3_600_000;
+
+/** How long it is kept while its edits are not reverted, or its pull request is not closed. */
+const ENDED_KEPT_MS_MAX = HOTFIX_MS_MAX;
+
+/** What a pass has learned about a hot-fix. */
+export interface HotfixObservation {
+  /** The paths of its live edits. `undefined` if the object was not checked. */
+  readonly editedPaths?: readonly string[] | undefined;
+  /** `undefined` until the forge has been read. */
+  readonly pullRequest?:
+    | { readonly state: "none" }
+    | {
+        readonly state: "open" | "merged" | "closed";
+        readonly number: number;
+        readonly url: string;
+      }
+    | undefined;
+  /** The paths that its pull request changes, and what that leaves out. */
+  readonly proposal?:
+    | { readonly paths: readonly string[]; readonly note: string | undefined }
+    | undefined;
+  /** Lockstep has made sure that no pull request is open. */
+  readonly isClosed?: boolean;
+  /** Why the stack cannot have pull requests. */
+  readonly unavailable?: string;
+}
+
+export interface HotfixClock {
+  readonly nowMs: number;
+  /** Since when this process has been the leader, and so could read the forge. */
+  readonly leadingSinceMs: number;
+}
+
+function untilOf({ mergedAtMs, untilMs }: HotfixRecord): number {
+  return mergedAtMs === undefined ? untilMs : mergedAtMs + HOTFIX_MS_MAX;
+}
+
+function deadlineOf(record: HotfixRecord, { leadingSinceMs }: HotfixClock): number {
+  return record.isProposed === true && record.pullRequest !== undefined
+    ? Math.max(record.untilMs, leadingSinceMs) + FORGE_WAIT_MS
+    : untilOf(record);
+}
+
+/** Ends a hot-fix whose time is up, or that the configuration no longer allows. */
+export function withExpiry(
+  record: HotfixRecord,
+  clock: HotfixClock,
+  isAllowed: boolean,
+): HotfixRecord {
+  if (record.end !== undefined) return record;
+  const atMs = clock.nowMs;
+  if (atMs >= deadlineOf(record, clock)) return { ...record, end: { atMs, why: "expired" } };
+  return isAllowed ? record : { ...record, end: { atMs, why: "ended" } };
+}
+
+/** The next time at which the record changes by itself. */
+export function nextChangeAtMs(record: HotfixRecord, clock: HotfixClock): number {
+  const { end, untilMs } = record;
+  const timesMs =
+    end === undefined
+      ? [untilMs, deadlineOf(record, clock)]
+      : [end.atMs + ENDED_SHOWN_MS, end.atMs + ENDED_KEPT_MS_MAX];
+  return Math.min(...timesMs.filter((each) => each > clock.nowMs));
+}
+
+/** The record after an observation. `undefined` once nothing is left to do or show. */
+export function advanceHotfix(
+  before: HotfixRecord,
+  seen: HotfixObservation,
+  nowMs: number,
+): HotfixRecord | undefined {
+  const { editedPaths, proposal, unavailable } = seen;
+  const counted = {
+    ...before,
+    edits: editedPaths?.length ?? before.edits,
+    ...(proposal && { paths: [...proposal.paths], note: proposal.note }),
+    ...(unavailable !== undefined && { note: unavailable, isProposed: undefined }),
+  };
+  if (before.end !== undefined) return afterEnd(counted, seen, nowMs - before.end.atMs);
+  const record = withPullRequest(counted, seen, nowMs);
+  if (record.end !== undefined) return record;
+  if (record.mergedAtMs !== undefined) return afterMerge(record, editedPaths, nowMs);
+  return unavailable === undefined ? withGoal(record, nowMs) : record;
+}
+
+function afterEnd(
+  record: HotfixRecord,
+  { isClosed }: HotfixObservation,
+  ageMs: number,
+): HotfixRecord | undefined {
+  const isProposed = isClosed === true ? undefined : record.isProposed;
+  const isDone = record.edits === 0 && isProposed !== true;
+  return ageMs < (isDone ? ENDED_SHOWN_MS : ENDED_KEPT_MS_MAX)
+    ? { ...record, isProposed }
+    : undefined;
+}
+
+/** Decides whether to open or close a pull request. That is stored before the forge is called. */
+function withGoal(record: HotfixRecord, nowMs: number): HotfixRecord {
+  const isWanted = record.edits > 0 && nowMs < record.untilMs;
+  if (record.isProposed !== true) return isWanted ? { ...record, isProposed: true } : record;
+  const isEmptied = record.pullRequest !== undefined && record.paths?.length === 0;
+  return isWanted && !isEmptied ? record : { ...record, isWithdrawn: true };
+}
+
+function withPullRequest(
+  record: HotfixRecord,
+  { pullRequest: seen, isClosed }: HotfixObservation,
+  nowMs: number,
+): HotfixRecord {
+  if (seen === undefined) return record;
+  if (seen.state === "none") return isClosed === true ? withoutPullRequest(record) : record;
+  const linked = { ...record, pullRequest: { number: seen.number, url: seen.url } };
+  if (seen.state === "open") return linked;
+  const final = { ...linked, isProposed: undefined, isWithdrawn: undefined };
+  if (seen.state === "merged") return { ...final, mergedAtMs: record.mergedAtMs ?? nowMs };
+  if (record.isWithdrawn !== true) return { ...final, end: { atMs: nowMs, why: "closed" } };
+  return nowMs < record.untilMs
+    ? withoutPullRequest(record)
+    : { ...final, end: { atMs: nowMs, why: "expired" } };
+}
+
+/**
+ * The merged commit is applied once the values that it changes are no longer edits. Other edits then
+ * stay until the expiry, because reverting them would restart the pods.
+ */
+function afterMerge(
+  record: HotfixRecord,
+  editedPaths: readonly string[] | undefined,
+  nowMs: number,
+): HotfixRecord {
+  if (editedPaths?.every((path) => record.paths?.includes(path) === false) !== true) return record;
+  return editedPaths.length > 0 && nowMs < record.untilMs
+    ? withoutPullRequest(record)
+    : { ...record, end: { atMs: nowMs, why: "merged" } };
+}
+
+/** Lets the hot-fix open another pull request. */
+function withoutPullRequest(record: HotfixRecord): HotfixRecord {
+  const { id, reason, sinceMs, untilMs, edits, round } = record;
+  return { id, reason, sinceMs, untilMs, edits, round: round + 1 };
+}
+
+export type HotfixFields = Pick<StackStatus, "hotfixes" | "endedHotfixes">;
+
+export function describeHotfixes(records: readonly HotfixRecord[], nowMs: number): HotfixFields {
+  const hotfixes = records
+    .filter(({ end }) => end === undefined)
+    .map((each) => ({
+      ...commonFieldsOf(each),
+      until: formatTime(untilOf(each)),
+      state: each.mergedAtMs === undefined ? ("active" as const) : ("merged" as const),
+      edits: each.edits,
+      ...(each.note !== undefined && { note: each.note }),
+    }));
+  const latestEnded = new Map(
+    records.flatMap(({ end, ...each }) =>
+      end === undefined || nowMs - end.atMs >= ENDED_SHOWN_MS
+        ? []
+        : [[each.id, { ...commonFieldsOf(each), at: formatTime(end.atMs), why: end.why }] as const],
+    ),
+  );
+  return {
+    ...(hotfixes.length > 0 && { hotfixes }),
+    ...(latestEnded.size > 0 && { endedHotfixes: [...latestEnded.values()] }),
+  };
+}
+
+function commonFieldsOf({
+  id,
+  reason,
+  sinceMs,
+  pullRequest,
+}: HotfixRecord): Omit<NonNullable<StackStatus["endedHotfixes"]>[number], "at" | "why"> {
+  return { id, reason, since: formatTime(sinceMs), ...(pullRequest && { pullRequest }) };
+}
+
+/** Replaces the hot-fixes of a status. A stack with a live edit differs from Git. */
+export function withHotfixes(status: StackStatus, fields: HotfixFields): StackStatus {
+  if (
+    (status.hotfixes ?? status.endedHotfixes ?? fields.hotfixes ?? fields.endedHotfixes) ===
+    undefined
+  ) {
+    return status;
+  }
+  const { hotfixes: _, endedHotfixes: __, ...otherFields } = status;
+  const hasEdits = fields.hotfixes?.some(({ edits = 0 }) => edits > 0) === true;
+  return { ...otherFields, ...fields, inSync: status.inSync && !hasEdits };
+}

@@ -1,0 +1,119 @@
+import { z } from "zod";
+import { maskCredentials } from "../../model/base/masking.ts";
+import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
+import { formatTime } from "../../model/base/time.ts";
+import { parseJson } from "../../model/object/json.ts";
+import { endedHotfixSchema } from "../../report/documents/incident-status.ts";
+import type { AnnotatedRequest, HotfixRequest } from "../model/hotfix.ts";
+import { HOTFIX_MS_MAX, isNewRequest } from "../policy/hotfix-request.ts";
+
+/** The most hot-fixes of one stack at a time. As many that have ended are kept. */
+export const HOTFIXES_MAX = 50;
+const REQUESTS_MAX = 200;
+const REASON_LENGTH_MAX = 200;
+
+const recordSchema = z.object({
+  id: z.string(),
+  reason: z.string(),
+  sinceMs: z.number(),
+  untilMs: z.number(),
+  /** The number of live edits when the object was last checked. */
+  edits: z.int().default(0),
+  note: z.string().optional(),
+  /** Counts its earlier pull requests, because each needs its own branch. */
+  round: z.int().default(0),
+  /** A pull request may exist, and is not known to be merged or closed. */
+  isProposed: z.boolean().optional(),
+  pullRequest: z.object({ number: z.int(), url: z.string() }).optional(),
+  /** The paths that the pull request changes. */
+  paths: z.array(z.string()).optional(),
+  /** Set before Lockstep closes the pull request, to tell that from a user's close. */
+  isWithdrawn: z.boolean().optional(),
+  mergedAtMs: z.number().optional(),
+  end: z.object({ atMs: z.number(), why: endedHotfixSchema.shape.why }).optional(),
+});
+export type HotfixRecord = Readonly<z.output<typeof recordSchema>>;
+
+/** The state key `hotfixes`. Both lists are sorted oldest first. */
+export interface StoredHotfixes {
+  readonly records: readonly HotfixRecord[];
+  /** The annotations that were acted on, as in `HotfixView`. */
+  readonly requests: ReadonlyMap<string, string>;
+}
+
+const NOTHING_STORED: StoredHotfixes = { records: [], requests: new Map() };
+
+const storedSchema = z.object({
+  records: z.array(z.unknown()),
+  requests: z.array(z.tuple([z.string(), z.string()])),
+});
+
+/** Users can edit the text, so invalid parts are skipped. */
+export function parseHotfixes(text = ""): StoredHotfixes {
+  const stored = text === "" ? undefined : storedSchema.safeParse(parseJson(text)).data;
+  if (stored === undefined) return NOTHING_STORED;
+  const records = stored.records
+    .slice(-2 * HOTFIXES_MAX)
+    .flatMap((each) => recordSchema.safeParse(each).data ?? [])
+    .map((each) => ({ ...each, untilMs: Math.min(each.untilMs, each.sinceMs + HOTFIX_MS_MAX) }));
+  return { records, requests: new Map(stored.requests) };
+}
+
+export function serializeHotfixes({ records, requests }: StoredHotfixes): string {
+  if (records.length + requests.size === 0) return "";
+  const dropped = new Set(records.filter(({ end }) => end !== undefined).slice(0, -HOTFIXES_MAX));
+  return JSON.stringify({
+    // Parsing fixes the order of the keys, so that equal records give equal text.
+    records: records.filter((each) => !dropped.has(each)).map((each) => recordSchema.parse(each)),
+    requests: [...requests].slice(-REQUESTS_MAX),
+  });
+}
+
+export function findActive({ records }: StoredHotfixes, id: string): HotfixRecord | undefined {
+  return records.find((each) => each.id === id && each.end === undefined);
+}
+
+/** Starts, extends or ends a hot-fix. @returns the reason if that is not possible. */
+export function applyRequest(
+  stored: StoredHotfixes,
+  { id, end, reason: text }: HotfixRequest,
+  nowMs: number,
+): StoredHotfixes | { readonly refusal: string } {
+  const active = findActive(stored, id);
+  function replacing(record: HotfixRecord): StoredHotfixes {
+    return { ...stored, records: stored.records.map((each) => (each === active ? record : each)) };
+  }
+  if (end === undefined) {
+    return active ? replacing({ ...active, end: { atMs: nowMs, why: "ended" } }) : stored;
+  }
+  const untilMs = "atMs" in end ? end.atMs : nowMs + end.afterMs;
+  const reason = truncate(escapeInvisibleCharacters(maskCredentials(text)), REASON_LENGTH_MAX);
+  if (active !== undefined) {
+    const lastMs = active.sinceMs + HOTFIX_MS_MAX;
+    return untilMs > lastMs
+      ? { refusal: `a hot-fix lasts at most 7 days, so this one must end by ${formatTime(lastMs)}` }
+      : replacing({ ...active, untilMs, reason: reason || active.reason });
+  }
+  if (stored.records.filter((each) => each.end === undefined).length >= HOTFIXES_MAX) {
+    return { refusal: `its stack already has ${HOTFIXES_MAX} hot-fixes` };
+  }
+  const record = { id, reason, sinceMs: nowMs, untilMs, edits: 0, round: 0 };
+  return { ...stored, records: [...stored.records, record] };
+}
+
+/** Acts on an annotation, unless that was done before. An extension stops at the limit. */
+export function applyAnnotation(
+  stored: StoredHotfixes,
+  request: AnnotatedRequest,
+  nowMs: number,
+): StoredHotfixes {
+  if (!isNewRequest(request, stored.requests)) return stored;
+  const atMs = (findActive(stored, request.id)?.sinceMs ?? nowMs) + HOTFIX_MS_MAX;
+  const asked = applyRequest(stored, request, nowMs);
+  const result =
+    "refusal" in asked ? applyRequest(stored, { ...request, end: { atMs } }, nowMs) : asked;
+  const requests = new Map(stored.requests);
+  requests.delete(request.fingerprint);
+  requests.set(request.fingerprint, request.at);
+  return { records: "refusal" in result ? stored.records : result.records, requests };
+}

@@ -1,0 +1,25 @@
+/** The hot-fixes of a stack, as the planner sees them. */
+export interface HotfixView {
+  /** `ended`: the object's edits are still to be reverted. */
+  readonly objects: ReadonlyMap<string, "active" | "ended">;
+  /** The annotations that were acted on: `at` by `fingerprint`. */
+  readonly requests: ReadonlyMap<string, string>;
+}
+
+/** A request to start, extend or end a hot-fix. */
+export interface HotfixRequest {
+  readonly id: string;
+  /** `undefined` ends the hot-fix. */
+  readonly end: { readonly afterMs: number } | { readonly atMs: number } | undefined;
+  readonly reason: string;
+}
+
+/** A request in the annotation of a live object. */
+export interface AnnotatedRequest extends HotfixRequest {
+  /** Identifies the object and the annotation's text. */
+  readonly fingerprint: string;
+  /** When its field manager last wrote (RFC 3339). Empty if unknown. */
+  readonly at: string;
+  /** `typed`: by a command that sends only what its user entered. `undo`: by `kubectl rollout undo`. */
+  readonly origin: "typed" | "undo" | "unknown";
+}
