@@ -6,6 +6,7 @@ import { showConsumers } from "./commands/consumers.ts";
 import { runDisown } from "./commands/disown.ts";
 import { showDrift } from "./commands/drift.ts";
 import { showGraph } from "./commands/graph.ts";
+import { runHotfix } from "./commands/hotfix.ts";
 import { showPlan } from "./commands/plan.ts";
 import { releaseObjects } from "./commands/release/command.ts";
 import { runUntilStopped } from "./commands/run.ts";
@@ -149,6 +150,8 @@ async function runOnResolved(
       return showConsumers(command, loaded, context);
     case "disown":
       return runDisown(command, loaded, context);
+    case "hotfix":
+      return runHotfix(command, loaded, context);
     case "release":
       return releaseObjects(command, loaded, context);
   }

@@ -79,6 +79,15 @@ type SpecificOptions =
       readonly id: string;
     }
   | {
+      readonly name: "hotfix";
+      /** The object's id as typed. */
+      readonly id: string;
+      /** `undefined` ends the hot-fix. */
+      readonly durationMs: number | undefined;
+      readonly reason: string;
+      readonly timeoutMs: number;
+    }
+  | {
       readonly name: "disown";
       /** The id of a Secret or ConfigMap as typed. */
       readonly id: string;

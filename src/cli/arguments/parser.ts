@@ -5,6 +5,7 @@ import { suggestKey } from "../../core/model/base/spelling.ts";
 import { configNeedOf, validateAgent } from "./agent.ts";
 import type { Command } from "./command.ts";
 import { completionScript, SHELLS } from "./completion.ts";
+import { validateHotfix } from "./hotfix.ts";
 import { invalid } from "./problems.ts";
 import { buildProgram, type CapturedOutput } from "./program.ts";
 import {
@@ -168,6 +169,7 @@ function readCommand(command: Program): Parsed<Command> {
     ...findConflicts(command, values),
     ...validateAgent(command),
     ...validateUntil(values),
+    ...validateHotfix(command),
   ];
   if (problems.length > 0) return { ok: false, problems };
   return { ok: true, value: { ...commandOf(command, values), ...configNeedOf(command) } };

@@ -1,5 +1,6 @@
 import { Command as Program } from "commander";
 import { DEFAULT_CONFIG } from "./command.ts";
+import { addHotfixCommand } from "./hotfix.ts";
 
 /**
  * What Commander produced: the selected command, and the help or version text that it would print.
@@ -275,6 +276,7 @@ function addControlCommands(program: Program): void {
     .option("--reason <text>", "the reason, shown in the stack's status", "")
     .option("--dry-run", "only show the plan")
     .option("--timeout <duration>", "maximum time to wait for the rollback", "10m");
+  addHotfixCommand(program);
   program
     .command("release")
     .description("stop managing an object or a stack, without deleting it")

@@ -116,6 +116,15 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
   const options = optionsOf(values);
   const name = command.name();
   switch (name) {
+    case "hotfix":
+      return {
+        ...options,
+        name,
+        id: command.args[0] ?? "",
+        durationMs: values["end"] === true ? undefined : parseDuration(String(values["for"])),
+        reason: String(values["reason"]),
+        timeoutMs: timeoutOf(values),
+      };
     case "sync":
       return {
         ...options,

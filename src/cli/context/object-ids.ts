@@ -6,7 +6,9 @@ import type { CommandOf } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
 import type { CommandContext } from "./command-context.ts";
 
-export type ObjectCommand = CommandOf<"blame" | "consumers" | "disown" | "release" | "adopt">;
+export type ObjectCommand = CommandOf<
+  "blame" | "consumers" | "disown" | "hotfix" | "release" | "adopt"
+>;
 
 /**
  * Replaces the command's object ids, which may be abbreviated, with full ones.

@@ -1,0 +1,151 @@
+import { requestHotfix, waitForHotfix } from "../../agent/operations/hotfix.ts";
+import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import { liveOrThrow } from "../../agent/runtime/errors.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
+import type { Parsed } from "../../core/model/base/problem.ts";
+import { formatTime } from "../../core/model/base/time.ts";
+import { labelOf } from "../../core/model/object/live-object.ts";
+import { apiVersionOf, objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
+import type { CommandOf } from "../arguments/command.ts";
+import { invalid } from "../arguments/problems.ts";
+import type { CommandContext } from "../context/command-context.ts";
+import type { LoadedConfig } from "../context/config.ts";
+import { printContext } from "../context/kube-context.ts";
+import { withStacks } from "../context/stacks.ts";
+import { renderJson } from "../output/document.ts";
+import { showApiError, showValidationErrors } from "../output/errors.ts";
+import { EXIT_CODES } from "../output/exit-code.ts";
+import { printable } from "../terminal/line.ts";
+
+/** The most namespaces in which an object without one is looked up. */
+const NAMESPACES_MAX = 10;
+
+/**
+ * `hotfix <id>`: starts, extends or ends the hot-fix of one object. It reads no Git.
+ * @returns the exit code.
+ * @throws {ClusterError}
+ */
+export async function runHotfix(
+  command: CommandOf<"hotfix">,
+  loaded: LoadedConfig,
+  context: CommandContext,
+): Promise<number> {
+  await printContext(loaded.config, context);
+  const found = await findOwner(command.id, loaded, context);
+  if (!found.ok) return showValidationErrors(command, found.problems, context);
+  const { id, stack: owner } = found.value;
+  if (!owner.allowSkip && command.durationMs !== undefined) {
+    const what = `the stack ${owner.name} allows no hot-fixes (allowSkip: false)`;
+    const expected = "a commit with the fix, or lockstep rollback";
+    return showValidationErrors(command, [{ where: id, what, expected }], context);
+  }
+  const [exitCode] = await withStacks({ ...loaded, stacks: [owner] }, context, async ({ stack }) =>
+    change({ ...command, id }, stack, context),
+  );
+  return exitCode ?? EXIT_CODES.internalError;
+}
+
+async function change(
+  command: CommandOf<"hotfix">,
+  stack: Reconciler,
+  context: CommandContext,
+): Promise<number> {
+  const { id, durationMs, reason, timeoutMs } = command;
+  const { name } = stack.setup.config;
+  function show(result: string, hotfix: object | null, lines: readonly string[]): number {
+    const text = lines.map((line) => `${printable(line)}\n`).join("");
+    context.stdout(command.output === "json" ? renderJson({ name, id, result, hotfix }) : text);
+    return EXIT_CODES.success;
+  }
+  const end = durationMs === undefined ? undefined : { afterMs: durationMs };
+  const changed = await requestHotfix(stack, { id, end, reason });
+  if (changed.kind === "refused") {
+    const expected = "a shorter --for, or a commit with the fix";
+    return showValidationErrors(command, [{ where: id, what: changed.refusal, expected }], context);
+  }
+  if (changed.kind === "none") return show("none", null, [`${name}: ${id} has no hot-fix`]);
+  if (changed.kind === "ended") {
+    return show("ended", null, [
+      `${name}: ended the hot-fix of ${id}; the agent reverts its edits`,
+    ]);
+  }
+  const { record } = changed;
+  const entry = await waitForHotfix(stack, record, { signal: context.signal, timeoutMs });
+  if (entry === undefined) {
+    const message = `the hot-fix is stored, but the agent has not confirmed it and may still revert an edit; check lockstep status ${name} and the agent's version, then run this again`;
+    return showApiError(command, { id, code: "timeout", message }, context);
+  }
+  const [since, until] = [record.sinceMs, record.untilMs].map(formatTime);
+  const hotfix =
+    entry === "no-agent" ? { id, reason: record.reason, since, until, state: "active" } : entry;
+  const note =
+    entry === "no-agent" ? "no agent is running; it applies once one starts" : entry.note;
+  return show(changed.kind, hotfix, [
+    `${name}: ${changed.kind} a hot-fix; edits of ${id} stay live until ${hotfix.until}`,
+    ...(note === undefined ? [] : [`  ${note}`]),
+  ]);
+}
+
+/**
+ * Finds an object's stack by its label. Without a namespace, it looks in that of the kubeconfig and
+ * those of the stacks.
+ * @throws {ClusterError}
+ */
+async function findOwner(
+  text: string,
+  { config, stacks }: LoadedConfig,
+  context: CommandContext,
+): Promise<Parsed<{ readonly id: string; readonly stack: StackConfig }>> {
+  const inspector = await context.inspect(config);
+  const typed = parseObjectId(text);
+  const kind =
+    typed && (await inspector.cluster.findKind({ group: typed.group, kind: typed.kind }));
+  if (typed === undefined || kind === undefined) {
+    return invalid(
+      text,
+      "invalid object ID",
+      "an ID such as deploy/web or ConfigMap/shop/settings",
+    );
+  }
+  const { namespace: current } = await inspector.findTarget();
+  const known = [...new Set([current, ...stacks.map(({ namespace }) => namespace)])];
+  const guesses = (known.length > NAMESPACES_MAX ? [current] : known).flatMap((each) => each ?? []);
+  const isGuessed = kind.isNamespaced && typed.namespace === "";
+  const apiVersion = apiVersionOf({ group: typed.group, version: kind.version });
+  const observations = await inspector.cluster.readMany(
+    (isGuessed ? guesses : [typed.namespace]).map((namespace) => ({
+      id: { ...typed, namespace },
+      apiVersion,
+    })),
+  );
+  const matches = [...observations].flatMap(([id, observation]) => {
+    // The user may have access to only some of the namespaces.
+    if (isGuessed && observation.kind !== "present") return [];
+    const live = liveOrThrow(observation, `${id}: `);
+    const stack = live && stacks.find(({ name }) => name === labelOf(live, CONTROL_KEYS.stack));
+    return live === undefined ? [] : [{ id, stack }];
+  });
+  return chooseMatch(objectKey(typed), matches);
+}
+
+function chooseMatch(
+  where: string,
+  matches: readonly { readonly id: string; readonly stack: StackConfig | undefined }[],
+): Parsed<{ readonly id: string; readonly stack: StackConfig }> {
+  const owned = matches.flatMap(({ id, stack }) => (stack === undefined ? [] : [{ id, stack }]));
+  const [only, other] = owned;
+  if (other !== undefined) {
+    const ids = owned.map(({ id }) => id).join(", ");
+    return invalid(where, "exists in several namespaces", `--namespace, or one of ${ids}`);
+  }
+  if (only !== undefined) return { ok: true, value: only };
+  const [unowned] = matches;
+  return unowned === undefined
+    ? invalid(where, "not found in the cluster", "a live object, and --namespace if it needs one")
+    : invalid(
+        unowned.id,
+        "is not managed by any selected stack",
+        "an object that Lockstep has applied",
+      );
+}
