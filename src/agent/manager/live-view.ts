@@ -1,10 +1,10 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
-import { type ForgeAddress, isApiOfSource } from "../../core/config/values/forge-address.ts";
 import type { AgentError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+import { linksOf } from "../../core/report/messages/forge-urls.ts";
 import type {
   PageDocument,
   PageStack,
@@ -104,20 +104,11 @@ function initialStatus({
   return { ...emptyStatus(name), ...(parent && { parent: parent.name }) };
 }
 
-/** The forge that the root's settings name, without its credentials. It may host a child's repository too. */
-function forgeOf({ source }: StackConfig, root: StackConfig): ForgeAddress | undefined {
-  const settings = root.previews ?? root.reports.pullRequest;
-  if (settings === undefined) return undefined;
-  const { forge, api, repository } = settings;
-  if (source.url === root.source.url) return { forge, api, repository };
-  return isApiOfSource(source.url, settings) ? { forge, api } : undefined;
-}
-
 function initialView(config: StackConfig, root: StackConfig): PageStack {
   const { mode, source } = config;
   return {
     status: initialStatus(config),
-    forge: forgeOf(config, root),
+    forge: linksOf(config, root).forge,
     mode,
     source: {
       url: maskCredentials(source.url),

@@ -20,6 +20,7 @@ import type { Graph } from "../../core/rollout/graph/model/edge.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublisherContext } from "./context.ts";
+import { type HistoryContext, HistoryPublisher } from "./history.ts";
 
 /** A stored queue without entries, which records that a child's last report says "drift found". */
 const OPEN_REPORT_MARK = "[]";
@@ -38,12 +39,16 @@ const EMPTY_GRAPH: Graph = {
   warnings: [],
 };
 
-type Context = Omit<PublisherContext, "state">;
+type Context = Pick<PublisherContext, "currentStatus"> & HistoryContext;
 
-/** Commits drift reports to the report branch, one at a time. While Git is down, entries wait in a queue. */
+/**
+ * Commits drift reports to the report branch, one at a time, and runs the publisher of the rollout
+ * history. While Git is down, entries wait in a queue.
+ */
 export class ReportPublisher {
   readonly #context: Context;
   readonly #timer: Timer;
+  readonly #history: HistoryPublisher;
   readonly #location: Parameters<typeof reportPaths>[0];
   readonly #hideBlockers = memoize(hideBlockers);
   #queue = EMPTY_QUEUE;
@@ -68,6 +73,7 @@ export class ReportPublisher {
     const { clusterName, config, ports } = context.setup;
     this.#context = context;
     this.#timer = new Timer(ports.clock);
+    this.#history = new HistoryPublisher(context);
     this.#mayHaveOpenReport = config.parent === undefined;
     this.#location = { path: config.reports.path, cluster: clusterName, stack: config.name };
   }
@@ -78,7 +84,7 @@ export class ReportPublisher {
   }
 
   get isDelivering(): boolean {
-    return this.#delivery !== undefined;
+    return this.#delivery !== undefined || this.#history.isDelivering;
   }
 
   /** The queue as stored in the state ConfigMap. */
@@ -102,6 +108,7 @@ export class ReportPublisher {
   }
 
   publish(drifts: readonly DriftStatus[]): void {
+    if (this.#removal === undefined) this.#history.publish();
     if (this.#isRestored) {
       this.#queue = {
         ...this.#queue,
@@ -113,7 +120,7 @@ export class ReportPublisher {
     const decision = this.#decide(drifts);
     this.#updateQueue(decision);
     const isBranchKnown =
-      !this.isDelivering &&
+      this.#delivery === undefined &&
       !this.#context.errors.has("reports") &&
       (this.#branchContent !== undefined || !this.#mayHaveOpenReport);
     if (isBranchKnown && decision.kind !== "commit") return this.#scheduleIfWaiting(decision);
@@ -128,6 +135,7 @@ export class ReportPublisher {
 
   /** Commits the queued changes now instead of when they are due. Called at the end of a run. */
   async flush(): Promise<void> {
+    await this.#history.flush();
     await this.settle();
     this.stop();
     if (!this.#context.elector.isLeader) return;
@@ -152,6 +160,7 @@ export class ReportPublisher {
       this.#delivery = undefined;
       this.#removal = "ended";
       this.#context.errors.clear("reports");
+      this.#context.errors.clear("history");
       this.#context.queue.requestPass();
     });
     return false;
@@ -159,10 +168,11 @@ export class ReportPublisher {
 
   stop(): void {
     this.#timer.stop();
+    this.#history.stop();
   }
 
   #start(): void {
-    if (this.isDelivering || this.#removal !== undefined) return;
+    if (this.#delivery !== undefined || this.#removal !== undefined) return;
     if (this.#context.setup.ports.clock.now() < this.#retryAtMs) return;
     this.#needsDelivery = false;
     this.#delivery = this.#deliver().finally(() => {
@@ -175,6 +185,7 @@ export class ReportPublisher {
   async #deleteFiles(runningDelivery: Promise<void> | undefined): Promise<void> {
     const { config, ports } = this.#context.setup;
     await runningDelivery;
+    await this.#history.flush();
     this.#isFlushing = true;
     try {
       await this.#readBranch();

@@ -154,9 +154,10 @@ export class Reconciler {
     });
     this.executor = new Executor(setup, { cache, requests, source, state });
     this.rollouts = new RolloutRecorder({ setup, source, state, children: registry.children });
+    const { rollouts } = this;
 
     this.promoter = new Promoter({ ...common, elector, otherStacks, queue });
-    this.reports = new ReportPublisher({ ...common, elector, errors, queue, source });
+    this.reports = new ReportPublisher({ ...common, ...sharedParts, elector, errors, rollouts });
     this.pullRequests = new PullRequestPublisher(
       { setup, elector, errors, queue, source, state },
       this.reports,
@@ -168,7 +169,7 @@ export class Reconciler {
       ...common,
       elector,
       registry,
-      rollouts: this.rollouts,
+      rollouts,
     });
     this.recorder = new Recorder({
       notifier: this.notifier,
@@ -180,7 +181,7 @@ export class Reconciler {
       planning,
       pullRequests,
       reports,
-      rollouts: this.rollouts,
+      rollouts,
     });
     this.#manualSync = new ManualSync({ setup, recorder: this.recorder, registry, state });
     this.#status = new StatusTracker(

@@ -13,6 +13,7 @@ const SERVICES = {
   pin: "repository",
   cluster: "cluster",
   reports: "reports",
+  history: "reports",
   forge: "forge",
   branchPullRequest: "forge",
   chart: "chart",

@@ -3,6 +3,7 @@ import type { Manifest } from "../../manifests/manifest.ts";
 import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
 import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { redactStored, withoutSetItem } from "../../report/documents/redaction.ts";
+import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../../report/documents/status-document.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../adopt/adoption.ts";
 import { findComputedFieldReason } from "../adopt/eligibility.ts";
@@ -71,6 +72,10 @@ export class PrivateValues {
     return hidden;
   }
 
+  hideInRollout(record: RolloutRecord): RolloutRecord {
+    return hideInRollout(record, (text) => this.#hide(text));
+  }
+
   #hide(text: string): string {
     return this.#variableValues.reduce((masked, value) => masked.replaceAll(value, HIDDEN), text);
   }
@@ -87,6 +92,19 @@ export function hideValues<Entry extends DriftStatus>(drift: Entry): Entry {
 /** Hides every version and message in a status's blockers. */
 export function hideBlockers(status: StackStatus): StackStatus {
   return mapBlockers(status, (text) => text && HIDDEN);
+}
+
+/** Hides the versions and the cause of a rollout, by default in full. */
+export function hideInRollout(
+  record: RolloutRecord,
+  hide: (text: string) => string = () => HIDDEN,
+): RolloutRecord {
+  const versions = record.versions.map(({ id, before, after }) => ({
+    id,
+    before: before && hide(before),
+    after: after && hide(after),
+  }));
+  return { ...record, versions, ...(record.cause !== undefined && { cause: hide(record.cause) }) };
 }
 
 function mapBlockers(status: StackStatus, hide: (text: string) => string): StackStatus {

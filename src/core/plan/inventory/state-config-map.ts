@@ -17,7 +17,14 @@ import { fitReceipts } from "./receipts.ts";
 import { isSameStatusText } from "./stored-status.ts";
 
 /** The keys that are stored as they are, and left out while they are empty. */
-const OPTIONAL_TEXTS = ["rollouts", "rollback", "failure", "hotfixes", "notified"] as const;
+const OPTIONAL_TEXTS = [
+  "rollouts",
+  "reportedRollouts",
+  "rollback",
+  "failure",
+  "hotfixes",
+  "notified",
+] as const;
 
 /** The content of a stack's state ConfigMap, which is also its ApplySet parent. */
 export interface StoredState {
@@ -58,6 +65,8 @@ export interface StoredState {
   readonly keptSecrets?: readonly string[] | undefined;
   /** The latest rollouts (`parseRollouts`). */
   readonly rollouts?: string | undefined;
+  /** The newest rollout that the report branch has (`markReported`). */
+  readonly reportedRollouts?: string | undefined;
   /** Set while the stack is rolled back (`parseRollback`). */
   readonly rollback?: string | undefined;
   /** What `onFailure` has done about the last failed rollout. */

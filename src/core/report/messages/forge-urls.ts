@@ -1,4 +1,5 @@
-import { type ForgeAddress, inferForge } from "../../config/values/forge-address.ts";
+import { forgeOf, type StackConfig } from "../../config/agent-config.ts";
+import { type ForgeAddress, inferForge, isApiOfSource } from "../../config/values/forge-address.ts";
 
 /** The paths of a repository's pages on each forge. */
 const PATHS = {
@@ -11,6 +12,15 @@ const PATHS = {
 export interface LinkedStack {
   readonly source: { readonly url: string };
   readonly forge?: ForgeAddress | undefined;
+}
+
+/** Takes the forge that the root's settings name, without its credentials. It may host a child's repository too. */
+export function linksOf({ source }: StackConfig, root: StackConfig): LinkedStack {
+  const settings = root.previews ?? forgeOf(root);
+  if (settings === undefined) return { source };
+  const { forge, api, repository } = settings;
+  if (source.url === root.source.url) return { source, forge: { forge, api, repository } };
+  return isApiOfSource(source.url, settings) ? { source, forge: { forge, api } } : { source };
 }
 
 const COMMIT_HASH = /^[0-9a-f]{7,64}$/;

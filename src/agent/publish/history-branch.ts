@@ -1,0 +1,68 @@
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import {
+  appendRollouts,
+  type HistoryLocation,
+  type HistoryPage,
+  indexPath,
+  mergeRollouts,
+  PAGE_LINES_MAX,
+  pagePaths,
+  parseIndex,
+} from "../../core/report/history/branch-files.ts";
+import type { LinkedStack } from "../../core/report/messages/forge-urls.ts";
+import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
+
+/** The most pages in one read. */
+const READ_PAGES_MAX = 20;
+
+/** The rollouts of one stack on the report branch. Every method throws `SourceError`. */
+export class HistoryBranch {
+  readonly #branch: Pick<ReportBranchPort, "readFiles" | "commit">;
+  readonly #location: HistoryLocation;
+
+  constructor(branch: Pick<ReportBranchPort, "readFiles" | "commit">, location: HistoryLocation) {
+    this.#branch = branch;
+    this.#location = location;
+  }
+
+  /** Adds those of the records that the branch lacks. @returns the commit, if one was needed. */
+  async append(records: readonly RolloutRecord[], links: LinkedStack): Promise<string | undefined> {
+    const lastPage = await this.#readLastPage();
+    const change = appendRollouts(lastPage, records, { location: this.#location, links });
+    return change && this.#branch.commit(change);
+  }
+
+  /** The newest rollouts, newest first. */
+  async read(limit: number): Promise<readonly RolloutRecord[]> {
+    const lastPage = await this.#readLastPage();
+    let lines = parseRollouts(lastPage.json);
+    let records = mergeRollouts(lines);
+    for (let unread = lastPage.number - 1; unread > 0 && records.length < limit; ) {
+      const wanted = Math.ceil((limit - records.length) / PAGE_LINES_MAX);
+      const length = Math.min(wanted, unread, READ_PAGES_MAX);
+      unread -= length;
+      const first = unread + 1;
+      const paths = Array.from({ length }, (_, at) => pagePaths(this.#location, first + at).json);
+      const files = await this.#branch.readFiles(paths);
+      // Someone has deleted the older pages.
+      if (files.size === 0) break;
+      lines = [...paths.flatMap((path) => parseRollouts(files.get(path))), ...lines];
+      records = mergeRollouts(lines);
+    }
+    return records.slice(0, limit);
+  }
+
+  /** It also looks for the next page, so that a wrong index never causes one to be overwritten. */
+  async #readLastPage(): Promise<HistoryPage> {
+    const index = indexPath(this.#location);
+    const firstNumber = parseIndex((await this.#branch.readFiles([index])).get(index));
+    for (let number = firstNumber; ; number += 1) {
+      const { json, markdown } = pagePaths(this.#location, number);
+      const next = pagePaths(this.#location, number + 1).json;
+      const files = await this.#branch.readFiles([json, markdown, next]);
+      if (files.has(next)) continue;
+      return { number, json: files.get(json) ?? "", markdown: files.get(markdown) ?? "" };
+    }
+  }
+}

@@ -1,0 +1,129 @@
+import { rootNameOf } from "../../core/config/children/tree.ts";
+import { hideInRollout, PrivateValues } from "../../core/drift/proposals/private-values.ts";
+import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import {
+  countUnreported,
+  markReported,
+  UNREPORTED_MAX,
+} from "../../core/plan/inventory/rollout-history.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import { linksOf } from "../../core/report/messages/forge-urls.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { Timer } from "../runtime/timers.ts";
+import type { StateStore } from "../state/store.ts";
+import type { PublisherContext } from "./context.ts";
+import { HistoryBranch } from "./history-branch.ts";
+
+const RETRY_MS = 30_000;
+
+/** With this many waiting, rollouts are committed before `reports.every` has passed. */
+const BATCH_MAX = UNREPORTED_MAX / 5;
+
+export interface HistoryContext extends Omit<PublisherContext, "currentStatus" | "state"> {
+  readonly state: Pick<StateStore, "current" | "write">;
+  readonly rollouts: { readonly records: readonly RolloutRecord[] };
+}
+
+export function openHistoryBranch({ clusterName, config, ports }: StackSetup): HistoryBranch {
+  const location = { path: config.reports.path, cluster: clusterName, stack: config.name };
+  return new HistoryBranch(ports.reportBranch, location);
+}
+
+/**
+ * Copies ended rollouts to the report branch, with `reports.history`. The stack's state is the queue:
+ * it keeps each record until `reportedRollouts` says that the branch has it.
+ */
+export class HistoryPublisher {
+  readonly #context: HistoryContext;
+  readonly #timer: Timer;
+  #delivery: Promise<void> | undefined;
+  #committedAtMs = -Infinity;
+  #retryAtMs = 0;
+
+  constructor(context: HistoryContext) {
+    this.#context = context;
+    this.#timer = new Timer(context.setup.ports.clock);
+  }
+
+  get isDelivering(): boolean {
+    return this.#delivery !== undefined;
+  }
+
+  /** Starts a commit if one is due, or else schedules it. */
+  publish(): void {
+    const { errors, setup } = this.#context;
+    if (this.isDelivering) return;
+    const count = this.#waitingCount;
+    if (count === 0) {
+      // Another leader may have reported them.
+      if (this.#context.state.current !== undefined) errors.clear("history");
+      return;
+    }
+    const batchAtMs = count < BATCH_MAX ? this.#committedAtMs + setup.config.reports.everyMs : 0;
+    const delayMs = Math.max(batchAtMs, this.#retryAtMs) - setup.ports.clock.now();
+    if (delayMs > 0) this.#timer.set(delayMs, () => this.#context.queue.requestPass());
+    else this.#start();
+  }
+
+  /** Commits the waiting rollouts now instead of when they are due. */
+  async flush(): Promise<void> {
+    await this.#delivery;
+    this.stop();
+    if (!this.isDelivering && this.#waitingCount > 0) this.#start();
+    await this.#delivery;
+  }
+
+  stop(): void {
+    this.#timer.stop();
+  }
+
+  get #waitingCount(): number {
+    const { elector, rollouts, setup, state } = this.#context;
+    if (setup.config.reports.history !== true || !elector.isLeader) return 0;
+    return countUnreported(rollouts.records, state.current?.content.reportedRollouts);
+  }
+
+  #start(): void {
+    this.stop();
+    this.#delivery = this.#deliver().finally(() => {
+      this.#delivery = undefined;
+      // The pass shows or clears an error, and schedules the next commit.
+      this.#context.queue.requestPass();
+    });
+  }
+
+  async #deliver(): Promise<void> {
+    const { elector, errors, rollouts, setup, state } = this.#context;
+    const { config, ports, stacks } = setup;
+    const { records } = rollouts;
+    try {
+      const links = linksOf(config, stacks.current.get(rootNameOf(config)) ?? config);
+      const commit = await openHistoryBranch(setup).append(await this.#hide(records), links);
+      if (commit !== undefined) {
+        this.#committedAtMs = ports.clock.now();
+        ports.log.debug("rollout history committed", { stack: config.name, commit });
+      }
+      const reportedRollouts = markReported(records);
+      await state.write(() => (elector.isLeader ? { reportedRollouts } : {}));
+      errors.clear("history");
+    } catch (error) {
+      if (!(error instanceof SourceError || error instanceof ClusterError)) throw error;
+      const message = `the rollout history is queued: ${error.message}`;
+      errors.set("history", { code: error.code, message });
+      this.#retryAtMs = ports.clock.now() + RETRY_MS;
+    }
+  }
+
+  /** Versions and causes may quote variables, also earlier values of them. @throws {ClusterError} */
+  async #hide(records: readonly RolloutRecord[]): Promise<readonly RolloutRecord[]> {
+    const { setup, source } = this.#context;
+    const { inputs } = source;
+    if (!setup.config.reports.values) return records.map((each) => hideInRollout(each));
+    const hasVariables = setup.config.substitute !== undefined;
+    const values = [inputs.applied, ...(hasVariables ? await inputs.readHistory() : [])].flatMap(
+      ({ variables }) => Object.values((variables?.ok === true && variables.value?.values) || {}),
+    );
+    const privateValues = new PrivateValues([], inputs.secrets, values);
+    return records.map((each) => privateValues.hideInRollout(each));
+  }
+}

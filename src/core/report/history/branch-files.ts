@@ -1,0 +1,173 @@
+import { countText, shortCommit } from "../../model/base/text.ts";
+import { numberAt, parseJson } from "../../model/object/json.ts";
+import { parseRollouts } from "../../plan/inventory/rollout-history.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { commitUrl, type LinkedStack } from "../messages/forge-urls.ts";
+import { commitText, markdownCode, markdownRow } from "../messages/markdown.ts";
+import {
+  describeDuration,
+  describeOutcome,
+  describeVersionChange,
+  listRolloutNotes,
+} from "../messages/rollouts.ts";
+
+/** The most lines in one page. A commit rewrites only the last page, so its cost does not grow. */
+export const PAGE_LINES_MAX = 100;
+
+export interface HistoryLocation {
+  /** `reports.path`. */
+  readonly path: string;
+  readonly cluster: string;
+  readonly stack: string;
+}
+
+/** One page of a stack's history on the report branch, oldest first. Its texts are empty if it is new. */
+export interface HistoryPage {
+  readonly number: number;
+  readonly json: string;
+  readonly markdown: string;
+}
+
+/** The file that names the last page. */
+export function indexPath(location: HistoryLocation): string {
+  return `${folderOf(location)}/index.json`;
+}
+
+export function pagePaths(
+  location: HistoryLocation,
+  number: number,
+): Readonly<Record<"json" | "markdown", string>> {
+  const base = `${folderOf(location)}/${pageName(number)}`;
+  return { json: `${base}.jsonl`, markdown: `${base}.md` };
+}
+
+function folderOf({ path, cluster, stack }: HistoryLocation): string {
+  return `${path}/${cluster}/history/${stack}`;
+}
+
+function pageName(number: number): string {
+  return String(number).padStart(4, "0");
+}
+
+/** The number of the last page; 1 if the index is missing or invalid. */
+export function parseIndex(text = ""): number {
+  const number = numberAt(parseJson(text), "lastPage") ?? 1;
+  return Number.isSafeInteger(number) && number > 0 ? number : 1;
+}
+
+/** Oldest first. The number comes second, because it starts again if a stack's state is deleted. */
+function compareRollouts(a: RolloutRecord, b: RolloutRecord): number {
+  return Date.parse(a.start) - Date.parse(b.start) || a.number - b.number;
+}
+
+/** One record for each rollout, newest first. Of two for the same rollout, the later one counts. */
+export function mergeRollouts(records: readonly RolloutRecord[]): readonly RolloutRecord[] {
+  const byRollout = new Map(records.map((each) => [`${each.number} ${each.start}`, each]));
+  return [...byRollout.values()].toSorted((a, b) => compareRollouts(b, a));
+}
+
+/**
+ * The commit that adds the ended rollouts that the branch lacks; `undefined` if it has them all. No
+ * line is ever changed: a rollout that succeeds after it has failed gets a second one.
+ *
+ * @param records Newest first.
+ */
+export function appendRollouts(
+  lastPage: HistoryPage,
+  records: readonly RolloutRecord[],
+  { location, links }: { readonly location: HistoryLocation; readonly links: LinkedStack },
+): { readonly files: ReadonlyMap<string, string>; readonly message: string } | undefined {
+  const present = parseRollouts(lastPage.json);
+  const added = records
+    .filter((each) => each.outcome !== "in-progress" && !isReported(each, present, lastPage.number))
+    .toReversed();
+  const newest = added.at(-1);
+  if (newest === undefined) return undefined;
+  const files = new Map<string, string>();
+  let page = lastPage;
+  let lineCount = page.json.split("\n").filter((line) => line !== "").length;
+  for (const record of added) {
+    if (lineCount >= PAGE_LINES_MAX) {
+      page = { number: page.number + 1, json: "", markdown: "" };
+      lineCount = 0;
+    }
+    const markdown = page.markdown || renderHeader(location, page.number);
+    page = {
+      number: page.number,
+      json: appendLine(page.json, JSON.stringify(record)),
+      markdown: appendLine(markdown, renderRow(record, links)),
+    };
+    lineCount += 1;
+    const paths = pagePaths(location, page.number);
+    files.set(paths.json, page.json).set(paths.markdown, page.markdown);
+  }
+  files.set(indexPath(location), `${JSON.stringify({ lastPage: page.number })}\n`);
+  return { files, message: renderMessage(location, newest, added.length) };
+}
+
+function isReported(
+  record: RolloutRecord,
+  page: readonly RolloutRecord[],
+  number: number,
+): boolean {
+  const [first] = page;
+  const isOnEarlierPage = number > 1 && first !== undefined && compareRollouts(record, first) < 0;
+  return (
+    isOnEarlierPage ||
+    page.some((each) => compareRollouts(each, record) === 0 && each.outcome === record.outcome)
+  );
+}
+
+function appendLine(text: string, line: string): string {
+  return `${text}${text === "" || text.endsWith("\n") ? "" : "\n"}${line}\n`;
+}
+
+const COLUMNS = ["No.", "Start (UTC)", "Outcome", "Commit", "Subject", "Author", "Details"];
+
+function renderHeader({ cluster, stack }: HistoryLocation, number: number): string {
+  const link = number === 1 ? "" : ` [Earlier rollouts](${pageName(number - 1)}.md).`;
+  return [
+    `# Rollouts of ${markdownCode(stack)} on ${markdownCode(cluster)}`,
+    "",
+    `Oldest first. A rollout that succeeded after it had failed has two rows.${link}`,
+    "",
+    markdownRow(COLUMNS),
+    markdownRow(COLUMNS.map(() => "---")),
+  ].join("\n");
+}
+
+function renderRow(record: RolloutRecord, links: LinkedStack): string {
+  const { author, cause, commit, held = [], number, start, subject, versions } = record;
+  const url = commitUrl(links, commit);
+  const name = markdownCode(shortCommit(commit));
+  const duration = describeDuration(record);
+  const outcome = describeOutcome(record) + (duration === "" ? "" : ` after ${duration}`);
+  const details = [
+    ...versions.map((each) => markdownCode(`${each.id} ${describeVersionChange(each)}`)),
+    ...(cause === undefined ? [] : [`cause: ${markdownCode(cause)}`]),
+    ...(held.length === 0 ? [] : [`held: ${markdownCode(held.join(", "))}`]),
+    ...listRolloutNotes(record, undefined),
+  ];
+  return markdownRow([
+    String(number),
+    new Date(start).toISOString().slice(0, 19).replace("T", " "),
+    record.outcome === "failed" ? `**${outcome}**` : outcome,
+    url === undefined ? name : `[${name}](${url})`,
+    markdownCode(subject),
+    markdownCode(author),
+    details.join("<br>"),
+  ]);
+}
+
+/** It has no subject or author of a commit, which could mention a user or close an issue. */
+function renderMessage(
+  { cluster, stack }: HistoryLocation,
+  newest: RolloutRecord,
+  count: number,
+): string {
+  return [
+    `Record ${countText(count, "rollout")} of ${stack} on ${cluster}`,
+    `Newest: ${commitText(shortCommit(newest.commit))}, ${describeOutcome(newest)}.`,
+    `Lockstep-Report: ${cluster}/${stack}\n`,
+  ].join("\n\n");
+}
