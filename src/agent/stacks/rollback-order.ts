@@ -7,6 +7,7 @@ import type { RollbackStatus } from "../../core/report/documents/incident-status
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { isAtRest } from "../../core/report/status/at-rest.ts";
+import { reasonInfo } from "../../core/rollout/reasons.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
 /** How long a dependent may take to report on the rollback. One with its own source may never follow it. */
@@ -43,7 +44,7 @@ export class RollbackOrder {
       const status = this.#statusOf(name);
       const hasReported = status?.rollback?.since === since && status.tip === status.revision;
       if (!hasReported) return waitedMs < START_WAIT_MS;
-      return rolloutOf(status) === "incomplete" && !isAtRest(status);
+      return rolloutOf(status) === "incomplete" && !isAtRest(status) && !needsTargetChange(status);
     });
     this.#wait.isOver = returning === undefined;
     return returning ? [waitForStack(returning.name, "DependentFirst", "it is not back yet")] : [];
@@ -64,4 +65,11 @@ export class RollbackOrder {
       (each) => each.name !== config.name && descendsFrom(each, ancestor),
     );
   }
+}
+
+/** Whether a version gate holds the stack, which its dependency may have to open by going first. */
+function needsTargetChange({ objects }: StackStatus): boolean {
+  return withoutReady(objects).some(({ blockers }) =>
+    blockers.some(({ reason }) => reasonInfo(reason).needsTargetChange === true),
+  );
 }

@@ -57,7 +57,8 @@ export function describeVersion(
   const wanted = `${isRollback ? "going back to" : "Git says"} ${declared}`;
   const runningText = running.length === 0 ? "" : `runs ${running.join(" and ")}`;
   if (declared === null) return runningText;
-  if (runningText === "") return wanted;
+  // A Job that a rollback does not run again is not going anywhere.
+  if (runningText === "") return isRollback ? `declares ${declared}` : wanted;
   return running.every((version) => version === declared) ? declared : `${runningText}, ${wanted}`;
 }
 

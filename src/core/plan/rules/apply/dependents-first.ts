@@ -21,7 +21,8 @@ import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./
  * cannot go back. Their own gates to it are open meanwhile (`isDowngradeHeld`).
  */
 export function checkDependentsFirst(subject: GateSubject): ApplyCheck {
-  const { item, context } = subject;
+  const { item, edges, context } = subject;
+  if (edges.skew.blockers.some(({ reason }) => reason === "VersionAhead")) return PASS;
   const blocker = mayWait(subject) ? context.shared(findReturning).get(item.key) : undefined;
   return blockWith(blocker === undefined ? [] : [blocker], "event");
 }
@@ -57,10 +58,15 @@ function isWorkload({ live, manifest }: ObjectState): boolean {
   return ROLLING_KINDS.has(kindKey(manifest.id)) || !isBuiltInKind(live);
 }
 
+/** The downgrade rule does not order a `lockstep` dependent whose bad tag is no version. */
+const REVERSED_GATES: ReadonlySet<string> = new Set(["rolled-out", "lockstep"]);
+
 /** The edges that a rollback reverses, by target. */
 function indexReversed(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
   return groupBy(
-    edges.filter(({ gate, origin }) => gate.kind === "rolled-out" && !origin.startsWith("hook:")),
+    edges.filter(
+      ({ gate, origin }) => REVERSED_GATES.has(gate.kind) && !origin.startsWith("hook:"),
+    ),
     ({ target }) => objectKey(target),
   );
 }
@@ -78,10 +84,10 @@ function findReturning(context: PlanContext): ReadonlyMap<ObjectKey, Blocker> {
   const blockers = new Map<ObjectKey, Blocker>();
   // The list grows, so that the search is breadth-first and names the nearest dependent.
   for (const { key, to, have } of returning) {
-    for (const { target, origin } of edgesFrom.get(key) ?? []) {
+    for (const { target, gate, origin } of edgesFrom.get(key) ?? []) {
       const targetKey = objectKey(target);
       if (blockers.has(targetKey)) continue;
-      const wait = { gate: "rolled-out", reason: "DependentFirst", want: "rolled back" } as const;
+      const wait = { gate: gate.kind, reason: "DependentFirst", want: "rolled back" } as const;
       blockers.set(targetKey, { ...wait, to, origin, have });
       returning.push({ key: targetKey, to, have });
     }

@@ -128,6 +128,11 @@ describe("a rollback", () => {
       "web . api . db",
     ],
     [
+      "reverses a lockstep gate that the versions do not decide",
+      (v) => [app("api", v), app("web", "1.0.0", { ...after("api@lockstep"), labels: { v } })],
+      "web . api",
+    ],
+    [
       "reverses sync waves across one without a workload",
       (v) => [
         app("db", v, wave(0)),
