@@ -23,7 +23,12 @@ export class WebhookRouter {
 
   /** Routes webhooks to a stack. @returns a function that removes the route. */
   add(
-    { pullRequests, setup, source }: Pick<Reconciler, "pullRequests" | "setup" | "source">,
+    {
+      hotfixes,
+      pullRequests,
+      setup,
+      source,
+    }: Pick<Reconciler, "hotfixes" | "pullRequests" | "setup" | "source">,
     refreshPreviews: () => void = () => undefined,
   ): () => void {
     const timers = [new Timer(setup.ports.clock), new Timer(setup.ports.clock)] as const;
@@ -33,7 +38,10 @@ export class WebhookRouter {
       triggers: [
         refreshPreviews,
         throttle(timers[0], FETCH_INTERVAL_MS, () => source.fetchTrigger.fire()),
-        throttle(timers[1], FORGE_INTERVAL_MS, () => pullRequests.refresh()),
+        throttle(timers[1], FORGE_INTERVAL_MS, () => {
+          pullRequests.refresh();
+          hotfixes.pullRequests.refresh();
+        }),
       ],
     };
     this.#routes.add(route);

@@ -13,6 +13,7 @@ import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Executor, type PassStep } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
+import { HotfixTracker } from "../hotfixes/tracker.ts";
 import { CommitStatusPublisher } from "../publish/commit-statuses.ts";
 import { Notifier } from "../publish/notifier.ts";
 import { Promoter } from "../publish/promoter.ts";
@@ -105,6 +106,7 @@ export class Reconciler {
   readonly commitStatuses: CommitStatusPublisher;
   readonly notifier: Notifier;
   readonly recorder: Recorder;
+  readonly hotfixes: HotfixTracker;
   readonly rollouts: RolloutRecorder;
   readonly #status: StatusTracker;
   readonly #registry: StackRegistry;
@@ -145,7 +147,9 @@ export class Reconciler {
     const healthChecks = new HealthChecks({ setup, cache, dependencies, requests });
     [this.#dependencies, this.#healthChecks] = [dependencies, healthChecks];
     const sharedParts = { cache, otherStacks, queue, requests, source, state };
+    this.hotfixes = new HotfixTracker({ ...sharedParts, setup, elector, errors });
     this.planning = new PlannerState(setup, {
+      hotfixes: this.hotfixes,
       ...sharedParts,
       family: registry.children.memberOf(setup, this),
       otherAgent: new OtherAgent(setup, queue, registry),
@@ -185,7 +189,18 @@ export class Reconciler {
     });
     this.#manualSync = new ManualSync({ setup, recorder: this.recorder, registry, state });
     this.#status = new StatusTracker(
-      { setup, cache, errors, healthChecks, planning, promoter, pullRequests, source, state },
+      {
+        setup,
+        cache,
+        errors,
+        healthChecks,
+        hotfixes: this.hotfixes,
+        planning,
+        promoter,
+        pullRequests,
+        source,
+        state,
+      },
       registry.children,
       overrides.summarizer,
     );
@@ -389,6 +404,7 @@ export class Reconciler {
     await this.notifier.settle();
     await this.reports.flush();
     await this.pullRequests.settle();
+    await this.hotfixes.pullRequests.settle();
     await this.commitStatuses.settle();
   }
 
@@ -400,6 +416,7 @@ export class Reconciler {
     this.#registry.delete(config.name);
     this.notifier.stop();
     await this.flush();
+    this.hotfixes.stop();
     for (const part of [this.recorder, this.reports, this.pullRequests, this.commitStatuses]) {
       part.stop();
     }
@@ -448,7 +465,8 @@ export class Reconciler {
     const rawExecution = await executor.execute(
       planned.plan,
       { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },
-      () => mayWrite && isLeader() && !planning.otherAgent.hasReturned,
+      () =>
+        mayWrite && isLeader() && !planning.otherAgent.hasReturned && !this.hotfixes.hasNewRequest,
     );
     const execution = isPreview ? { ...rawExecution, results: new Map() } : rawExecution;
     const { plan } = execution;
@@ -457,6 +475,7 @@ export class Reconciler {
     planning.updateHistory({ ...planned, plan }, execution.results);
     await this.#secretCollector.collect(execution, planned);
     await this.#healthChecks.update(planned, isSinglePass || isPreview);
+    await this.hotfixes.update(plan, () => mayWrite && isLeader());
     const previous = this.status;
     const summary = this.#status.summarize(planned.snapshot, execution, isPreview);
     if (mayWrite) {
@@ -515,6 +534,7 @@ export class Reconciler {
       await this.state.read();
     }
     this.errors.clear("cluster");
+    await this.hotfixes.update(undefined, isLeader);
     this.#status.markNotEnforcing({ tip, problems, lints: [], refusals: this.errors.list() });
     if (isLeader()) await this.recorder.record(undefined, isLeader);
     return this.#idleResult();

@@ -1,5 +1,6 @@
 import { describeDeclined } from "../../core/drift/proposals/tracking.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
+import { withHotfixes } from "../../core/plan/hotfixes/lifecycle.ts";
 import { lastWriteOf } from "../../core/plan/inventory/agent-liveness.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { assessRollout } from "../../core/plan/stacks/rollout.ts";
@@ -15,6 +16,7 @@ import { findUnenforcedFights } from "../../core/report/status/waits.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { ChildStacks } from "../children/child-stacks.ts";
+import type { HotfixTracker } from "../hotfixes/tracker.ts";
 import { isOutdatedHold, type Promoter } from "../publish/promoter.ts";
 import type { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import type { StackErrors } from "../runtime/errors.ts";
@@ -33,6 +35,7 @@ interface Parts {
   readonly errors: Pick<StackErrors, "list">;
   readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findWarnings">;
   readonly planning: Pick<PlannerState, "history" | "hasSlowObjects" | "otherAgent">;
+  readonly hotfixes: Pick<HotfixTracker, "status">;
   readonly promoter: Pick<Promoter, "status">;
   readonly pullRequests: Pick<PullRequestPublisher, "pullRequestState">;
 }
@@ -113,7 +116,9 @@ export class StatusTracker {
     const next = { ...known, ...details, inSync: false };
     this.#current = reuseIfEqual(
       this.#current,
-      state.current === undefined ? next : withSuspension(next, state.suspension),
+      state.current === undefined
+        ? next
+        : withHotfixes(withSuspension(next, state.suspension), this.#parts.hotfixes.status),
     );
   }
 
@@ -178,7 +183,10 @@ export class StatusTracker {
       now: this.#lastSeenAt,
     });
     const healthChecks = source.inputs.secrets.maskMessages(this.#parts.healthChecks.unmet);
-    const status = withHealthChecks(withoutIdleManual(summarized), healthChecks);
+    const status = withHotfixes(
+      withHealthChecks(withoutIdleManual(summarized), healthChecks),
+      this.#parts.hotfixes.status,
+    );
     const { objects, lints } = status;
     const refusals = status.refusals.map((each) => markTenant(each, setup.config.serviceAccount));
     const promotion = isPreview ? undefined : this.#parts.promoter.status;

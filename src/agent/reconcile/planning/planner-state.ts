@@ -20,6 +20,7 @@ import { findUnmanagedBlockers } from "../../../core/report/status/waits.ts";
 import type { ClusterCache } from "../../cache/cluster-cache.ts";
 import type { RevisionIndex } from "../../cache/revision-index.ts";
 import type { FamilyMember } from "../../children/family-member.ts";
+import type { HotfixTracker } from "../../hotfixes/tracker.ts";
 import { scopeOfKey } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { WorkQueue } from "../../runtime/work-queue.ts";
@@ -64,6 +65,7 @@ interface Parts extends QueryParts {
   readonly dependencies: StackDependencies;
   readonly family: FamilyMember;
   readonly otherAgent: OtherAgent;
+  readonly hotfixes: Pick<HotfixTracker, "beginPlan">;
   readonly cache: ClusterCache;
   readonly queue: WorkQueue;
   readonly planner: Pick<Planner, "planInSteps">;
@@ -291,6 +293,7 @@ export class PlannerState {
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,
+      hotfixes: this.#parts.hotfixes.beginPlan(),
       isRollback,
       otherStacks: otherStacks.describe(cache.orphans),
       stackWaits: this.#parts.dependencies.beginPass(desired, isRollback),
