@@ -202,17 +202,18 @@ export class Notifier {
 
   /** Writes `notified` at once, in the background. After an error, the next write of the status does. */
   #store(): void {
+    this.#writes = this.#writes.then(async () => this.#write());
+  }
+
+  async #write(): Promise<void> {
     const { elector, state } = this.#parts;
-    this.#writes = this.#writes.then(async () => {
-      const { notified } = this.storedFields;
-      if (!elector.isLeader || notified === undefined || notified === this.#lastAttemptedText)
-        return;
-      this.#lastAttemptedText = notified;
-      await state
-        .write(() => (elector.isLeader ? this.storedFields : {}))
-        .catch((error: unknown) => {
-          if (!(error instanceof ClusterError)) throw error;
-        });
-    });
+    const { notified = this.#lastAttemptedText } = this.storedFields;
+    if (!elector.isLeader || notified === this.#lastAttemptedText) return;
+    this.#lastAttemptedText = notified;
+    try {
+      await state.write(() => (elector.isLeader ? this.storedFields : {}));
+    } catch (error) {
+      if (!(error instanceof ClusterError)) throw error;
+    }
   }
 }

@@ -59,21 +59,23 @@ export class StateChanges {
   restore(notified: Notified | undefined, stored?: StackView): void {
     this.#notified = notified ?? {};
     if (stored === undefined) return;
-    const { status, suspension, rollouts, nowMs } = stored;
     if (notified !== undefined && (notified.findings?.length ?? 0) < FINDINGS_MAX) return;
-    const findings = listPresent(status, true).map(this.#digest);
+    const findings = listPresent(stored.status, true).map(this.#digest);
+    this.#notified = { ...(notified ?? this.#assumeReported(stored)), findings };
+  }
+
+  #assumeReported(stored: StackView): Notified {
+    const { status, suspension, rollouts, nowMs } = stored;
     // A status without a result says only that a pass was under way.
-    const isAssessed = status.rollout !== undefined || status.refusals.length + findings.length > 0;
+    const isAssessed =
+      status.rollout !== undefined || status.refusals.length + status.problems.length > 0;
     const isBlocked = isAssessed && assessObstacles(stored).kind === "blocked";
     const isRolledOut = this.#settings.reportsRollouts && status.inSync;
     const wasSuspended = status.suspended?.since === suspension?.since;
-    this.#notified = {
-      ...(notified ?? {
-        ...listInterventions(status, wasSuspended ? suspension : undefined),
-        outage: isBlocked ? { sinceMs: nowMs, sent: "new" } : undefined,
-        rolledOut: isRolledOut ? rolledOutAt(status, rollouts) : undefined,
-      }),
-      findings,
+    return {
+      ...listInterventions(status, wasSuspended ? suspension : undefined),
+      outage: isBlocked ? { sinceMs: nowMs, sent: "new" } : undefined,
+      rolledOut: isRolledOut ? rolledOutAt(status, rollouts) : undefined,
     };
   }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
-import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { runReportingParent } from "../../../support/agent/reporting-parent.ts";
@@ -37,8 +37,8 @@ async function runAgent(settings: JsonObject = {}, files = {}) {
     /** Removes what only this release stores, as an upgrade finds it. */
     forgetNotified(): void {
       for (const [key, live] of agent.cluster.objects) {
-        if (live.data?.notified === undefined) continue;
-        agent.cluster.objects.set(key, { ...live, data: { ...live.data, notified: "" } });
+        const { notified, ...data } = objectAt(live, "data") ?? {};
+        if (notified !== undefined) agent.cluster.objects.set(key, { ...live, data });
       }
     },
   };
@@ -51,13 +51,24 @@ function skip(agent: Agent, id: string): void {
   });
 }
 
+  function rejectWrites(agent: Agent): void {
+    agent.cluster.onRequest = (line) => {
+      if (/^apply .*shop\/sky/.test(line)) throw new ClusterError("quota", "exceeded quota");
+    };
+    agent.commit({ [SKY]: configMapText("sky", "red"), "apps/a/x.yaml": configMapText("a", "2") });
+  }
+
+    function fail(): never {
+      throw new ClusterError("unreachable", "connection refused");
+    }
+
 describe("drift that stays is reported once", () => {
   test.each([
     ["under the skip label", "shop/sky", {}, async (agent: Agent) => skip(agent, "shop/sky")],
     ["under a child's skip label", "a/a", {}, async (agent: Agent) => skip(agent, "a/a")],
     ["in observe mode", "shop/sky", { mode: "observe" }],
     ["with selfHeal: false", "shop/sky", { apply: { selfHeal: false } }],
-    ["while suspended", "shop/sky", {}, (agent: Agent) => agent.editState("prod", SUSPENSION)],
+    ["while suspended", "shop/sky", {}, async (agent: Agent) => agent.editState("prod", SUSPENSION)],
   ])("%s", async (_, id, settings, prepare = async () => undefined) => {
     const agent = await runAgent();
     Object.assign(agent.prod, settings);
@@ -92,13 +103,6 @@ describe("drift that stays is reported once", () => {
 });
 
 describe("a stack that cannot deploy for its progress deadline says so once, and once that it recovered", () => {
-  function rejectWrites(agent: Agent): void {
-    agent.cluster.onRequest = (line) => {
-      if (/^apply .*shop\/sky/.test(line)) throw new ClusterError("quota", "exceeded quota");
-    };
-    agent.commit({ [SKY]: configMapText("sky", "red"), "apps/a/x.yaml": configMapText("a", "2") });
-  }
-
   test.each([
     [
       "a revoked token, for a parent and its children",
@@ -141,15 +145,14 @@ describe("a stack that cannot deploy for its progress deadline says so once, and
 
   test("an API server that is down, although the Lease has expired", async () => {
     const agent = await runAgent();
-    const { hold } = agent.lease;
-    function fail(): never {
-      throw new ClusterError("unreachable", "connection refused");
-    }
-    [agent.cluster.onRequest, agent.lease.hold] = [fail, async () => fail()];
+    const lease = { ...agent.lease };
+    agent.cluster.onRequest = fail;
+    agent.lease.hold = async () => fail();
     expect(await agent.sentWithin(3 * DEADLINE_MS)).toMatchObject([
       { event: "blocked", details: [expect.stringContaining("connection refused")] },
     ]);
-    [agent.cluster.onRequest, agent.lease.hold] = [() => undefined, hold];
+    agent.cluster.onRequest = () => undefined;
+    Object.assign(agent.lease, lease);
     expect(await agent.sentWithin(2 * DEADLINE_MS)).toMatchObject([{ event: "recovered" }]);
   });
 

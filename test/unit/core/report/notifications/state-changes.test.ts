@@ -118,7 +118,7 @@ describe.each([false, true])("with a restart after each pass: %s", (restarts) =>
     ],
     [
       "a held rollback is an outage, which its end resolves",
-      [...Array(3).fill({ ...ROLLBACK, objects: [HELD] }), ROLLBACK],
+      [...[1, 2, 3].map(() => ({ ...ROLLBACK, objects: [HELD] })), ROLLBACK],
       ["rollback", "", "blocked", "recovered"],
     ],
     [
