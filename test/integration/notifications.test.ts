@@ -35,7 +35,7 @@ function openReceiver(config: Partial<ReceiverConfig>, variables = {}) {
   );
   onTestFinished(async () => receiver.close());
   async function deliver(notification = DRIFT): Promise<string> {
-    receiver.send(notification);
+    void receiver.send(notification);
     return eventually("the delivery ends", () => outcomes.shift());
   }
   return { receiver, deliver, delays, warnings };
@@ -49,7 +49,7 @@ test("a webhook is signed, filtered by event, and repeated unchanged after Retry
     { type: "webhook", url, secretEnv: "KEY" },
     { KEY: "key\n" },
   );
-  receiver.send({ ...DRIFT, event: "fight" });
+  void receiver.send({ ...DRIFT, event: "fight" });
   expect([await deliver(), delays]).toEqual(["sent", [7_000]]);
   const [{ body, headers }, retry] = requests;
   expect(retry.body).toBe(body);
@@ -70,6 +70,42 @@ test("text from the cluster cannot mention, link or leave its code block in Slac
   expect(JSON.parse(requests[0].body).text).toBe(
     "shop on prod: drift\n```\n''' &lt;!channel&gt; &amp; &lt;x|y&gt;\n```",
   );
+});
+
+test("a Slack message has the commit's subject, the next step and a link, which cannot hold markup", async () => {
+  const { url, requests } = await startReceiver();
+  const { deliver } = openReceiver({ url });
+  const fields = { subject: "Fix <!here>", next: "lockstep drift shop" };
+  await deliver({ ...DRIFT, ...fields, url: "https://git.example/shop/pulls/1" });
+  await deliver({ ...DRIFT, url: "https://git.example/|a><!channel" });
+  expect(requests.map(({ body }) => JSON.parse(body).text)).toEqual([
+    "shop on prod: drift\n```\nabc Fix &lt;!here&gt;\n```\nNext: lockstep drift shop\nPull request: <https://git.example/shop/pulls/1>",
+    "shop on prod: drift",
+  ]);
+});
+
+test.each([
+  ["slack", ["rolled-out"], { event: "rolled-out", unchanged: true }, false],
+  ["webhook", ["rolled-out"], { event: "rolled-out", unchanged: true }, true],
+  ["slack", ["rolled-out", "recovered"], { event: "rolled-out", repeats: ["recovered"] }, false],
+  ["slack", ["rolled-out"], { event: "rolled-out", repeats: ["recovered"] }, true],
+  ["webhook", ["stalled", "blocked"], { event: "blocked", repeats: ["stalled"] }, false],
+  ["slack", ["blocked"], { event: "blocked", repeats: ["stalled"] }, true],
+])("a %s receiver of %j accepts %j: %s", async (type, events, fields, isAccepted) => {
+  const { url, requests } = await startReceiver();
+  const { receiver } = openReceiver({ type, events, url, secretEnv: "KEY" }, { KEY: "key" });
+  expect(await receiver.send({ ...DRIFT, ...fields })).toBe(isAccepted);
+  expect(requests).toHaveLength(isAccepted ? 1 : 0);
+});
+
+test("a stored notification has the same id in every process", async () => {
+  const { url, requests } = await startReceiver();
+  for (const time of ["1", "1", "2"]) {
+    const config = { type: "webhook", url, secretEnv: "KEY" };
+    await openReceiver(config, { KEY: "key" }).deliver({ ...DRIFT, time });
+  }
+  const [first, second, third] = requests.map(({ body }) => JSON.parse(body).id);
+  expect([first === second, first === third]).toEqual([true, false]);
 });
 
 test.each([

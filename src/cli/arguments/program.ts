@@ -73,7 +73,10 @@ export function buildProgram(version: string, captured: CapturedOutput): Program
     )
     .option("--context <name>", "the kubeconfig context to use")
     .option("--kubeconfig <file>", "the kubeconfig file to use")
-    .option("--agent <namespace[/name]>", "the installed agent to use instead of a file")
+    .option(
+      "--agent <namespace>",
+      "use the agent installed there, or namespace/name, instead of a file",
+    )
     .configureHelp({ showGlobalOptions: true })
     .configureOutput({
       writeOut: (text) => {
