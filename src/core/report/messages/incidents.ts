@@ -89,7 +89,7 @@ function noteWindow(
 }
 
 export function noteHotfix(hotfix: HotfixStatus, name: string, nowMs?: number): IncidentNote {
-  const { pullRequest, reason, state, until } = hotfix;
+  const { note, pullRequest, reason, state, until } = hotfix;
   const end = state === "merged" ? "its merged commit is applied" : deadlineText(until, nowMs);
   const advice = state === "merged" ? "; see" : "; to keep them, merge";
   return {
@@ -97,19 +97,20 @@ export function noteHotfix(hotfix: HotfixStatus, name: string, nowMs?: number): 
     parts: [
       `edits of ${name} stay live until ${end}`,
       reason === "" ? "" : ` (${reason})`,
+      note === undefined ? "" : `; ${note}`,
       pullRequest === undefined ? "" : `${advice} `,
     ],
     pullRequest,
   };
 }
 
-/** An error of the API server names its own next step, such as granting a permission. */
+/** An error of the API server names its own next step, and a hot-fix may be what stalls its object. */
 function noteStall(stack: StackStatus): IncidentNote | undefined {
-  const { name, notEnforcing, objects, refusals, rollback } = stack;
+  const { hotfixes = [], name, notEnforcing, objects, refusals, rollback } = stack;
   if (rollback !== undefined || notEnforcing !== undefined) return undefined;
-  const refused = new Set(refusals.map(({ id }) => id));
+  const explained = new Set([...refusals, ...hotfixes].map(({ id }) => id));
   const hasStall = withoutReady(objects).some(
-    ({ id, phase }) => phase === "Stalled" && !refused.has(id),
+    ({ id, phase }) => phase === "Stalled" && !explained.has(id),
   );
   if (!hasStall) return undefined;
   return {

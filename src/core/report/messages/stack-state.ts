@@ -179,7 +179,9 @@ function findOnHold(stack: StackStatus): StateSummary | undefined {
   if (rollback !== undefined) return { text: explainRollback(rollback, true), tone: "wait" };
   const childHolds = children === undefined ? "" : listChildHolds(children);
   const suffix = childHolds === "" ? "" : `; children: ${childHolds.slice(", ".length)}`;
-  return { text: `on hold at ${shortCommit(revision)}${suffix}`, tone: "wait" };
+  // A hot-fix holds no commit.
+  const state = stack.window === undefined ? "out of sync" : "on hold";
+  return { text: `${state} at ${shortCommit(revision)}${suffix}`, tone: "wait" };
 }
 
 function findUnsyncedChildren(stack: StackStatus): StateSummary | undefined {

@@ -81,9 +81,9 @@ test.each<readonly [StackStatus, string, string]>([
     "on hold at 1a2b3c4; a change of inputs waits for a deployment window, but none opens within a year",
   ],
   [
-    shop({ hotfixes: [HOTFIX], drift: [driftStatus(WEB, { action: "open" })] }),
+    shop({ hotfixes: [HOTFIX], drift: [driftStatus(WEB, { action: "hotfix" })] }),
     "on-hold",
-    "on hold at 1a2b3c4; 1 hot-fix live",
+    "out of sync at 1a2b3c4; 1 hot-fix live",
   ],
   [
     shop({ hotfixes: [HOTFIX], drift: [otherDrift] }),
@@ -117,14 +117,14 @@ test("the notes say why, until when, and what to do", () => {
   const status = shop({
     rollback: { ...ROLLBACK, inheritedFrom: "apps" },
     window: WINDOW,
-    hotfixes: [HOTFIX, { ...HOTFIX, state: "merged", reason: "" }],
+    hotfixes: [HOTFIX, { ...HOTFIX, state: "merged", reason: "", note: "one edit is left out" }],
     revertPullRequest: { number: 8, url: "https://git.example/pulls/8" },
   });
   expect(listIncidentNotes(status, NOW_MS).map(noteText)).toEqual([
     "follows stack apps above it (INC-42); it lasts until a commit changes the stack, or you run lockstep resume apps",
     "opens at 2026-03-02 08:00 UTC, in 20h; drift is still reverted; to deploy now, push a commit with the trailer Lockstep-Override-Window: shop",
     "edits of Deployment/shop/web stay live until 2026-03-01 14:00 UTC, in 2h (INC-43); to keep them, merge pull request 7: https://git.example/pulls/7",
-    "edits of Deployment/shop/web stay live until its merged commit is applied; see pull request 7: https://git.example/pulls/7",
+    "edits of Deployment/shop/web stay live until its merged commit is applied; one edit is left out; see pull request 7: https://git.example/pulls/7",
     "to restore the last good files in Git, merge pull request 8: https://git.example/pulls/8",
   ]);
 });
