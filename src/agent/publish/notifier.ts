@@ -26,7 +26,7 @@ const ABOUT_A_COMMIT: readonly Notification["event"][] = [
 
 interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "queue"> {
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder" | "term">;
-  readonly state: Pick<StateStore, "current" | "write">;
+  readonly state: Pick<StateStore, "current" | "read" | "write">;
   readonly source: Pick<SourceTracker, "inputs">;
   readonly registry: Pick<StackRegistry, "get">;
   readonly rollouts: { readonly records: readonly RolloutRecord[] };
@@ -90,9 +90,13 @@ export class Notifier {
   /** Reports a pass of the leader. @param drift `undefined` if no revision is active. */
   async publish(drift: readonly DriftStatus[] | undefined): Promise<void> {
     if (!this.#hasReceivers) return;
+    await this.#readRejectedTip();
+    // A conflict drops the cached state, which would look like the end of a suspension.
+    const { elector, state } = this.#parts;
+    while (state.current === undefined) await state.read();
+    if (!elector.isLeader) return;
     this.#isPassRecorded = true;
     this.#hasUnstoredOutage = false;
-    await this.#readRejectedTip();
     const view = this.#view();
     // A suspended stack skips its reverts, so its passes leave the drift to the next one.
     const unreverted = view.status.drift.filter(({ action }) => action === "open");

@@ -1,3 +1,4 @@
+import { isHotfixDrift } from "../../drift/drift.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
 import type { Change } from "../documents/notification.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
@@ -87,10 +88,7 @@ function describeDrift(status: StackStatus, drift: readonly DriftStatus[], claim
   const contested = new Set(status.fights.filter((each) => each.contested).map(fieldOf));
   const details = drift
     .filter((each) => each.action !== "ignored" && !["coowned", "legacy"].includes(each.class))
-    .filter(
-      (each) =>
-        claim(`drift ${fieldOf(each)}`) && each.action !== "hotfix" && each.rule !== "hot-fix",
-    )
+    .filter((each) => claim(`drift ${fieldOf(each)}`) && !isHotfixDrift(each))
     .filter((each) => !contested.has(fieldOf(each)) && !contested.has(`${each.id} `))
     .map((each) => `${each.id}: ${explainEdit(each)} (${each.action})`);
   const summary = `drift: ${countText(details.length, "difference")} from Git`;

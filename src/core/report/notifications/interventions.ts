@@ -67,18 +67,7 @@ const ENDINGS = {
 
 export function findHotfixChanges(
   before: Notified["hotfixes"] = [],
-  {
-    hotfixes = [],
-    endedHotfixes = [],
-  }: StackStatus & {
-    readonly endedHotfixes?: readonly {
-      id: string;
-      since: string;
-      reason: string;
-      why: keyof typeof ENDINGS;
-      pullRequest?: { url: string };
-    }[];
-  },
+  { hotfixes = [], endedHotfixes = [] }: StackStatus,
 ): readonly Change[] {
   const ended = before
     .filter((each) => !hotfixes.some(isSameHotfix(each)))

@@ -51,16 +51,16 @@ function skip(agent: Agent, id: string): void {
   });
 }
 
-  function rejectWrites(agent: Agent): void {
-    agent.cluster.onRequest = (line) => {
-      if (/^apply .*shop\/sky/.test(line)) throw new ClusterError("quota", "exceeded quota");
-    };
-    agent.commit({ [SKY]: configMapText("sky", "red"), "apps/a/x.yaml": configMapText("a", "2") });
-  }
+function rejectWrites(agent: Agent): void {
+  agent.cluster.onRequest = (line) => {
+    if (/^apply .*shop\/sky/.test(line)) throw new ClusterError("quota", "exceeded quota");
+  };
+  agent.commit({ [SKY]: configMapText("sky", "red"), "apps/a/x.yaml": configMapText("a", "2") });
+}
 
-    function fail(): never {
-      throw new ClusterError("unreachable", "connection refused");
-    }
+function fail(): never {
+  throw new ClusterError("unreachable", "connection refused");
+}
 
 describe("drift that stays is reported once", () => {
   test.each([
@@ -68,7 +68,12 @@ describe("drift that stays is reported once", () => {
     ["under a child's skip label", "a/a", {}, async (agent: Agent) => skip(agent, "a/a")],
     ["in observe mode", "shop/sky", { mode: "observe" }],
     ["with selfHeal: false", "shop/sky", { apply: { selfHeal: false } }],
-    ["while suspended", "shop/sky", {}, async (agent: Agent) => agent.editState("prod", SUSPENSION)],
+    [
+      "while suspended",
+      "shop/sky",
+      {},
+      async (agent: Agent) => agent.editState("prod", SUSPENSION),
+    ],
   ])("%s", async (_, id, settings, prepare = async () => undefined) => {
     const agent = await runAgent();
     Object.assign(agent.prod, settings);
@@ -277,4 +282,59 @@ test.each([
   expect(sent.map((each) => [each.event, each.unchanged, each.subject])).toEqual([
     ["rolled-out", unchanged, unchanged ? undefined : "Do it"],
   ]);
+});
+
+test("a hot-fix with its edit is one message, and its expiry another", async () => {
+  const agent = await runAgent();
+  const annotations = { "lockstep.dev/hotfix": "3m INC-43" };
+  agent.change("ConfigMap/shop/sky", { metadata: { annotations }, data: { x: "edited" } });
+  const sent = await agent.sentWithin(20_000);
+  await agent.restart();
+  sent.push(...(await agent.sentWithin(5 * DEADLINE_MS)));
+  const details = ["ConfigMap/shop/sky: INC-43"];
+  expect(sent).toMatchObject([
+    { event: "hotfix", details },
+    { event: "hotfix-ended", details, summary: expect.stringContaining("expired") },
+  ]);
+});
+
+test("a parent's rollback is one message, and no outage", async () => {
+  const agent = await runAgent();
+  const from = await agent.push({ "apps/a/x.yaml": configMapText("a", "2") });
+  agent.notifications.length = 0;
+  const since = new Date(agent.clock.now()).toISOString();
+  const rollback = JSON.stringify({ to: agent.firstCommit, from, since, reason: "INC-44" });
+  await agent.editState("prod", { rollback });
+  await agent.restart();
+  expect(await agent.sentWithin(2 * DEADLINE_MS)).toMatchObject([
+    { event: "rollback", commit: agent.firstCommit, details: ["INC-44"] },
+  ]);
+  await agent.editState("prod", { rollback: "" });
+  expect(await agent.sentWithin(DEADLINE_MS)).toMatchObject([
+    { event: "resumed" },
+    { event: "rolled-out", commit: from },
+  ]);
+});
+
+test("a standby says nothing of an outage, and does not repeat it as the leader", async () => {
+  const agent = await runAgent();
+  const standby = await agent.startReplica([...agent.heldLeases]);
+  agent.repository("prod").error = REVOKED;
+  for (const fetch of standby.schedules) fetch();
+  expect(await agent.sentWithin(2 * DEADLINE_MS)).toMatchObject([{ event: "blocked" }]);
+  await agent.uninstall();
+  standby.foreignLeases.clear();
+  expect(await agent.sentWithin(2 * DEADLINE_MS)).toEqual([]);
+  agent.repository("prod").error = undefined;
+  for (const fetch of standby.schedules) fetch();
+  expect(await agent.sentWithin(DEADLINE_MS)).toMatchObject([{ event: "recovered" }]);
+});
+
+test("a state that must be read again is no end of a suspension", async () => {
+  const agent = await runAgent();
+  await agent.editState("prod", SUSPENSION);
+  const stack = agent.stackOf("prod");
+  stack.state.invalidate();
+  await stack.notifier.publish([]);
+  expect(await agent.sentWithin(10_000)).toMatchObject([{ event: "suspended" }]);
 });
