@@ -38,7 +38,6 @@ export async function continueRemoval(
   }: { readonly setup: StackSetup; readonly stack: RunningStack; readonly lookup: StackLookup },
   { plan, snapshot, ...pass }: RemovalPass,
 ): Promise<void> {
-  const { family } = snapshot;
   const { source, state } = stack;
   function mayWrite(): boolean {
     return pass.mayWrite() && state.allowsWrites && source.isCurrent(plan.revision);
@@ -47,20 +46,28 @@ export async function continueRemoval(
   if (snapshot.rules.observesBecause !== undefined && plan.orphans.length > 0) return;
   await releaseToolObjects(setup, { plan, snapshot, mayWrite });
   if (!(await recordKeptSecrets({ plan, snapshot, mayWrite }, stack))) return;
-  if (family?.removal === undefined || (family.removal.hold ?? family.unplanned) !== undefined) {
-    return;
-  }
-  // What a rollback keeps stays managed, because the commit that declares the child may return.
-  if (snapshot.isRollback === true && plan.orphans.length > 0) return;
-  if (!removeReport(plan, stack, mayWrite)) return;
-  const { inSync, rollback, rollout } = stack.ownStatus;
-  const isDone = inSync || (rollback !== undefined && rollout === "complete");
-  if (!isDone || !mayRelease(plan, snapshot, lookup)) return;
+  if (!mayRemove(snapshot)) return;
+  if (isKeptByRollback(plan, snapshot) || !removeReport(plan, stack, mayWrite)) return;
+  if (!isPruned(stack) || !mayRelease(plan, snapshot, lookup)) return;
   await setup.stacks.refresh();
   for (const { ref } of plan.orphans) if (mayWrite()) await release(ref, setup);
   if (plan.orphans.length === 0 && mayDeleteState(setup, stack)) {
     await deleteState(setup, stack, mayWrite);
   }
+}
+
+function mayRemove({ family }: Snapshot): boolean {
+  return family?.removal !== undefined && (family.removal.hold ?? family.unplanned) === undefined;
+}
+
+/** What a rollback keeps stays managed, because the commit that declares the child may return. */
+function isKeptByRollback({ orphans }: Plan, { isRollback }: Snapshot): boolean {
+  return isRollback === true && orphans.length > 0;
+}
+
+/** A stack that follows a rollback is never in sync. */
+function isPruned({ ownStatus: { inSync, rollback, rollout } }: RunningStack): boolean {
+  return inSync || (rollback !== undefined && rollout === "complete");
 }
 
 /**

@@ -33,8 +33,9 @@ export class RollbackOrder {
     const { ports, rules } = this.#setup;
     if (rollback?.inheritedFrom === undefined) return [];
     const { inheritedFrom, since } = rollback;
-    if (this.#wait?.since !== since)
+    if (this.#wait?.since !== since) {
       this.#wait = { since, startMs: ports.clock.now(), isOver: false };
+    }
     const waitedMs = ports.clock.now() - this.#wait.startMs;
     this.#wait.isOver ||=
       waitedMs >= rules.progressDeadlineMs ||

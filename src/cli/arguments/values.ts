@@ -116,15 +116,6 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
   const options = optionsOf(values);
   const name = command.name();
   switch (name) {
-    case "hotfix":
-      return {
-        ...options,
-        name,
-        id: command.args[0] ?? "",
-        durationMs: values["end"] === true ? undefined : parseDuration(String(values["for"])),
-        reason: String(values["reason"]),
-        timeoutMs: timeoutOf(values),
-      };
     case "sync":
       return {
         ...options,
@@ -133,15 +124,6 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         isOnePass: values["onePass"] === true,
         confirmedPrune: stringOption(values, "confirmPrune"),
         confirmedReset: stringOption(values, "confirmReset"),
-        timeoutMs: timeoutOf(values),
-      };
-    case "rollback":
-      return {
-        ...options,
-        name,
-        to: stringOption(values, "to"),
-        reason: stringOption(values, "reason") ?? "",
-        isDryRun: values["dryRun"] === true,
         timeoutMs: timeoutOf(values),
       };
     case "graph":
@@ -183,6 +165,33 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
     case "status":
     case "cluster":
       return { ...options, name };
+    default:
+      return incidentOrRunCommandOf(command, values);
+  }
+}
+
+function incidentOrRunCommandOf(command: Program, values: OptionValues): Command {
+  const options = optionsOf(values);
+  const name = command.name();
+  switch (name) {
+    case "hotfix":
+      return {
+        ...options,
+        name,
+        id: command.args[0] ?? "",
+        durationMs: values["end"] === true ? undefined : parseDuration(String(values["for"])),
+        reason: String(values["reason"]),
+        timeoutMs: timeoutOf(values),
+      };
+    case "rollback":
+      return {
+        ...options,
+        name,
+        to: stringOption(values, "to"),
+        reason: stringOption(values, "reason") ?? "",
+        isDryRun: values["dryRun"] === true,
+        timeoutMs: timeoutOf(values),
+      };
     default:
       return { ...options, name: "run" };
   }

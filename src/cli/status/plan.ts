@@ -76,6 +76,7 @@ interface PlanView extends TextOptions {
   /** `--show-content`: new objects are listed with their fields and all their blockers. */
   readonly showsContent: boolean;
   readonly isLarge: boolean;
+  readonly isRollback: boolean;
 }
 
 /**
@@ -105,7 +106,8 @@ function listPlan(
   const takenOverObjects = changed.filter(isTakenOver);
   const otherObjects = changed.filter((object) => !isTakenOver(object));
   const isLarge = changed.length > DETAILED_OBJECTS_MAX;
-  const view = { name: nameObjects(stack), nowMs, showsContent, isLarge };
+  const isRollback = stack.rollback !== undefined;
+  const view = { name: nameObjects(stack), nowMs, showsContent, isLarge, isRollback };
   // `leftOut` lists the skipped files, which yield no Kubernetes objects.
   const { leftOut } = stack;
   const counts = [`  ${hasPlan(stack) ? countsText(stack) : "no plan"}; nothing was written`];
@@ -228,7 +230,7 @@ function listObject(object: ObjectStatus, view: PlanView): readonly Line[] {
   const ownersSuffix = takesOver.length === 0 ? "" : ` from ${takesOver.join(", ")}`;
   const takeOverSuffix =
     verb === "hold" && ownersSuffix !== "" ? `, then take it over${ownersSuffix}` : ownersSuffix;
-  const version = describeVersion(object.version);
+  const version = describeVersion(object.version, view.isRollback);
   // A new object that is held has no diff.
   const isNew =
     object.diff === undefined ? object.appliedRevision === "" : object.diff.isNew === true;

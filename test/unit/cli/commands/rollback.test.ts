@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
@@ -56,4 +57,14 @@ test("resume ends a suspension first, and only then the rollback", async () => {
   expect((await run("resume shop")).stdout).toContain("it stays rolled back");
   expect((await run("resume shop")).stdout).toContain("the newest commit will be applied again");
   expect((await run("resume shop")).stdout).toBe("shop: resumed\n");
+});
+
+test("a child that follows a rollback points to its ancestor", async () => {
+  const { fake, good, run } = await open();
+  const rollback = { to: good, from: "b", since: "", reason: "", inheritedFrom: "prod" };
+  await fake.stack.state.write(({ status }) => ({
+    status: JSON.stringify({ ...readStatus(status), rollback }),
+  }));
+  expect((await run("rollback shop")).stderr).toContain("lockstep rollback prod --to");
+  expect((await run("resume shop")).stdout).toContain("lockstep resume prod");
 });

@@ -27,6 +27,21 @@ function keptOf(added: readonly Manifest[], overrides: Partial<Snapshot> = {}): 
   return kept.map(({ ref }) => ref.id.name).toSorted();
 }
 
+function stack(size: number): readonly Manifest[] {
+  const volumes = "[{name: a, persistentVolumeClaim: {claimName: data}}]";
+  return [
+    manifest("PersistentVolumeClaim/shop/data", { spec: `{size: ${size}}` }),
+    manifest("Deployment.apps/shop/web", {
+      spec: `{replicas: ${size}, template: {spec: {volumes: ${volumes}}}}`,
+    }),
+  ];
+}
+
+function database(name: string): Manifest {
+  const annotations = { "lockstep.dev/recreate": "allowed" };
+  return manifest("StatefulSet.apps/shop/db", { annotations, spec: `{serviceName: ${name}}` });
+}
+
 describe("a rollback", () => {
   test("keeps data and what it needs, and prunes the rest", () => {
     const needed = [manifest("ConfigMap/shop/tuning"), manifest("Service/shop/peers"), PASSWORD];
@@ -60,15 +75,6 @@ describe("a rollback", () => {
   });
 
   test("leaves a claim at its new size, and still returns its user", () => {
-    function stack(size: number): readonly Manifest[] {
-      const volumes = "[{name: a, persistentVolumeClaim: {claimName: data}}]";
-      return [
-        manifest("PersistentVolumeClaim/shop/data", { spec: `{size: ${size}}` }),
-        manifest("Deployment.apps/shop/web", {
-          spec: `{replicas: ${size}, template: {spec: {volumes: ${volumes}}}}`,
-        }),
-      ];
-    }
     const live = stack(2).map((each) => appliedAt(each));
     const snapshot = snapshotOf({ git: stack(1), before: stack(2), live });
     const { objects } = decide({ ...snapshot, isRollback: true }).plan;
@@ -76,10 +82,6 @@ describe("a rollback", () => {
   });
 
   test.each([true, false])("recreates no StatefulSet (rollback: %s)", (isRollback) => {
-    function database(name: string): Manifest {
-      const annotations = { "lockstep.dev/recreate": "allowed" };
-      return manifest("StatefulSet.apps/shop/db", { annotations, spec: `{serviceName: ${name}}` });
-    }
     const snapshot = snapshotOf({
       git: [database("a")],
       before: [database("b")],

@@ -64,6 +64,10 @@ function ownedBy(uid: string, kind: string): JsonObject {
   };
 }
 
+function observed(each: Manifest, revision: string, status: JsonObject = READY): JsonObject {
+  return withStatus(appliedAt(each, revision), { observedGeneration: 1, ...status });
+}
+
 /**
  * Takes a stack from 2.0.0 to 1.0.0, and returns the names that each pass writes. A workload is
  * rolling out in the pass after its write, and then gets its status of `end`, by default ready.
@@ -81,9 +85,6 @@ function rollBack(
   } = {},
 ): string {
   const [git, before] = [stack("1.0.0"), stack("2.0.0")];
-  function observed(each: Manifest, revision: string, status: JsonObject = READY): JsonObject {
-    return withStatus(appliedAt(each, revision), { observedGeneration: 1, ...status });
-  }
   const live = new Map(
     before.map((each) => [objectKey(each.id), observed(each, OLD, start[each.id.name])]),
   );
@@ -113,12 +114,18 @@ function rollBack(
   return passes.join(" ").replace(/( \.)+$/, "");
 }
 
-const TIERS: Stack = (v) => [app("db", v), app("api", v, after("db")), app("web", v, after("api"))];
+function tiers(v: string): readonly Manifest[] {
+  return [app("db", v), app("api", v, after("db")), app("web", v, after("api"))];
+}
+
+function withUnchangedApi(v: string): readonly Manifest[] {
+  return [app("db", v), app("api", "1.0.0", after("db")), app("web", v, after("api"))];
+}
 
 describe("a rollback", () => {
   test("returns dependents first, each after the one before has rolled out", () => {
-    expect(rollBack(TIERS)).toBe("web . api . db");
-    expect(rollBack(TIERS, { isRollback: false })).toBe("db . api . web");
+    expect(rollBack(tiers)).toBe("web . api . db");
+    expect(rollBack(tiers, { isRollback: false })).toBe("db . api . web");
   });
 
   test.each<[string, Stack, string]>([
@@ -168,24 +175,18 @@ describe("a rollback", () => {
   });
 
   test("waits for a dependent that stalled on the bad commit", () => {
-    expect(rollBack(TIERS, { start: { web: STALLED } })).toBe("web . api . db");
+    expect(rollBack(tiers, { start: { web: STALLED } })).toBe("web . api . db");
   });
 
   test("goes on when a dependent stalls on its way back", () => {
-    expect(rollBack(TIERS, { end: { web: STALLED } })).toBe("web . api . db");
+    expect(rollBack(tiers, { end: { web: STALLED } })).toBe("web . api . db");
   });
 
   test("returns a stalled target first", () => {
-    const stack: Stack = (v) => TIERS(v).slice(0, 2);
-    expect(rollBack(stack, { start: { db: STALLED } })).toBe("db . api");
+    expect(rollBack((v) => tiers(v).slice(0, 2), { start: { db: STALLED } })).toBe("db . api");
   });
 
   test("stops waiting for a dependent that is held by something that the target broke", () => {
-    const stack: Stack = (v) => [
-      app("db", v),
-      app("api", "1.0.0", after("db")),
-      app("web", v, after("api")),
-    ];
-    expect(rollBack(stack, { start: { api: STALLED } })).toBe(". db");
+    expect(rollBack(withUnchangedApi, { start: { api: STALLED } })).toBe(". db");
   });
 });
