@@ -78,7 +78,7 @@ export async function followRollback(
     try {
       stack.state.invalidate();
       status = (await readStatusWithLiveness(stack)) ?? status;
-      const isWatched = status.watch?.state !== "unwatched";
+      const isWatched = (status.watch?.state ?? "unwatched") !== "unwatched";
       const stored = parseRollback(stack.state.current?.content.rollback);
       const outcome = isSameRequest(stored, rollback) ? assess(status, rollback) : "ended";
       if (signal.aborted) break;

@@ -63,7 +63,7 @@ test("a child that follows a rollback points to its ancestor", async () => {
   const { fake, good, run } = await open();
   const rollback = { to: good, from: "b", since: "", reason: "", inheritedFrom: "prod" };
   await fake.stack.state.write(({ status }) => ({
-    status: JSON.stringify({ ...readStatus(status), rollback }),
+    status: JSON.stringify({ stacks: [{ ...readStatus(status), rollback }] }),
   }));
   expect((await run("rollback shop")).stderr).toContain("lockstep rollback prod --to");
   expect((await run("resume shop")).stdout).toContain("lockstep resume prod");
