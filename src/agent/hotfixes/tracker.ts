@@ -199,8 +199,8 @@ function findEdits(
 ): readonly PlannedDrift[] | undefined {
   if (plan === undefined) return undefined;
   const object = plan.objects.find(({ ref }) => objectKey(ref.id) === id);
-  // An object that has left Git has nothing to differ from.
-  if (object === undefined) return [];
+  // An object that has left Git is not compared any more. It keeps its edits until it is pruned.
+  if (object === undefined) return end === undefined && mergedAtMs === undefined ? undefined : [];
   const edits = object.drifts.filter(({ action, drift }) =>
     end === undefined ? action === "hotfix" : drift.rule === HOTFIX_RULE,
   );
