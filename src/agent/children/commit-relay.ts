@@ -131,7 +131,7 @@ export class CommitRelay {
     const previous = this.#pin;
     const rollback = passed.rollback && previous.rollback;
     this.#pin = isValid ? passed : { ...previous, rollback };
-    const keys = ["rolledBackAt", "rollback", "window", "overrodeWindow", "isPinned"] as const;
+    const keys = ["rolledBackAt", "rollback", "window", "overrodeWindow"] as const;
     if (keys.every((key) => dequal(previous[key] || undefined, this.#pin[key] || undefined)))
       return;
     for (const { name } of this.#parts.allChildren())

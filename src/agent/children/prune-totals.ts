@@ -182,9 +182,8 @@ export class PruneTotals {
 
 function isBroken({ errors, source }: RunningStack): boolean {
   const clusterError = errors.get("cluster");
-  return (
-    errors.has("source") ||
-    (source.tip !== "" && source.isTipRejected) ||
-    (clusterError !== undefined && !TRANSIENT_ERRORS.has(clusterError.code))
-  );
+  const hasNoRevision = source.pins.isPinned
+    ? source.active === undefined
+    : errors.has("source") || (source.tip !== "" && source.isTipRejected);
+  return hasNoRevision || (clusterError !== undefined && !TRANSIENT_ERRORS.has(clusterError.code));
 }

@@ -208,7 +208,9 @@ async function readHolderStatus(
     stack.state.current?.content.revision === stack.source.tip &&
     status.refusals.some(({ code }) => code === "behind-cluster");
   const isRequestOpen =
-    stack.state.current?.content.requestedSync === stack.source.tip && !isTipRejected(status);
+    stack.state.current?.content.requestedSync === stack.source.tip &&
+    !isTipRejected(status) &&
+    (status.rollback ?? status.window) === undefined;
   const isDone =
     isAlive &&
     !isRequestOpen &&

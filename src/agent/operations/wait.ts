@@ -1,5 +1,6 @@
 import { AgentError } from "../../core/model/base/errors.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
+import { isPinned } from "../../core/report/documents/holds.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -17,10 +18,13 @@ export interface WaitProgress {
    */
   readonly hasCommit: boolean | undefined;
   readonly isRolledOut: boolean;
+  /** Whether a rollback or a window keeps the commit from rolling out in time, so that the wait has ended. */
+  readonly isHeld?: boolean;
 }
 
 interface WaitOptions {
   readonly commit: string;
+  readonly timeoutMs?: number;
   readonly signal: AbortSignal;
   readonly onProgress: (progress: WaitProgress) => void;
 }
@@ -33,7 +37,7 @@ interface WaitOptions {
  */
 export async function waitForCommit(
   setup: StackSetup,
-  { commit, signal, onProgress }: WaitOptions,
+  { commit, timeoutMs = Infinity, signal, onProgress }: WaitOptions,
 ): Promise<void> {
   const { clock, log, source } = setup.ports;
   const stack = setup.config.name;
@@ -55,15 +59,19 @@ export async function waitForCommit(
     }
     return false;
   }
+  const deadlineMs = clock.now() + timeoutMs;
   let lastWarning = "";
   while (!signal.aborted) {
     try {
       const { status } = await readStoredStatus(setup, stack);
       const revisions = await readCoveredCommits(setup, status);
       const hasCommit = await includesCommit(revisions, status);
-      const isRolledOut = hasCommit && rolloutOf(status) === "complete" && !isStackOff(status);
-      onProgress({ status, hasCommit, isRolledOut });
-      if (isRolledOut) return;
+      // A pin at the same commit holds back the inputs that it declares.
+      const isApplied = hasCommit && !(isPinned(status) && status.revision === status.tip);
+      const isRolledOut = isApplied && rolloutOf(status) === "complete" && !isStackOff(status);
+      const isHeld = !isApplied && (await includesCommit(findHeld(status, deadlineMs), status));
+      onProgress({ status, hasCommit, isRolledOut, ...(isHeld && { isHeld }) });
+      if (isRolledOut || isHeld) return;
     } catch (error) {
       if (!(error instanceof AgentError) || !["unreachable", "throttled"].includes(error.code)) {
         throw error;
@@ -75,4 +83,10 @@ export async function waitForCommit(
     }
     await pause(clock, POLL_MS, signal);
   }
+}
+
+/** The commit that was rolled back, or that waits for a window that opens after the deadline. */
+function findHeld({ rollback, tip, window }: StackStatus, deadlineMs: number): readonly string[] {
+  if (rollback !== undefined) return [rollback.from];
+  return window === undefined || Date.parse(window.opensAt) <= deadlineMs ? [] : [tip];
 }

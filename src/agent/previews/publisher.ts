@@ -206,7 +206,7 @@ export class PreviewPublisher {
     return (
       source.tip !== "" &&
       status.tip === source.tip &&
-      (status.revision === source.tip || source.isTipRejected)
+      (status.revision === source.tip || source.isTipRejected || source.pins.isPinned)
     );
   }
 

@@ -277,6 +277,7 @@ export function isOutdatedHold(promotion: PromotionStatus, status: StackStatus):
 function findObstacle(status: StackStatus, commit: string): string | undefined {
   const stack = `stack ${status.name}`;
   if (status.suspended !== undefined) return `${stack} is suspended`;
+  if (status.rollback !== undefined) return `${stack} is rolled back`;
   if (status.parent !== undefined && (status.revision === "" || status.revision !== status.tip)) {
     return `${stack} has not applied its newest commit`;
   }

@@ -1,5 +1,3 @@
-import type { Manifest } from "../../core/manifests/manifest.ts";
-import type { Digest } from "../../core/model/base/digest.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { parseRollouts, serializeRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
@@ -30,6 +28,7 @@ import {
 import type { Execution } from "../apply/executor.ts";
 import type { ChildStacks } from "../children/child-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { digestContent } from "../source/pins/content.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
@@ -180,10 +179,4 @@ export class RolloutRecorder {
   }
 
   readonly #mask = (text: string): string => this.#parts.source.inputs.secrets.mask(text);
-}
-
-function digestContent(manifests: readonly Manifest[], digest: Digest): string {
-  return digest(manifests.map((each) => each.digest ?? JSON.stringify(each.body)).join()).slice(
-    -16,
-  );
 }

@@ -4,8 +4,8 @@ import { rootNameOf } from "../../core/config/children/tree.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import type { DesiredState, StackWait } from "../../core/plan/model/snapshot.ts";
-import { checkDependency, waitForStack } from "../../core/plan/stacks/rollout.ts";
-import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
+import { checkDependency, type Dependency, waitForStack } from "../../core/plan/stacks/rollout.ts";
+import { descendsFrom, type StackSet } from "../../core/plan/stacks/stack-set.ts";
 import { limitWaveWait } from "../../core/plan/stacks/sync-wave.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
@@ -180,7 +180,11 @@ export class StackDependencies {
         stack,
         `${desired.revision} ${dependencyState.status.tip}`,
       );
-      const dependency = { ...dependencyState, tip, isVisible: mayReadStack(setup.config, stack) };
+      const dependency = {
+        ...dependencyState,
+        ...this.#withoutLaterChange(dependencyState.status, tip),
+        isVisible: mayReadStack(setup.config, stack),
+      };
       const wait = checkDependency(dependency, desired.graph);
       if (wait === undefined || !isEarlierWave(stack, setup.config)) return wait;
       return limitWaveWait(wait, dependency, this.#parts.currentStatus());
@@ -192,6 +196,17 @@ export class StackDependencies {
         `its state or repository cannot be read (${error.code})`,
       );
     }
+  }
+
+  /** A rollout that has begun, here or in an ancestor, does not wait for a later change that a window holds. */
+  #withoutLaterChange(status: StackStatus, tip: string): Pick<Dependency, "status" | "tip"> {
+    const { window, ...begun } = status;
+    if (window === undefined) return { status, tip };
+    const { registry, setup } = this.#parts;
+    const isLater =
+      registry.get(setup.config.name)?.source.pins.hasBegun === true ||
+      descendsFrom(setup.config, window.inheritedFrom ?? status.name);
+    return isLater ? { status: begun, tip: status.revision } : { status, tip };
   }
 }
 

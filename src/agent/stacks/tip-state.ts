@@ -5,7 +5,7 @@ export type LocalStacks = Pick<StackRegistry, "get" | "isInTransition" | "childr
 
 /**
  * Whether a stack's active revision is its tip. A stack that is `behind` will catch up. A `broken`
- * one may not, so nothing should wait for it.
+ * or pinned one may not, so nothing should wait for it.
  */
 export function findTipState(
   name: string,
@@ -15,6 +15,7 @@ export function findTipState(
   if (stack === undefined) return localStacks.isInTransition(name) ? "behind" : "broken";
   const { errors, source } = stack;
   const isRejected = source.tip !== "" && source.isTipRejected;
-  if (isRejected || errors.has("source") || errors.has("cluster")) return "broken";
+  if (isRejected || source.pins.isPinned || errors.has("source") || errors.has("cluster"))
+    return "broken";
   return source.isCurrent(source.tip) ? "current" : "behind";
 }

@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { isPinned } from "../../core/report/documents/holds.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { readStoredStatus } from "./stored-status.ts";
@@ -15,7 +16,7 @@ export async function readCoveredCommits(
   status: StackStatus,
   stack: StackConfig = setup.config,
 ): Promise<readonly string[]> {
-  if (stack.parent?.sharesCommit !== true) return [status.revision];
+  if (stack.parent?.sharesCommit !== true || isPinned(status)) return [status.revision];
   const parent = setup.stacks.current.get(stack.parent.name);
   if (parent === undefined) return [status.revision];
   const { status: parentStatus } = await readStoredStatus(setup, parent.name);

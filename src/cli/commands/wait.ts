@@ -42,7 +42,7 @@ export async function waitForStacks(
     const expected = "--stack <name> to select the stack to wait for";
     return showValidationErrors(command, [{ where: "--commit", what, expected }], context);
   }
-  const { commit } = command;
+  const { commit, timeoutMs } = command;
   const abortController = new AbortController();
   const timer = setTimeout(() => abortController.abort(), command.timeoutMs);
   const signal = AbortSignal.any([context.signal, abortController.signal]);
@@ -59,7 +59,7 @@ export async function waitForStacks(
     // Race against the abort signal, so that a request that hangs cannot outlast the timeout. Each
     // stack gets its own signal, so that listeners do not pile up on one.
     await Promise.race([
-      waitForCommit(setup, { commit, signal: AbortSignal.any([signal]), onProgress }),
+      waitForCommit(setup, { commit, timeoutMs, signal: AbortSignal.any([signal]), onProgress }),
       aborted,
     ]);
     return lastProgress;
@@ -75,8 +75,8 @@ export async function waitForStacks(
     ? await readUnfinishedChildren(unfinishedStacks, loaded, context)
     : [];
   const stacks = [
-    ...results.map(({ status, isRolledOut }) =>
-      hasTimedOut && !isRolledOut ? { ...status, timedOut: true } : status,
+    ...results.map(({ status, isRolledOut, isHeld }) =>
+      hasTimedOut && !isRolledOut && !isHeld ? { ...status, timedOut: true } : status,
     ),
     ...children,
   ];
@@ -85,10 +85,10 @@ export async function waitForStacks(
     // `watch` (whether an agent holds the Lease) is set once the stack's status has been read.
     const observedStacks = unfinishedStacks.filter(({ watch }) => watch !== undefined);
     const shown = [...observedStacks, ...children.slice(0, DETAILED_STACKS_MAX)];
-    const lines = results.map(({ status, hasCommit, isRolledOut }): Line => {
+    const lines = results.map(({ status, hasCommit, isRolledOut, isHeld }): Line => {
       const result = isRolledOut
         ? describeSuccess(status, view.nowMs)
-        : describeFailure(status, hasCommit) + timeoutSuffix;
+        : describeFailure(status, hasCommit) + (isHeld ? "" : timeoutSuffix);
       return [`${status.name}: ${shortCommit(commit)} ${result}`];
     });
     return renderStatus({ stacks: shown }, view) + paintLines(lines, view.palette);

@@ -75,7 +75,7 @@ type RenderResult = CheckOutResult & { readonly placeholders: readonly string[] 
 export interface PreviewedStack extends Pick<RegisteredStack, "setup" | "status"> {
   readonly source: Pick<
     RegisteredStack["source"],
-    "tip" | "active" | "desired" | "inputs" | "isTipRejected" | "fetchTrigger"
+    "tip" | "active" | "atTip" | "pins" | "desired" | "inputs" | "isTipRejected" | "fetchTrigger"
   >;
 }
 
@@ -140,7 +140,7 @@ export class PreviewPlanner {
     const running = baseline?.stack.source;
     this.#subject = subject;
     this.#ports = ports;
-    this.#activeState = running?.desired;
+    this.#activeState = running?.atTip?.desired ?? running?.desired;
     this.#release = new PreviewRelease(running?.inputs.release ?? release, setup.ports.digest);
     const base = before ?? {
       setup: baseline?.stack.setup ?? setup,
@@ -242,7 +242,9 @@ export class PreviewPlanner {
   async #renderActive(release: CheckOutOptions["release"]): Promise<RenderResult | undefined> {
     const { commit, stack } = this.#subject.baseline ?? {};
     // A pull request may repair a new version of a published chart that the active revision fails with.
-    const helm = { ...this.#activeOptions.helm, chart: stack?.source.inputs.applied.helm.chart };
+    const { inputs, pins } = stack?.source ?? {};
+    const chart = (pins?.isPinned ? inputs?.current : inputs?.applied)?.helm.chart;
+    const helm = { ...this.#activeOptions.helm, chart };
     const active =
       this.#activeRenders.get(release) ??
       (commit === undefined

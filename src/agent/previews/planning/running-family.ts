@@ -190,7 +190,16 @@ export class RunningFamily {
       config.parent.sharesCommit &&
       !this.root.source.isTipRejected &&
       findTipState(config.name, this.ports.localStacks) === "current";
-    return { stack, source, commit: isAtTip ? this.#tip : stack.source.desired?.revision };
+    // The changes that a rollback or a window holds back are not those of the pull request.
+    const isHeld =
+      [stack, this.root].some((each) => each.source.pins.isPinned) &&
+      this.isOnBranch(config) &&
+      ![stack, this.root].some((each) => each.source.isTipRejected);
+    return {
+      stack,
+      source,
+      commit: isAtTip || isHeld ? this.#tip : stack.source.desired?.revision,
+    };
   }
 
   /** The branch, as a stack on it reads it. */

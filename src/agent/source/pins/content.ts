@@ -4,9 +4,17 @@ import type { ToolObject } from "../../../core/config/tools/tool.ts";
 import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
+import type { Digest } from "../../../core/model/base/digest.ts";
 import { annotationOf } from "../../../core/model/object/live-object.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
 import type { Checkout } from "../checkout.ts";
+
+/** The `content` of a rollout's record. */
+export function digestContent(manifests: readonly Manifest[], digest: Digest): string {
+  return digest(manifests.map((each) => each.digest ?? JSON.stringify(each.body)).join()).slice(
+    -16,
+  );
+}
 
 /** Whether two checkouts have the same objects and declarations, wherever in the files they are. */
 export function haveSameContent(a: Checkout, b: Checkout): boolean {

@@ -1,4 +1,5 @@
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { memoize } from "../../../core/model/base/memoize.ts";
 import { shortCommit } from "../../../core/model/base/text.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import {
@@ -18,6 +19,7 @@ import type { Checkout } from "../checkout.ts";
 import type { InputOptions, RenderedInputs, StackInputs } from "../inputs.ts";
 import type { ReleaseRenderer, Rendered } from "../release-renderer.ts";
 import { type CompareChildren, Comparer, type Point, RETRY_MS } from "./comparer.ts";
+import { digestContent } from "./content.ts";
 import { explainUncompared, isRollbackOver } from "./rollback-review.ts";
 import { decideWindow, type WindowDecision } from "./window-hold.ts";
 
@@ -39,7 +41,6 @@ export interface PassedPin {
   readonly rollback?: RollbackStatus | undefined;
   /** Set while a window holds changes of these stacks. */
   readonly window?: { readonly status: WindowHoldStatus; readonly stacks: ReadonlySet<string> };
-  readonly isPinned?: boolean;
   readonly overrodeWindow?: boolean;
 }
 
@@ -89,6 +90,7 @@ export class Pins {
   #stored: { readonly text: string; readonly rollback?: StoredRollback | undefined } = { text: "" };
   #failure: { readonly key: string; readonly untilMs: number } | undefined;
   #isUncompared = false;
+  readonly #digestContent = memoize(digestContent);
 
   constructor(setup: StackSetup, parts: PinParts, loader: Loader) {
     this.#setup = setup;
@@ -127,6 +129,11 @@ export class Pins {
   /** Whether a trailer has let the active revision begin outside a window. */
   get overrodeWindow(): boolean {
     return this.#passed.overrodeWindow === true;
+  }
+
+  /** Whether the windows are closed, so that any work left belongs to a rollout that has begun. */
+  get hasBegun(): boolean {
+    return ["held", "unchanged"].includes(this.#choice.window?.kind ?? "");
   }
 
   get passed(): PassedPin {
@@ -209,11 +216,10 @@ export class Pins {
     const isAtTip = isTip && pin === undefined;
     const own = rollback && { rolledBackAt: rollback.since, rollback: statusOf(rollback) };
     const inherited = isAtTip ? this.#inheritRollback(active?.commit) : this.#findLeftover(active);
-    const hold = window?.kind === "held" ? describeHold(window) : parent?.window;
+    const hold = window?.kind === "held" ? describeHold(window) : this.#inheritWindow(parent);
     this.#passed = {
       ...(own ?? inherited),
       ...(hold && { window: hold }),
-      isPinned: pin !== undefined || parent?.isPinned === true,
       overrodeWindow: window?.kind === "overridden",
     };
   }
@@ -277,16 +283,23 @@ export class Pins {
   }
 
   async #decideWindow(newest: LoadedRevision | undefined): Promise<WindowDecision | undefined> {
-    const { config } = this.#setup;
+    const { config, ports } = this.#setup;
     if (newest === undefined || this.#isPreview || (config.windows?.length ?? 0) === 0)
       return undefined;
     const { commit, inputsId: inputs, revision } = newest;
     if (config.parent?.isRemoved === true || this.#inheritRollback(commit)) return undefined;
+    const content = (): string => this.#digestContent(revision.desired.manifests, ports.digest);
     const isOverriddenAbove = this.#parts.parentPin()?.overrodeWindow === true;
     return decideWindow(
-      { commit, inputs, message: revision.message, isOverriddenAbove },
+      { commit, inputs, message: revision.message, isOverriddenAbove, content },
       { ...this.#parts, ...this.#loader, setup: this.#setup, comparer: this.comparer },
     );
+  }
+
+  #inheritWindow({ window }: PassedPin = {}): PassedPin["window"] {
+    const { name } = this.#setup.config.parent ?? {};
+    if (window === undefined || name === undefined) return undefined;
+    return { ...window, status: { inheritedFrom: name, ...window.status } };
   }
 
   /** A child with its own repository follows its parent's rollback only to a commit that it has been at. */

@@ -1,3 +1,4 @@
+import { declaresChildren } from "../../../core/config/children/tree.ts";
 import { assessWindows } from "../../../core/config/windows/calendar.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import type { WindowHoldStatus } from "../../../core/report/documents/incident-status.ts";
@@ -17,12 +18,13 @@ interface Parts {
 /** The newest valid revision. */
 interface Candidate extends Point {
   readonly message: string;
+  readonly content: () => string;
   /** Whether an ancestor passes it on after a trailer has overridden the windows. */
   readonly isOverriddenAbove: boolean;
 }
 
 export type WindowDecision =
-  | { readonly kind: "open" | "overridden" }
+  | { readonly kind: "open" | "overridden" | "unchanged" }
   | {
       readonly kind: "held";
       /** Where the stack stays. `undefined` if it has applied nothing yet. */
@@ -47,11 +49,15 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
   const verdict = assessWindows({ ...config, windows }, nowMs, message);
   if (verdict.kind !== "closed")
     return candidate.isOverriddenAbove ? { kind: "overridden" } : verdict;
+  // Without children, the record's digest saves rendering its commit.
+  if (!declaresChildren(config) && newest?.content === candidate.content()) {
+    return { kind: "unchanged" };
+  }
   const point = await findBegun(newest, parts);
   const difference = point
     ? await parts.comparer.compare(point, candidate)
     : new Set([config.name]);
-  if (isSame(difference)) return { kind: "open" };
+  if (isSame(difference)) return { kind: "unchanged" };
   const { opensAtMs, mayOverride } = verdict;
   const opensAt = opensAtMs === undefined ? "" : new Date(opensAtMs).toISOString();
   return { kind: "held", point, difference, status: { opensAt, mayOverride } };

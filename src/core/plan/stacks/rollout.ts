@@ -53,6 +53,11 @@ export function waitForStack(name: string, reason: ReasonCode, have: string): St
  */
 export function checkDependency(dependency: Dependency, graph: Graph): StackWait | undefined {
   const { status, tip } = dependency;
+  if (status.rollback !== undefined)
+    return waitForStack(status.name, "Stalled", "it is rolled back");
+  if (status.window !== undefined) {
+    return waitForStack(status.name, "Stalled", "its change waits for a deployment window");
+  }
   const rollout = status.revision === tip ? rolloutOf(status) : undefined;
   if (rollout === "complete" || rollout === "pruning") return undefined;
   if (rollout === undefined) return waitForStack(status.name, ...explainNotStarted(dependency));

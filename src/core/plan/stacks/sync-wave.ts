@@ -1,3 +1,4 @@
+import { isPinned } from "../../report/documents/holds.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
 import { isAtRest } from "../../report/status/at-rest.ts";
 import type { StackWait } from "../model/snapshot.ts";
@@ -18,7 +19,7 @@ export function limitWaveWait(
 ): StackWait | undefined {
   const { reason, have } = wait.blocker;
   const isRejected = reason === "Refused" || reason === "Unreadable";
-  const isAssessed = status.revision === tip && status.rollout !== undefined;
+  const isAssessed = (status.revision === tip || isPinned(status)) && status.rollout !== undefined;
   const isStuck = isRejected || (reason !== "Cycle" && isAssessed && isAtRest(status));
   if ((isStuck && isInstalled(own)) || (isRejected && isInstalled(status))) return undefined;
   return {

@@ -46,3 +46,8 @@ function hasWorkLeft(stack: StackStatus): boolean {
     orphans.some(({ action }) => (rollback === undefined ? action !== "keep" : action === "prune"))
   );
 }
+
+/** Whether the stack itself, and not an ancestor, stays at an earlier revision than its `tip`. */
+export function isPinned({ rollback, window }: StackStatus): boolean {
+  return [rollback, window].some((each) => each !== undefined && each.inheritedFrom === undefined);
+}

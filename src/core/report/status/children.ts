@@ -2,7 +2,7 @@ import type { Warning } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type ChildrenStatus, LISTED_CHILDREN_MAX } from "../documents/children-status.ts";
-import { findHold, type Hold } from "../documents/holds.ts";
+import { findHold, type Hold, isPinned } from "../documents/holds.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isAtRest } from "./at-rest.ts";
 
@@ -34,7 +34,7 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
     };
   }
   const { inSync, revision, tip, rollout, problems, refusals } = status;
-  const isAssessed = revision === tip && rollout !== undefined;
+  const isAssessed = (revision === tip || isPinned(status)) && rollout !== undefined;
   const isFailing =
     problems.length > 0 || refusals.some(({ id, code }) => id === "" && code !== "throttled");
   const hold = findHold(status);
@@ -42,7 +42,8 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
     name,
     ...(hold && { hold }),
     isInSync: inSync,
-    isRolledOut: isAssessed && rollout !== "incomplete" && problems.length === 0,
+    isRolledOut:
+      isAssessed && !isPinned(status) && rollout !== "incomplete" && problems.length === 0,
     // A rollback keeps a removed child that has data.
     isPruning: rollout === "pruning" || (status.removed === true && status.rollback === undefined),
     isProgressing: !inSync && !isFailing && hold === undefined && !(isAssessed && isAtRest(status)),

@@ -1,0 +1,114 @@
+import { expect, test } from "vitest";
+import { SourceError } from "../../../../../src/core/model/base/errors.ts";
+import {
+  CHART,
+  CHART_RENDERER,
+  SOURCE_WITH_CHARTS,
+} from "../../../../support/agent/chart-renderer.ts";
+import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { liveValue, requestRollback, setStateText } from "../../../../support/agent/pins.ts";
+import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
+
+function release(version: string) {
+  const helm = { chart: { ...CHART, version }, releaseName: "db", values: { x: "{{version}}" } };
+  return { "clusters/prod/db.yaml": stackDocument("db", { helm }) };
+}
+
+function web(value: string) {
+  return { "apps/web/a.yaml": configMapText("a", value) };
+}
+
+/** Rolls out a good commit, and then one that changes both children and adds a third. */
+async function runFamily() {
+  const manager = runFakeManager();
+  manager.hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
+  const agent = await runParent(
+    { ...release("1.0.0"), ...web("good") },
+    { source: SOURCE_WITH_CHARTS },
+    manager,
+  );
+  await agent.push({
+    ...release("2.0.0"),
+    ...web("bad"),
+    "apps/new/a.yaml": configMapText("a", "bad"),
+  });
+  return {
+    ...agent,
+    values: () => ["shop/db", "web/a", "new/a"].map((id) => liveValue(agent.cluster, id)),
+    async rollBack(stack: string): Promise<void> {
+      requestRollback(agent.cluster, stack, agent.clock.now());
+      await agent.clock.advance(20_000);
+    },
+  };
+}
+
+const ROLLED_BACK = ["1.0.0", "good", undefined];
+
+test("a parent takes its children and declarations with it, until it is resumed", async () => {
+  const agent = await runFamily();
+  await agent.rollBack("prod");
+  expect(agent.values()).toEqual(ROLLED_BACK);
+  await agent.restart({ "apps/web/README.md": "", "apps/web/b.yaml": "# nothing" });
+  expect(agent.values()).toEqual(ROLLED_BACK);
+  for (const name of ["web", "db"]) {
+    expect(agent.statusOf(name)).toMatchObject({
+      inSync: false,
+      rollback: { inheritedFrom: "prod" },
+    });
+    expect(agent.stackOf(name)?.source.pins.isRollback).toBe(true);
+  }
+  expect(agent.statusOf("prod")?.rollout).toBe("complete");
+  expect(agent.stackOf("prod")?.hasFinished).toBe(true);
+  setStateText(agent.cluster, "prod", "rollback", "");
+  await agent.clock.advance(20_000);
+  expect([...agent.values(), agent.statusOf("prod")?.inSync]).toEqual([
+    "2.0.0",
+    "bad",
+    "bad",
+    true,
+  ]);
+});
+
+test.each([
+  ["a child's file", web("fixed")],
+  ["a declaration", release("2.0.1")],
+  ["a child that the rollback has removed", { "apps/new/a.yaml": configMapText("a", "fixed") }],
+])("a change of %s ends the parent's rollback", async (_, change) => {
+  const agent = await runFamily();
+  await agent.rollBack("prod");
+  await agent.push(change);
+  await agent.clock.advance(10_000);
+  expect([agent.statusOf("prod")?.rollback, agent.statusOf("prod")?.inSync]).toEqual([
+    undefined,
+    true,
+  ]);
+});
+
+test("a commit that a child rejects does not end it", async () => {
+  const agent = await runFamily();
+  await agent.rollBack("prod");
+  await agent.push({ "apps/web/a.yaml": "kind: [" });
+  expect(agent.values()).toEqual(ROLLED_BACK);
+});
+
+test("children follow the rollback while the tip cannot be fetched", async () => {
+  const agent = await runFamily();
+  agent.repository("prod").findTip = async () =>
+    Promise.reject(new SourceError("unreachable", "down"));
+  await agent.restart();
+  await agent.rollBack("prod");
+  expect(agent.values().slice(0, 2)).toEqual(ROLLED_BACK.slice(0, 2));
+});
+
+test("a chart's version goes back alone, until its declaration changes", async () => {
+  const agent = await runFamily();
+  await agent.rollBack("db");
+  await agent.restart(web("next"));
+  expect(agent.values()).toEqual(["1.0.0", "next", "bad"]);
+  expect(agent.statusOf("prod")).toMatchObject({ inSync: false, rollout: "incomplete" });
+  expect(agent.stackOf("prod")?.hasFinished).toBe(true);
+  await agent.push(release("2.0.1"));
+  expect([agent.values()[0], agent.statusOf("prod")?.inSync]).toEqual(["2.0.1", true]);
+});

@@ -1,0 +1,205 @@
+import { describe, expect, test } from "vitest";
+import { suspendStack } from "../../../../../src/agent/operations/controls.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
+import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { liveValue, requestRollback, stateText } from "../../../../support/agent/pins.ts";
+
+/** The fake clock starts at 00:16:40. */
+const FREEZE = { kind: "deny", schedule: "20 0 * * *", duration: "5m", allowOverride: true };
+const [CLOSES_AT_MS, OPENS_AT_MS] = [20 * 60_000, 25 * 60_000];
+const WINDOW = { opensAt: new Date(OPENS_AT_MS).toISOString(), mayOverride: true };
+
+async function runShop(settings: JsonObject = {}) {
+  const agent = runFakeManager();
+  const { clock, cluster } = agent;
+  const source = agent.repository("shop");
+  const stacks = { shop: { windows: [FREEZE], ...settings } };
+  async function push(value: string, others = {}, message?: string): Promise<string> {
+    const commit = source.commit({ "a.yaml": configMapText("a", value), ...others }, message);
+    await clock.advance(10_000);
+    return commit;
+  }
+  const first = await push("1");
+  await agent.install(stacks);
+  return {
+    ...agent,
+    first,
+    push,
+    value: (name = "a") => liveValue(cluster, `shop/${name}`),
+    status: () => agent.statusOf("shop"),
+    until: async (atMs: number) => clock.advance(atMs - clock.now()),
+    async restart(): Promise<void> {
+      agent.manager.setStacks([]);
+      await clock.advance(1_000);
+      await agent.install(stacks);
+    },
+  };
+}
+
+test("holds a change across a restart, reverts drift, and applies it at the opening", async () => {
+  const shop = await runShop();
+  await shop.until(CLOSES_AT_MS);
+  const harmless = await shop.push("1", { "README.md": "" });
+  expect(shop.status()).toMatchObject({ inSync: true, revision: harmless });
+  const tip = await shop.push("2");
+  await shop.restart();
+  shop.cluster.remove("ConfigMap/shop/a");
+  await shop.until(OPENS_AT_MS - 1);
+  expect(shop.value()).toBe("1");
+  expect(shop.status()).toMatchObject({ inSync: false, revision: harmless, tip, window: WINDOW });
+  expect(shop.stackOf("shop")?.hasFinished).toBe(true);
+  await shop.clock.advance(1_000);
+  expect([shop.value(), shop.status()?.inSync, shop.status()?.window]).toEqual([
+    "2",
+    true,
+    undefined,
+  ]);
+});
+
+test("a new stack applies nothing until the opening", async () => {
+  const agent = runFakeManager();
+  agent.repository("shop").commit({ "a.yaml": configMapText("a", "1") });
+  await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
+  await agent.install({ shop: { windows: [FREEZE] } });
+  expect(agent.statusOf("shop")).toMatchObject({ revision: "", window: WINDOW });
+  expect(agent.stackOf("shop")?.hasFinished).toBe(true);
+  await agent.clock.advance(300_000);
+  expect(liveValue(agent.cluster, "shop/a")).toBe("1");
+});
+
+test("a stack that is resumed during a freeze does not begin", async () => {
+  const shop = await runShop();
+  const stack = shop.stackOf("shop");
+  if (stack === undefined) throw new Error("not running");
+  await suspendStack(stack, { reason: "", until: "" });
+  await shop.push("2");
+  await shop.until(CLOSES_AT_MS);
+  await suspendStack(stack, undefined);
+  await shop.clock.advance(10_000);
+  expect([shop.value(), shop.status()?.window]).toEqual(["1", WINDOW]);
+});
+
+test("a trailer lets one rollout begin, and the history says so", async () => {
+  const shop = await runShop();
+  await shop.until(CLOSES_AT_MS);
+  await shop.push("2", {}, "Fix\n\nLockstep-Override-Window: shop");
+  await shop.push("3");
+  expect(shop.value()).toBe("2");
+  expect(parseRollouts(stateText(shop.cluster, "shop", "rollouts"))[0]?.overrodeWindow).toBe(true);
+});
+
+test("a rollback proceeds, and the commit that ends it waits", async () => {
+  const shop = await runShop();
+  await shop.push("bad");
+  await shop.until(CLOSES_AT_MS);
+  await shop.push("held");
+  requestRollback(shop.cluster, "shop", shop.clock.now());
+  await shop.clock.advance(10_000);
+  expect([shop.value(), shop.status()?.rollback?.to]).toEqual(["1", shop.first]);
+  await shop.push("fixed");
+  expect([shop.value(), shop.status()?.rollback, shop.status()?.window]).toEqual([
+    "1",
+    undefined,
+    WINDOW,
+  ]);
+  expect(shop.stackOf("shop")?.source.pins.isRollback).toBe(true);
+  await shop.until(OPENS_AT_MS + 1_000);
+  expect([shop.value(), shop.stackOf("shop")?.source.pins.isRollback]).toEqual(["fixed", false]);
+});
+
+describe("another stack", () => {
+  async function runWithOther(other: JsonObject) {
+    const shop = await runShop();
+    const files = {
+      "b.yaml": configMapText("b", "1"),
+      "c.yaml": configMapText("c", "1"),
+      "d.yaml": configMapText("d", "1"),
+    };
+    shop.repository("other").commit(files);
+    await shop.install({ shop: { windows: [FREEZE] }, other });
+    await shop.until(CLOSES_AT_MS);
+    return { ...shop, files };
+  }
+
+  test("that depends on it waits for the held change, and says why", async () => {
+    const shop = await runWithOther({ dependsOn: ["shop"] });
+    await shop.push("2");
+    shop.repository("other").commit({ ...shop.files, "b.yaml": configMapText("b", "2") });
+    await shop.clock.advance(10_000);
+    expect(shop.value("b")).toBe("1");
+    expect(JSON.stringify(shop.statusOf("other"))).toContain("waits for a deployment window");
+    expect(shop.stackOf("other")?.hasFinished).toBe(true);
+  });
+
+  test("does not prune an object that moves to the held commit, but prunes others", async () => {
+    const shop = await runWithOther({});
+    await shop.push("1", { "b.yaml": configMapText("b", "1") });
+    shop.repository("other").commit({ "d.yaml": configMapText("d", "1") });
+    await shop.clock.advance(30_000);
+    expect([shop.value("b"), shop.value("c")]).toEqual(["1", undefined]);
+  });
+});
+
+describe("children", () => {
+  const FILES = {
+    "apps/db/a.yaml": configMapText("a", "1"),
+    "apps/web/a.yaml": configMapText("a", "1"),
+    "clusters/prod/web.yaml": stackDocument("web", {
+      source: { path: "apps/web" },
+      dependsOn: ["db"],
+    }),
+  };
+  const change = (value: string) => ({
+    "apps/db/a.yaml": configMapText("a", value),
+    "apps/web/a.yaml": configMapText("a", value),
+  });
+
+  test("stay with their parent, and only the changed one is out of sync", async () => {
+    const agent = await runParent(FILES, { windows: [FREEZE] });
+    await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
+    await agent.push({ "apps/db/README.md": "" });
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+    await agent.push({
+      "apps/web/a.yaml": configMapText("a", "2"),
+      "apps/new/a.yaml": configMapText("a", "1"),
+    });
+    await agent.restart();
+    expect(["prod", "web", "db"].map((name) => agent.statusOf(name)?.window)).toEqual([
+      WINDOW,
+      { ...WINDOW, inheritedFrom: "prod" },
+      undefined,
+    ]);
+    expect([liveValue(agent.cluster, "web/a"), agent.configOf("new")]).toEqual(["1", undefined]);
+    await agent.clock.advance(300_000);
+    expect([liveValue(agent.cluster, "web/a"), agent.statusOf("prod")?.inSync]).toEqual([
+      "2",
+      true,
+    ]);
+  });
+
+  test("finish their parent's begun rollout, although a newer commit is held", async () => {
+    const agent = await runParent(FILES, { windows: [FREEZE] });
+    const gate = { "lockstep.dev/depends-on": "ConfigMap/db/gate" };
+    await agent.push({
+      ...change("2"),
+      "apps/db/b.yaml": configMapText("b", "2", JSON.stringify(gate)),
+    });
+    expect([liveValue(agent.cluster, "db/a"), liveValue(agent.cluster, "web/a")]).toEqual([
+      "2",
+      "1",
+    ]);
+    await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
+    await agent.restart(change("3"));
+    const metadata = { name: "gate", namespace: "db", uid: "gate", resourceVersion: "1" };
+    agent.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });
+    await agent.clock.advance(30_000);
+    expect(["db/a", "db/b", "web/a"].map((id) => liveValue(agent.cluster, id))).toEqual([
+      "2",
+      "2",
+      "2",
+    ]);
+  });
+});
