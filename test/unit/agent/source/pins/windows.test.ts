@@ -182,7 +182,7 @@ describe("children", () => {
 
   test("finish their parent's begun rollout, although a newer commit is held", async () => {
     const agent = await runParent(FILES, { windows: [FREEZE] });
-    const gate = { "lockstep.dev/depends-on": "ConfigMap/db/gate" };
+    const gate = { "config.kubernetes.io/depends-on": "/namespaces/db/ConfigMap/gate" };
     await agent.push({
       ...change("2"),
       "apps/db/b.yaml": configMapText("b", "2", JSON.stringify(gate)),
