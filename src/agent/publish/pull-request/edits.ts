@@ -106,8 +106,8 @@ const RESOLVED_REASONS: ReadonlySet<string> = new Set(["already", "git-moved", "
  */
 export async function planEdits(context: PullRequestContext): Promise<PlannedEdits | undefined> {
   const { pullRequestState } = context;
-  const { desired, tip } = context.source;
-  if (desired === undefined || desired.revision !== tip) return undefined;
+  const { desired, pins, tip } = context.source;
+  if (desired === undefined || desired.revision !== tip || pins.isPinned) return undefined;
   const activeProposals = activeOf(pullRequestState.proposals);
   const children = context.exchange.findEditable(activeProposals);
   if (children === undefined) return undefined;
@@ -346,14 +346,14 @@ export function isUpToDate(context: PullRequestContext): boolean {
 }
 
 export function currentInputs(
-  { source: { desired, tip }, reports, pullRequestState, exchange }: PullRequestContext,
+  { source: { desired, pins, tip }, reports, pullRequestState, exchange }: PullRequestContext,
   resolved: ReadonlySet<string> = new Set(),
 ): PullRequestInputs {
   const proposals = activeOf(pullRequestState.proposals);
   const children = exchange.findEditable(
     proposals.filter(({ drift }) => !resolved.has(driftIdentity(drift))),
   );
-  const isAtTip = desired?.revision === tip && children !== undefined;
+  const isAtTip = desired?.revision === tip && !pins.isPinned && children !== undefined;
   return {
     revision: isAtTip ? [tip, ...children.keys()].join(" ") : "",
     reportFiles: reports.files,

@@ -25,6 +25,8 @@ export const windowHoldSchema = z.object({
   opensAt: z.string(),
   /** Whether a commit trailer would let it begin now. */
   mayOverride: z.boolean(),
+  /** For a child whose change is held together with that of an ancestor, the ancestor's name. */
+  inheritedFrom: z.string().exactOptional(),
 });
 export type WindowHoldStatus = Published<typeof windowHoldSchema>;
 
