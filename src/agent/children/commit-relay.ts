@@ -9,8 +9,8 @@ import { shortCommit } from "../../core/model/base/text.ts";
 import { receiverOf } from "../../core/plan/policy/keep.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
-import type { Difference } from "../source/pins/comparer.ts";
-import type { PassedPin } from "../source/pins/pins.ts";
+import type { Difference } from "../source/comparer.ts";
+import type { PassedPin } from "../source/pins.ts";
 import { compareChildren } from "./comparison.ts";
 import type { RunningStack } from "./running-stack.ts";
 

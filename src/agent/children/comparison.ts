@@ -4,8 +4,8 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
-import type { Difference } from "../source/pins/comparer.ts";
-import { declarationsByName, pathsIn } from "../source/pins/content.ts";
+import type { Difference } from "../source/comparer.ts";
+import { declarationsByName, pathsIn } from "../source/revision-content.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /** How many children render at once. */

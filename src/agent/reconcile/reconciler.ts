@@ -537,7 +537,7 @@ export class Reconciler {
     await this.hotfixes.update(undefined, isLeader);
     this.#status.markNotEnforcing({ tip, problems, lints: [], refusals: this.errors.list() });
     if (isLeader()) await this.recorder.record(undefined, isLeader);
-    return this.#idleResult();
+    return { ...this.#idleResult(), needsRequeue: this.source.pins.isOutdated };
   }
 
   #idleResult(): PassResult {

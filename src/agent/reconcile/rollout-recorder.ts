@@ -28,7 +28,7 @@ import {
 import type { Execution } from "../apply/executor.ts";
 import type { ChildStacks } from "../children/child-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { digestContent } from "../source/pins/content.ts";
+import { digestContent } from "../source/revision-content.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";

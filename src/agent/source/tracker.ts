@@ -22,7 +22,7 @@ import { type EarlierManifests, readEarlierManifests } from "./earlier-manifests
 import { findFallbackInputs } from "./fallback.ts";
 import { HistoryCheck } from "./history-check.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
-import { type LoadedRevision, type PinParts, Pins } from "./pins/pins.ts";
+import { type LoadedRevision, type PinParts, Pins } from "./pins.ts";
 import { ReleaseRenderer, type Rendered } from "./release-renderer.ts";
 import { openSourceCache } from "./render/source-cache.ts";
 

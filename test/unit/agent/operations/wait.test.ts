@@ -3,6 +3,7 @@ import { waitForCommit } from "../../../../src/agent/operations/wait.ts";
 import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { requestRollback } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 
 async function openSynced(...config: string[]) {
@@ -48,6 +49,16 @@ test.each([
   void wait(source.tip);
   await clock.advance(3_000);
   expect(progress.at(-1)).toBe(isRolledOut);
+});
+
+test("the wait for a commit that was rolled back ends without success", async () => {
+  const { source, clock, cluster, progress, wait } = await openSynced();
+  const bad = source.commit({ "a.yaml": configMapText("a", "2") });
+  await clock.advance(5_000);
+  requestRollback(cluster, "shop", clock.now());
+  await clock.advance(5_000);
+  await wait(bad);
+  expect(progress.at(-1)).toBe(false);
 });
 
 test("an outage is retried, and rejected credentials are not", async () => {

@@ -158,12 +158,29 @@ test("keeps the rules of a rollback after a resume at an invalid tip", async () 
   expect(shop.stackOf("shop")?.source.pins.isRollback).toBe(true);
 });
 
-test("proceeds in a manual stack, and with a missing dependency of its commit", async () => {
+test("proceeds in a manual stack, and although its dependency has failed", async () => {
   const shop = await runShop();
   shop.repository("db").commit({ "db.yaml": "kind: [" });
   await shop.install({ db: {}, shop: { apply: { manual: true }, dependsOn: ["db"] } });
   await shop.rollBack();
   expect(shop.value()).toBe("good");
+});
+
+test("holds its dependents, and is not promoted", async () => {
+  const shop = await runShop();
+  const pushed: string[] = [];
+  shop.hooks.promotion = {
+    contains: async () => false,
+    fastForward: async (_, commit) => pushed.push(commit) > 0,
+    close: async () => undefined,
+  };
+  await shop.rollBack();
+  shop.repository("web").commit({ "b.yaml": configMapText("b", "1") });
+  const promote = { branch: "production", after: "1s" };
+  await shop.install({ shop: { promote }, web: { dependsOn: ["shop"] } });
+  await shop.clock.advance(30_000);
+  expect([liveValue(shop.cluster, "shop/b"), pushed]).toEqual([undefined, []]);
+  expect(JSON.stringify(shop.statusOf("web"))).toContain("it is rolled back");
 });
 
 test("a preview shows the tip, or the rollback that it is given", async () => {

@@ -1,10 +1,10 @@
 import { LRUCache } from "lru-cache";
-import { SourceError } from "../../../core/model/base/errors.ts";
-import type { StackSetup } from "../../runtime/setup.ts";
-import type { Checkout } from "../checkout.ts";
-import type { InputOptions, StackInputs } from "../inputs.ts";
-import type { ReleaseRenderer } from "../release-renderer.ts";
-import { findRedeclared, haveSameContent } from "./content.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { Checkout } from "./checkout.ts";
+import type { InputOptions, StackInputs } from "./inputs.ts";
+import type { ReleaseRenderer } from "./release-renderer.ts";
+import { findRedeclared, haveSameContent } from "./revision-content.ts";
 
 /** How long a comparison that failed is not repeated. */
 export const RETRY_MS = 30_000;

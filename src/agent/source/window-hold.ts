@@ -1,12 +1,12 @@
-import { declaresChildren } from "../../../core/config/children/tree.ts";
-import { assessWindows } from "../../../core/config/windows/calendar.ts";
-import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
-import type { WindowHoldStatus } from "../../../core/report/documents/incident-status.ts";
-import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
-import type { StackSetup } from "../../runtime/setup.ts";
-import type { InheritingStateStore } from "../../state/inheriting-store.ts";
-import type { StackInputs } from "../inputs.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
+import { assessWindows } from "../../core/config/windows/calendar.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import type { WindowHoldStatus } from "../../core/report/documents/incident-status.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import { type Comparer, type Difference, isSame, type Point } from "./comparer.ts";
+import type { StackInputs } from "./inputs.ts";
 
 interface Parts {
   readonly setup: Pick<StackSetup, "config" | "ports">;

@@ -1,13 +1,13 @@
 import { dequal } from "dequal";
-import type { Declaration } from "../../../core/config/children/declarations.ts";
-import type { ToolObject } from "../../../core/config/tools/tool.ts";
-import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
-import type { Manifest } from "../../../core/manifests/manifest.ts";
-import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
-import type { Digest } from "../../../core/model/base/digest.ts";
-import { annotationOf } from "../../../core/model/object/live-object.ts";
-import { objectKey } from "../../../core/model/object/object-id.ts";
-import type { Checkout } from "../checkout.ts";
+import type { Declaration } from "../../core/config/children/declarations.ts";
+import type { ToolObject } from "../../core/config/tools/tool.ts";
+import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
+import type { Digest } from "../../core/model/base/digest.ts";
+import { annotationOf } from "../../core/model/object/live-object.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import type { Checkout } from "./checkout.ts";
 
 /** The `content` of a rollout's record. */
 export function digestContent(manifests: readonly Manifest[], digest: Digest): string {

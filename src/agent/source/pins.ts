@@ -1,25 +1,22 @@
-import { SourceError } from "../../../core/model/base/errors.ts";
-import { memoize } from "../../../core/model/base/memoize.ts";
-import { shortCommit } from "../../../core/model/base/text.ts";
-import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
-import {
-  parseRollback,
-  type StoredRollback,
-} from "../../../core/plan/inventory/stored-rollback.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type {
   RollbackStatus,
   WindowHoldStatus,
-} from "../../../core/report/documents/incident-status.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import { describeValidationError } from "../../../core/report/messages/errors.ts";
-import type { StackErrors } from "../../runtime/errors.ts";
-import type { StackSetup } from "../../runtime/setup.ts";
-import type { InheritingStateStore } from "../../state/inheriting-store.ts";
-import type { Checkout } from "../checkout.ts";
-import type { InputOptions, RenderedInputs, StackInputs } from "../inputs.ts";
-import type { ReleaseRenderer, Rendered } from "../release-renderer.ts";
+} from "../../core/report/documents/incident-status.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { describeValidationError } from "../../core/report/messages/errors.ts";
+import type { StackErrors } from "../runtime/errors.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { InheritingStateStore } from "../state/inheriting-store.ts";
+import type { Checkout } from "./checkout.ts";
 import { type CompareChildren, Comparer, type Point, RETRY_MS } from "./comparer.ts";
-import { digestContent } from "./content.ts";
+import type { InputOptions, RenderedInputs, StackInputs } from "./inputs.ts";
+import type { ReleaseRenderer, Rendered } from "./release-renderer.ts";
+import { digestContent } from "./revision-content.ts";
 import { explainUncompared, isRollbackOver } from "./rollback-review.ts";
 import { decideWindow, type WindowDecision } from "./window-hold.ts";
 

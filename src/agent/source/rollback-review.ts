@@ -1,9 +1,9 @@
-import { SourceError } from "../../../core/model/base/errors.ts";
-import { shortCommit } from "../../../core/model/base/text.ts";
-import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
-import type { StoredRollback } from "../../../core/plan/inventory/stored-rollback.ts";
-import type { StackSetup } from "../../runtime/setup.ts";
-import type { StateStore } from "../../state/store.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import type { StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { StateStore } from "../state/store.ts";
 import { type Comparer, isChange, isSame, type Point } from "./comparer.ts";
 
 interface Parts {

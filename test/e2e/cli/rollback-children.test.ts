@@ -1,0 +1,69 @@
+import { expect, onTestFinished, test } from "vitest";
+import { once } from "../../../src/core/model/base/memoize.ts";
+import { textAt } from "../../../src/core/model/object/json.ts";
+import { stackDocument } from "../../support/agent/child-stacks.ts";
+import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
+import { openWorkspace } from "../../support/cli/workspace.ts";
+import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
+import { startGitServer } from "../../support/git/git-server.ts";
+import { pathWith } from "../../support/real/programs.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+
+const TOKEN = "git-t0ken-of-the-test";
+
+const RELEASE = `{{- $old := lookup "v1" "Secret" .Release.Namespace "login" }}
+apiVersion: v1
+kind: Secret
+metadata: { name: login }
+data:
+  password: {{ dig "data" "password" (randAlphaNum 20 | b64enc) $old }}
+  release: {{ cat .Release.Revision .Values.level | b64enc }}
+`;
+
+function declare(level: string) {
+  return {
+    "prod/db.yaml": stackDocument("db", { source: { path: "db" }, helm: { values: { level } } }),
+  };
+}
+
+describeReal("a rollback of a parent", () => {
+  test("takes its chart back after a restart while Git is down, and keeps the password", async () => {
+    const workspace = await openWorkspace();
+    const { folder, namespace } = workspace;
+    const server = await startGitServer({ root: folder, token: TOKEN });
+    const stopServer = once(async () => server.close());
+    onTestFinished(async () => {
+      await stopServer();
+      await workspace.close();
+    });
+    await workspace.configure({
+      source: { url: `${server.url}/repository.git`, path: "prod", tokenEnv: "GIT_TOKEN" },
+      stack: { children: { from: ["lockstep"] } },
+    });
+    const env = { GIT_TOKEN: TOKEN, NODE_EXTRA_CA_CERTS: server.caFile, PATH: pathWith("helm") };
+    async function run(commandLine: string) {
+      return lockstep(commandLine.split(" "), { folder, env });
+    }
+    async function readLogin() {
+      const id = { apiVersion: "v1", kind: "Secret", namespace, name: "login" };
+      const secret = await admin().get(id);
+      return ["password", "release"].map((key) => atob(textAt(secret, "data", key) ?? ""));
+    }
+    await workspace.commit({
+      "db/Chart.yaml": "apiVersion: v2\nname: db\nversion: 1.0.0\n",
+      "db/templates/login.yaml": RELEASE,
+      ...declare("good"),
+    });
+    expect(await run("sync --timeout 30s")).toMatchObject({ code: 0 });
+    const [password] = await readLogin();
+    await workspace.commit(declare("bad"));
+    expect(await run("sync --timeout 30s")).toMatchObject({ code: 0 });
+    expect(await readLogin()).toEqual([password, "2 bad"]);
+
+    await stopServer();
+    startLockstep(["run"], { folder, env });
+    await run("rollback shop --timeout 20s");
+    await eventually("the rollback", async () => (await readLogin())[1] !== "2 bad");
+    expect(await readLogin()).toEqual([password, "3 good"]);
+  }, 120_000);
+});
