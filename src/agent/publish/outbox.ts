@@ -99,7 +99,7 @@ export class Outbox {
     url: string | undefined;
   } {
     const { config, stacks } = this.#parts.setup;
-    const { hotfixes, revertPullRequest } = this.#parts.currentStatus();
+    const { hotfixes, revertPullRequest, rollback } = this.#parts.currentStatus();
     if (event === "hotfix") {
       const hotfix = hotfixes?.find(({ id }) => id === object);
       const root = stacks.current.get(rootNameOf(config)) ?? config;
@@ -107,7 +107,10 @@ export class Outbox {
       return { isExpected, url: hotfix?.pullRequest?.url };
     }
     if (!["stalled", "blocked", "rollback"].includes(event)) return { isExpected: false, url };
-    const isExpected = event === "stalled" && config.onFailure?.pullRequest === true;
+    // The pull request for a failure opens when `onFailure` acts, which is also when it rolls back.
+    const { pullRequest, after = Infinity } = config.onFailure ?? {};
+    const isDue = event === "stalled" ? after < LINK_WAIT_MS : rollback?.automatic === true;
+    const isExpected = pullRequest === true && event !== "blocked" && isDue;
     return { isExpected, url: revertPullRequest?.url };
   }
 }

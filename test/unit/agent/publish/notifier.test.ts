@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { Outbox } from "../../../../src/agent/publish/outbox.ts";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
@@ -337,4 +338,27 @@ test("a state that must be read again is no end of a suspension", async () => {
   stack.state.invalidate();
   await stack.notifier.publish([]);
   expect(await agent.sentWithin(10_000)).toMatchObject([{ event: "suspended" }]);
+});
+
+test("a hot-fix's message waits for the link to its pull request", async () => {
+  const agent = await runAgent();
+  const stack = agent.stackOf("prod");
+  const hotfixes = [{ id: "web" }];
+  const status = { ...stack.status, hotfixes };
+  const outbox = new Outbox(
+    { setup: stack.setup, elector: stack.elector, currentStatus: () => status },
+    () => undefined,
+  );
+  const time = new Date(agent.clock.now()).toISOString();
+  outbox.add([
+    { time, event: "hotfix", object: "web" },
+    { time, event: "drift" },
+  ]);
+  expect(await agent.sentWithin(5_000)).toEqual([]);
+  hotfixes[0].pullRequest = { url: "https://git.example/1" };
+  outbox.add([]);
+  expect(await agent.sentWithin(0)).toMatchObject([
+    { event: "hotfix", url: "https://git.example/1" },
+    { event: "drift" },
+  ]);
 });
