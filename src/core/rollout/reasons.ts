@@ -134,6 +134,14 @@ export const REASONS = {
     becomesStalled: false,
     message: withDetail("it is making no progress"),
   },
+  WaitingForWindow: {
+    // A window may open days later, so `sync` does not wait for it.
+    endsBy: "user",
+    failsPreview: "never",
+    becomesStalled: false,
+    isPublic: true,
+    message: () => "its change waits for a deployment window",
+  },
   Cycle: {
     endsBy: "user",
     failsPreview: "never",

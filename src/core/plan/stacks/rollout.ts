@@ -1,6 +1,7 @@
 import { groupBy } from "../../model/base/group-by.ts";
 import { shortCommit } from "../../model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { findHold } from "../../report/documents/holds.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
 import { isSettled, withoutReady } from "../../report/documents/status-predicates.ts";
 import { nameObjects } from "../../report/messages/objects.ts";
@@ -56,7 +57,7 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   if (status.rollback !== undefined)
     return waitForStack(status.name, "Stalled", "it is rolled back");
   if (status.window !== undefined) {
-    return waitForStack(status.name, "Stalled", "its change waits for a deployment window");
+    return waitForStack(status.name, "WaitingForWindow", "");
   }
   const rollout = status.revision === tip ? rolloutOf(status) : undefined;
   if (rollout === "complete" || rollout === "pruning") return undefined;
@@ -108,6 +109,7 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
     const state = status.suspended.manual === true ? "waits for a manual sync" : "is suspended";
     return ["Stalled", `it ${state}, and has not rolled out ${commit}`];
   }
+  if (findHold(status) === "window") return ["WaitingForWindow", ""];
   const unsettledObjects = status.objects.filter((each) => !isSettled(each));
   if (unsettledObjects.length > 0 && unsettledObjects.every(({ mode }) => mode === "observe")) {
     return ["Stalled", `it only observes, and so does not roll out ${commit}`];

@@ -21,10 +21,18 @@ export function findHold(stack: StackStatus): Hold | undefined {
 }
 
 /** The stack's own rollback, window or hot-fix, whatever else is going on. */
-export function findOwnHold({ rollback, window, hotfixes = [] }: StackStatus): Hold | undefined {
+export function findOwnHold(stack: StackStatus): Hold | undefined {
+  const { hotfixes = [], rollback, window } = stack;
   if (rollback !== undefined) return "rollback";
-  if (window !== undefined) return "window";
+  if (window !== undefined || waitsForOtherWindow(stack)) return "window";
   return hotfixes.length > 0 ? "hotfix" : undefined;
+}
+
+/** Whether its changes are held because a stack that it depends on waits for a window. */
+export function waitsForOtherWindow({ objects }: StackStatus): boolean {
+  return withoutReady(objects).some(({ blockers }) =>
+    blockers.some(({ reason }) => reason === "WaitingForWindow"),
+  );
 }
 
 export function countOnHold({ onHold }: Pick<ChildrenStatus, "onHold">): number {
@@ -38,12 +46,19 @@ function hasErrors({ children, notEnforcing, problems, refusals }: StackStatus):
 
 function hasWorkLeft(stack: StackStatus): boolean {
   const { drift, healthChecks, hotfixes = [], objects, orphans, rollback } = stack;
+  const isHeld = waitsForOtherWindow(stack);
+  // A rollback leaves the objects that hold data, and prunes wait for held changes.
+  const mayKeepOrphans = rollback !== undefined || isHeld;
+  const hotfixed = new Set(hotfixes.map(({ id }) => id));
   return (
     healthChecks !== undefined ||
-    !withoutReady(objects).every(isSettled) ||
-    drift.some((each) => isOpenDrift(each) && !hotfixes.some(({ id }) => id === each.id)) ||
-    // A rollback leaves the objects that hold data.
-    orphans.some(({ action }) => (rollback === undefined ? action !== "keep" : action === "prune"))
+    !withoutReady(objects).every(
+      (each) => isSettled(each) || (isHeld && each.blockers.length > 0 && each.phase !== "Stalled"),
+    ) ||
+    drift.some((each) => isOpenDrift(each) && !hotfixed.has(each.id)) ||
+    orphans.some(({ action, id }) =>
+      mayKeepOrphans || hotfixed.has(id) ? action === "prune" : action !== "keep",
+    )
   );
 }
 

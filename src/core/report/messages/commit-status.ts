@@ -1,7 +1,7 @@
 import { maskCredentials } from "../../model/base/masking.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { countText, shortCommit, truncate } from "../../model/base/text.ts";
-import { findHold } from "../documents/holds.ts";
+import { findHold, waitsForOtherWindow } from "../documents/holds.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isSettled, isTipRejected } from "../documents/status-predicates.ts";
 import { explainHeld } from "./blockers.ts";
@@ -70,7 +70,7 @@ function judgeActiveCommit(stack: StackStatus): Verdict {
   // A hold concerns what comes after this commit.
   const held = { ...revisionStatus, ...(stack.window && { window: stack.window }) };
   const own: Verdict =
-    findHold(held) === undefined
+    findHold(held) === undefined || waitsForOtherWindow(held)
       ? {
           state: stateOf(revisionStatus, tone),
           text: [text, ...describeHeldTiers(revisionStatus)].join("; "),

@@ -72,7 +72,7 @@ export function noteRollback(rollback: RollbackStatus, stack: string): IncidentN
 }
 
 function noteWindow(
-  { mayOverride, opensAt }: WindowHoldStatus,
+  { inheritedFrom, mayOverride, opensAt }: WindowHoldStatus,
   stack: string,
   nowMs?: number,
 ): IncidentNote {
@@ -80,7 +80,7 @@ function noteWindow(
     opensAt === "" ? "none opens within a year" : `opens at ${deadlineText(opensAt, nowMs)}`;
   const override = [
     "; to deploy now, push a commit with the trailer ",
-    { code: `${WINDOW_TRAILER}: ${stack}` },
+    { code: `${WINDOW_TRAILER}: ${inheritedFrom ?? stack}` },
   ];
   return {
     label: "window",
@@ -134,10 +134,11 @@ export function explainRollback({ from, to }: RollbackStatus, isFinished: boolea
 
 /** `5d6e7f8 waits for the deployment window at …`. The change may also be one of inputs. */
 export function explainWindow(
-  { opensAt }: WindowHoldStatus,
+  { inheritedFrom, opensAt }: WindowHoldStatus,
   { revision, tip }: Pick<StackStatus, "revision" | "tip">,
 ): string {
-  const subject = tip === revision ? "a change of inputs" : shortCommit(tip);
+  const own = tip === revision ? "a change of inputs" : shortCommit(tip);
+  const subject = inheritedFrom === undefined ? own : `a change from stack ${inheritedFrom}`;
   return opensAt === ""
     ? `${subject} waits for a deployment window, but none opens within a year`
     : `${subject} waits for the deployment window at ${timeText(opensAt)}`;

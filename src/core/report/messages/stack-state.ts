@@ -1,5 +1,5 @@
 import { countText, shortCommit } from "../../model/base/text.ts";
-import { countOnHold, findHold, findOwnHold } from "../documents/holds.ts";
+import { countOnHold, findHold, findOwnHold, waitsForOtherWindow } from "../documents/holds.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
   isOpenDrift,
@@ -139,7 +139,7 @@ function withMode(state: StateSummary, { objects, otherAgent }: StackStatus): St
 }
 
 function summarizeProgress(stack: StackStatus): StateSummary {
-  const { objects, inSync, revision, rollback } = stack;
+  const { objects, inSync, revision } = stack;
   if (revision === "") return { text: "no active revision yet", tone: "wait" };
   const commit = shortCommit(revision);
   const skippedNote = skippedText(objects);
@@ -165,11 +165,16 @@ function summarizeProgress(stack: StackStatus): StateSummary {
     const heldText = heldCount === 0 ? "" : `, ${heldCount} held`;
     const readyCount = objects.filter((each) => isSettled(each) && each.phase !== "Skipped").length;
     const counts = `${readyCount} of ${countText(objects.length, "object")} ready${heldText}${skippedNote}`;
-    const verb = stack.suspended?.manual === true ? "is not rolled out" : "is rolling out";
-    const subject = rollback === undefined ? `${commit} ${verb}` : explainRollback(rollback, false);
-    return { text: `${subject}, ${counts}`, tone: "wait" };
+    return { text: `${describeUnfinished(stack)}, ${counts}`, tone: "wait" };
   }
   return findOnHold(stack) ?? findUnsyncedChildren(stack) ?? summarizeRest(stack);
+}
+
+function describeUnfinished(stack: StackStatus): string {
+  const commit = shortCommit(stack.revision);
+  if (stack.rollback !== undefined) return explainRollback(stack.rollback, false);
+  if (waitsForOtherWindow(stack)) return `${commit} waits for the window of a dependency`;
+  return `${commit} ${stack.suspended?.manual === true ? "is not rolled out" : "is rolling out"}`;
 }
 
 /** A stack whose own rollback, window or hot-fix is all that keeps it from being in sync. */

@@ -130,7 +130,8 @@ describe("another stack", () => {
     shop.repository("other").commit({ ...shop.files, "b.yaml": configMapText("b", "2") });
     await shop.clock.advance(10_000);
     expect(shop.value("b")).toBe("1");
-    expect(JSON.stringify(shop.statusOf("other"))).toContain("waits for a deployment window");
+    expect(shop.statusOf("other")?.objects[0]?.blockers[0]?.reason).toBe("WaitingForWindow");
+    expect(shop.manager.health.map(({ isOnHold }) => isOnHold)).toEqual([true, true]);
     expect(shop.stackOf("other")?.hasFinished).toBe(true);
   });
 

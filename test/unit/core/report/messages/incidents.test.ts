@@ -20,6 +20,7 @@ import {
   WINDOW,
 } from "../../../../support/documents/incidents.ts";
 import {
+  blockerStatus,
   driftStatus,
   NOW_MS,
   objectStatus,
@@ -43,6 +44,11 @@ function parentOf(own: Partial<StackStatus>, ...children: readonly StackStatus[]
 
 const rolledBack = shop({ rollback: ROLLBACK, tip: BAD });
 const waiting = shop({ window: WINDOW, tip: FIX });
+const blockers = [blockerStatus("Stack/db", { reason: "WaitingForWindow" })];
+const dependent = shop({
+  objects: [objectStatus(WEB, { phase: "DelayingChanges", blockers })],
+  rollout: "incomplete",
+});
 const WAITS = "f1f1f1f waits for the deployment window at 2026-03-02 08:00 UTC";
 
 test.each<readonly [StackStatus, string, string]>([
@@ -68,6 +74,16 @@ test.each<readonly [StackStatus, string, string]>([
     "rolled back to earlier inputs of 1a2b3c4",
   ],
   [{ ...waiting, rollback: ROLLBACK }, "on-hold", `rolled back to 1a2b3c4 from badbadb; ${WAITS}`],
+  [
+    dependent,
+    "on-hold",
+    "1a2b3c4 waits for the window of a dependency, 0 of 1 object ready, 1 held",
+  ],
+  [
+    shop({ window: { ...WINDOW, inheritedFrom: "apps" } }),
+    "on-hold",
+    `on hold at 1a2b3c4; ${WAITS.replace("f1f1f1f", "a change from stack apps")}`,
+  ],
   [waiting, "on-hold", `on hold at 1a2b3c4; ${WAITS}`],
   [
     { ...waiting, objects: [rolling] },
@@ -161,6 +177,16 @@ describe("commit statuses", () => {
       "a child's rollback fails the commit",
       parentOf({}, rolledBack),
       ["1a2b failure 1 of 1 children not in sync, 1 rolled back: child-0"],
+    ],
+    [
+      "a commit that waits for the window of a dependency is pending",
+      dependent,
+      [expect.stringMatching(/^1a2b pending .* its change waits for a deployment window$/)],
+    ],
+    [
+      "and so is that of its parent",
+      parentOf({}, waiting, dependent),
+      [expect.stringMatching(/^1a2b pending .*, 2 waiting for a window/)],
     ],
   ])("%s", (_, status, expected) => {
     const lines = describeCommits(status, 500).map(
