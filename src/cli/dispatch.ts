@@ -6,6 +6,7 @@ import { showConsumers } from "./commands/consumers.ts";
 import { runDisown } from "./commands/disown.ts";
 import { showDrift } from "./commands/drift.ts";
 import { showGraph } from "./commands/graph.ts";
+import { showHistory } from "./commands/history.ts";
 import { runHotfix } from "./commands/hotfix.ts";
 import { showPlan } from "./commands/plan.ts";
 import { releaseObjects } from "./commands/release/command.ts";
@@ -158,13 +159,17 @@ async function runOnResolved(
 }
 
 async function runOnStacks(
-  command: CommandOf<"status" | "wait" | "drift" | "graph" | "suspend" | "resume" | "rollback">,
+  command: CommandOf<
+    "status" | "history" | "wait" | "drift" | "graph" | "suspend" | "resume" | "rollback"
+  >,
   context: CommandContext,
 ): Promise<number> {
   return withSelection(command, searchOf(command), context, async (loaded) => {
     switch (command.name) {
       case "status":
         return showStatus(command, loaded, context);
+      case "history":
+        return showHistory(command, loaded, context);
       case "wait":
         return waitForStacks(command, loaded, context);
       case "drift":

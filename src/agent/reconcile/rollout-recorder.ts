@@ -1,5 +1,9 @@
 import { SourceError } from "../../core/model/base/errors.ts";
-import { parseRollouts, serializeRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import {
+  countUnreported,
+  parseRollouts,
+  serializeRollouts,
+} from "../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
@@ -91,7 +95,7 @@ export class RolloutRecorder {
     if (!begins && !isSame) return undefined;
     const begun = begins ? await this.#begin(records, origin) : records;
     const next = addChanges(begun, [...own, ...findChildChanges(children, begun)], this.#mask);
-    return next === records ? undefined : serializeRollouts(next);
+    return next === records ? undefined : this.#serialize(next);
   }
 
   /** Notes the outcome that a pass of the leader shows. @param status Without the children. */
@@ -113,7 +117,7 @@ export class RolloutRecorder {
     if (begun === undefined) return;
     if (progress.isDone) this.#doneCommit = status.revision;
     const next = endRollout(begun, { ...progress, now: this.#now }, this.#mask);
-    if (next !== records) this.#unstored = { base, text: serializeRollouts(next) };
+    if (next !== records) this.#unstored = { base, text: this.#serialize(next) };
   }
 
   /**
@@ -172,6 +176,13 @@ export class RolloutRecorder {
             return { message: source.active?.message ?? "", author: "" };
           });
     return beginRollout(records, { ...origin, message, author, now: this.#now }, this.#mask);
+  }
+
+  #serialize(records: Records): string {
+    const { setup, state } = this.#parts;
+    if (setup.config.reports.history !== true) return serializeRollouts(records);
+    const mark = state.current?.content.reportedRollouts;
+    return serializeRollouts(records, countUnreported(records, mark));
   }
 
   get #now(): string {

@@ -68,6 +68,7 @@ export type CommandOf<Name extends Command["name"]> = Extract<Command, { readonl
 type SpecificOptions =
   | { readonly name: "run" }
   | { readonly name: "status" | "drift" }
+  | { readonly name: "history"; readonly limit: number }
   | {
       readonly name: "blame";
       /** The object's id as typed. */

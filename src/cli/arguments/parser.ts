@@ -164,6 +164,7 @@ function readCommand(command: Program): Parsed<Command> {
     ...validateLogFormat(values),
     ...validateRbac(values),
     ...validateTimeout(values),
+    ...validateLimit(values),
     ...validateConfirmations(values),
     ...(name === "wait" ? validateCommit(values) : []),
     ...findConflicts(command, values),
@@ -223,6 +224,13 @@ function validateTimeout(values: OptionValues): readonly Problem[] {
   if (argument === undefined || timeoutOf(values) > 0) return [];
   const expected = "a positive duration of up to 24 days, such as 30s, 10m or 1h30m";
   return [{ where: "--timeout", what: `invalid duration ${JSON.stringify(argument)}`, expected }];
+}
+
+function validateLimit(values: OptionValues): readonly Problem[] {
+  const argument = stringOption(values, "limit");
+  if (argument === undefined || /^(?:[1-9]\d{0,4}|100000)$/.test(argument)) return [];
+  const what = `invalid count ${JSON.stringify(argument)}`;
+  return [{ where: "--limit", what, expected: "a whole number from 1 to 100000" }];
 }
 
 function validateConfirmations(values: OptionValues): readonly Problem[] {

@@ -19,6 +19,7 @@ const HELP_COLUMNS = 100;
 export const STACK_COMMANDS: ReadonlySet<string> = new Set([
   "run",
   "status",
+  "history",
   "wait",
   "drift",
   "graph",
@@ -146,6 +147,10 @@ function addSetupCommands(program: Program): void {
 }
 
 function addInspectionCommands(program: Program): void {
+  program
+    .command("history")
+    .description("list the rollouts of each stack, and its last good commit")
+    .option("--limit <count>", "how many to list; more than 20 need the report branch", "20");
   program
     .command("drift")
     .description("explain each difference between the cluster and Git, without writing anything");

@@ -141,6 +141,8 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         commit: String(values["commit"]).toLowerCase(),
         timeoutMs: timeoutOf(values),
       };
+    case "history":
+      return { ...options, name, limit: Number(values["limit"]) };
     case "demo":
       return { ...options, name, isFast: values["fast"] === true };
     case "plan":

@@ -6,6 +6,7 @@ import { consumersSchema } from "../../../../../src/core/report/documents/consum
 import { differencesSchema } from "../../../../../src/core/report/documents/difference.ts";
 import { disownDocumentSchema } from "../../../../../src/core/report/documents/disown-document.ts";
 import { driftReportSchema } from "../../../../../src/core/report/documents/drift-report.ts";
+import { historyDocumentSchema } from "../../../../../src/core/report/documents/history-document.ts";
 import { releaseDocumentSchema } from "../../../../../src/core/report/documents/release-document.ts";
 import { statusDocumentSchema } from "../../../../../src/core/report/documents/status-document.ts";
 import { renderReportJson } from "../../../../../src/core/report/json-report.ts";
@@ -26,6 +27,7 @@ test.each([
   ["release-document", releaseDocumentSchema, "What lockstep release --output json prints"],
   ["status-document", statusDocumentSchema, "Status of Lockstep: --output json, /status.json"],
   ["differences", differencesSchema, "What lockstep drift --output json prints"],
+  ["history-document", historyDocumentSchema, "What lockstep history --output json prints"],
   ["consumers", consumersSchema, "What lockstep consumers --output json prints"],
   ["disown-document", disownDocumentSchema, "What lockstep disown --output json prints"],
   ["adoption-document", adoptionDocumentSchema, "What lockstep adopt --output json prints"],

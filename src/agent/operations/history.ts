@@ -1,0 +1,77 @@
+import { rootNameOf } from "../../core/config/children/tree.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import {
+  findLastGood,
+  parseRollouts,
+  ROLLOUTS_MAX,
+} from "../../core/plan/inventory/rollout-history.ts";
+import type { ListedRollout, StackHistory } from "../../core/report/documents/history-document.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import { mergeRollouts } from "../../core/report/history/branch-files.ts";
+import { commitUrl, compareUrl, linksOf } from "../../core/report/messages/forge-urls.ts";
+import { findComparison } from "../../core/report/messages/rollouts.ts";
+import { openHistoryBranch } from "../publish/history.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+
+interface HistoryRequest {
+  readonly limit: number;
+  /** False with the installed agent's configuration, which comes without credentials for Git. */
+  readonly mayReadGit: boolean;
+}
+
+type Older = Pick<StackHistory, "incomplete"> & { readonly records: readonly RolloutRecord[] };
+
+/**
+ * The newest rollouts of a stack. It reads Git only for more than the state holds.
+ * @throws {ClusterError}
+ */
+export async function readHistory(
+  { setup, state }: Pick<Reconciler, "setup" | "state">,
+  request: HistoryRequest,
+): Promise<StackHistory> {
+  const { config, stacks } = setup;
+  const stored = parseRollouts((await state.read()).content.rollouts);
+  const { records: older, ...gap } = await readOlder(setup, stored, request);
+  const records = older.length === 0 ? stored : mergeRollouts([...older, ...stored]);
+  const links = linksOf(config, stacks.current.get(rootNameOf(config)) ?? config);
+  function withLinks(record: RolloutRecord, index: number): ListedRollout {
+    const url = commitUrl(links, record.commit);
+    const range = findComparison(record, records[index + 1]);
+    const rangeUrl = range && compareUrl(links, range.base, range.head);
+    return { ...record, ...(url && { url }), ...(rangeUrl && { compareUrl: rangeUrl }) };
+  }
+  const lastGood = findLastGood(records);
+  return {
+    name: config.name,
+    ...(lastGood && { lastGood: withLinks(lastGood, records.indexOf(lastGood)) }),
+    rollouts: records.slice(0, request.limit).map(withLinks),
+    ...gap,
+  };
+}
+
+async function readOlder(
+  setup: StackSetup,
+  stored: readonly RolloutRecord[],
+  { limit, mayReadGit }: HistoryRequest,
+): Promise<Older> {
+  // A cluster that was rebuilt has no records, but its branch does.
+  if (stored.length > 0 && limit <= ROLLOUTS_MAX) return { records: [] };
+  const hasOlder = (stored[0]?.number ?? 0) > stored.length;
+  function missing(code: string, message: string): Older {
+    return { records: [], ...(hasOlder && { incomplete: { code, message } }) };
+  }
+  if (setup.config.reports.history !== true) {
+    return missing("not-recorded", "older rollouts are recorded only with reports.history: true");
+  }
+  if (!mayReadGit) {
+    return missing("no-repository", "reading the report branch needs the configuration file");
+  }
+  try {
+    return { records: await openHistoryBranch(setup).read(limit + 1) };
+  } catch (error) {
+    if (!(error instanceof SourceError)) throw error;
+    const message = `cannot read the report branch: ${error.message}`;
+    return { records: [], incomplete: { code: error.code, message } };
+  }
+}

@@ -1,0 +1,22 @@
+import { readHistory } from "../../agent/operations/history.ts";
+import type { CommandOf } from "../arguments/command.ts";
+import { topStacks } from "../context/children/selection.ts";
+import type { CommandContext } from "../context/command-context.ts";
+import type { LoadedConfig } from "../context/config.ts";
+import { withStacks } from "../context/stacks.ts";
+import { showDocument } from "../output/document.ts";
+import { EXIT_CODES } from "../output/exit-code.ts";
+import { renderHistory } from "../status/history.ts";
+
+/** `history`: lists the rollouts of each stack. Those of a parent cover its children. */
+export async function showHistory(
+  command: CommandOf<"history">,
+  loaded: LoadedConfig,
+  context: CommandContext,
+): Promise<number> {
+  const request = { limit: command.limit, mayReadGit: loaded.config.installed === undefined };
+  const tops = { ...loaded, stacks: topStacks(loaded.stacks) };
+  const stacks = await withStacks(tops, context, async ({ stack }) => readHistory(stack, request));
+  showDocument(command, { stacks }, context, renderHistory);
+  return EXIT_CODES.success;
+}

@@ -1,0 +1,28 @@
+import { z } from "zod";
+import type { Published } from "./published-schemas.ts";
+import { rolloutRecordSchema } from "./rollout-record.ts";
+
+const rollout = rolloutRecordSchema.extend({
+  /** The commit's page. Absent if the forge is unknown. */
+  url: z.string().exactOptional(),
+  /** The page of the commits that it added, or that a rollback undid. */
+  compareUrl: z.string().exactOptional(),
+});
+export type ListedRollout = Published<typeof rollout>;
+
+const stackHistory = z.object({
+  name: z.string(),
+  /** The newest rollout that succeeded, and that no rollback has left. It may be beyond the limit. */
+  lastGood: rollout.exactOptional(),
+  /** Newest first. */
+  rollouts: z.array(rollout),
+  /** Why older rollouts that were asked for are missing. */
+  incomplete: z.object({ code: z.string(), message: z.string() }).exactOptional(),
+});
+export type StackHistory = Published<typeof stackHistory>;
+
+/** What `lockstep history --output json` prints. */
+export const historyDocumentSchema = z.object({
+  stacks: z.array(stackHistory),
+});
+export type HistoryDocument = Published<typeof historyDocumentSchema>;
