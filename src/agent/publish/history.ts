@@ -39,6 +39,8 @@ export class HistoryPublisher {
   #delivery: Promise<void> | undefined;
   #committedAtMs = -Infinity;
   #retryAtMs = 0;
+  /** A command that only reads a stack flushes it too, and must write nothing. */
+  #hasRecordedPass = false;
 
   constructor(context: HistoryContext) {
     this.#context = context;
@@ -52,6 +54,7 @@ export class HistoryPublisher {
   /** Starts a commit if one is due, or else schedules it. */
   publish(): void {
     const { errors, setup } = this.#context;
+    this.#hasRecordedPass = true;
     if (this.isDelivering) return;
     const count = this.#waitingCount;
     if (count === 0) {
@@ -69,7 +72,7 @@ export class HistoryPublisher {
   async flush(): Promise<void> {
     await this.#delivery;
     this.stop();
-    if (!this.isDelivering && this.#waitingCount > 0) this.#start();
+    if (this.#hasRecordedPass && !this.isDelivering && this.#waitingCount > 0) this.#start();
     await this.#delivery;
   }
 
