@@ -132,10 +132,12 @@ export class CommitRelay {
     const rollback = passed.rollback && previous.rollback;
     this.#pin = isValid ? passed : { ...previous, rollback };
     const keys = ["rolledBackAt", "rollback", "window", "overrodeWindow"] as const;
-    if (keys.every((key) => dequal(previous[key] || undefined, this.#pin[key] || undefined)))
+    if (keys.every((key) => dequal(previous[key] || undefined, this.#pin[key] || undefined))) {
       return;
-    for (const { name } of this.#parts.allChildren())
+    }
+    for (const { name } of this.#parts.allChildren()) {
       this.#parts.running(name)?.queue.requestPass();
+    }
   }
 
   /**

@@ -42,8 +42,9 @@ export async function compareChildren(
   if (
     active === undefined ||
     current.some(({ name }) => isInTransition(name) || isStarting(running(name)))
-  )
+  ) {
     return "pending";
+  }
   const tree = await source.readRepositoryTree(before);
   const changes = new TreeChanges(tree, await source.readRepositoryTree(revision));
   // A child's footprint is that of the active commit, and may have grown since.

@@ -66,8 +66,7 @@ export async function waitForCommit(
       const { status } = await readStoredStatus(setup, stack);
       const revisions = await readCoveredCommits(setup, status);
       const hasCommit = await includesCommit(revisions, status);
-      // A pin at the same commit holds back the inputs that it declares.
-      const isApplied = hasCommit && !(isPinned(status) && status.revision === status.tip);
+      const isApplied = hasCommit && !holdsInputs(status);
       const isRolledOut = isApplied && rolloutOf(status) === "complete" && !isStackOff(status);
       const isHeld = !isApplied && (await includesCommit(findHeld(status, deadlineMs), status));
       onProgress({ status, hasCommit, isRolledOut, ...(isHeld && { isHeld }) });
@@ -83,6 +82,11 @@ export async function waitForCommit(
     }
     await pause(clock, POLL_MS, signal);
   }
+}
+
+/** A pin at the tip holds back the inputs that this commit declares. */
+function holdsInputs(status: StackStatus): boolean {
+  return isPinned(status) && status.revision === status.tip;
 }
 
 /** The commit that was rolled back, or that waits for a window that opens after the deadline. */

@@ -281,8 +281,9 @@ export class Pins {
 
   async #decideWindow(newest: LoadedRevision | undefined): Promise<WindowDecision | undefined> {
     const { config, ports } = this.#setup;
-    if (newest === undefined || this.#isPreview || (config.windows?.length ?? 0) === 0)
+    if (newest === undefined || this.#isPreview || (config.windows?.length ?? 0) === 0) {
       return undefined;
+    }
     const { commit, inputsId: inputs, revision } = newest;
     if (config.parent?.isRemoved === true || this.#inheritRollback(commit)) return undefined;
     const content = (): string => this.#digestContent(revision.desired.manifests, ports.digest);

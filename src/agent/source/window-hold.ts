@@ -47,8 +47,9 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
     parts.state.ancestorRollouts.some((each) => covers(each, newest, parts.setup.config));
   const windows = config.windows?.filter((each) => !isBegunAbove || !each.inheritedFrom);
   const verdict = assessWindows({ ...config, windows }, nowMs, message);
-  if (verdict.kind !== "closed")
+  if (verdict.kind !== "closed") {
     return candidate.isOverriddenAbove ? { kind: "overridden" } : verdict;
+  }
   // Without children, the record's digest saves rendering its commit.
   if (!declaresChildren(config) && newest?.content === candidate.content()) {
     return { kind: "unchanged" };

@@ -15,7 +15,8 @@ export function findTipState(
   if (stack === undefined) return localStacks.isInTransition(name) ? "behind" : "broken";
   const { errors, source } = stack;
   const isRejected = source.tip !== "" && source.isTipRejected;
-  if (isRejected || source.pins.isPinned || errors.has("source") || errors.has("cluster"))
+  if (isRejected || source.pins.isPinned || errors.has("source") || errors.has("cluster")) {
     return "broken";
+  }
   return source.isCurrent(source.tip) ? "current" : "behind";
 }

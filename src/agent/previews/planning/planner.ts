@@ -140,7 +140,7 @@ export class PreviewPlanner {
     const running = baseline?.stack.source;
     this.#subject = subject;
     this.#ports = ports;
-    this.#activeState = running?.atTip?.desired ?? running?.desired;
+    this.#activeState = running && baseStateOf(running);
     this.#release = new PreviewRelease(running?.inputs.release ?? release, setup.ports.digest);
     const base = before ?? {
       setup: baseline?.stack.setup ?? setup,
@@ -502,4 +502,9 @@ function asValidationError(error: unknown, where: string): Problem {
     throw error;
   }
   return { where, what: error.message, expected: "" };
+}
+
+/** The changes that a pin holds back are not those of a pull request. */
+function baseStateOf({ atTip, desired }: PreviewedStack["source"]): DesiredState | undefined {
+  return atTip?.desired ?? desired;
 }

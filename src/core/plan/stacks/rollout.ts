@@ -54,8 +54,9 @@ export function waitForStack(name: string, reason: ReasonCode, have: string): St
  */
 export function checkDependency(dependency: Dependency, graph: Graph): StackWait | undefined {
   const { status, tip } = dependency;
-  if (status.rollback !== undefined)
+  if (status.rollback !== undefined) {
     return waitForStack(status.name, "Stalled", "it is rolled back");
+  }
   if (status.window !== undefined) {
     return waitForStack(status.name, "WaitingForWindow", "");
   }

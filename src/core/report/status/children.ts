@@ -42,8 +42,7 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
     name,
     ...(hold && { hold }),
     isInSync: inSync,
-    isRolledOut:
-      isAssessed && !isPinned(status) && rollout !== "incomplete" && problems.length === 0,
+    isRolledOut: isAssessed && hasRolledOutTip(status),
     // A rollback keeps a removed child that has data.
     isPruning: rollout === "pruning" || (status.removed === true && status.rollback === undefined),
     isProgressing: !inSync && !isFailing && hold === undefined && !(isAssessed && isAtRest(status)),
@@ -140,4 +139,8 @@ export function withRemoval(
     lints: [{ where, what }, ...own.lints],
     ...(own.inSync && hold === undefined && { reconciling: true }),
   };
+}
+
+function hasRolledOutTip(status: StackStatus): boolean {
+  return !isPinned(status) && status.rollout !== "incomplete" && status.problems.length === 0;
 }

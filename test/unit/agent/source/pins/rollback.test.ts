@@ -193,16 +193,18 @@ test("a preview shows the tip, or the rollback that it is given", async () => {
   expect((await stack?.pass({ isPreview: true }))?.status.revision).toBe(shop.good);
 });
 
+function withValue(X: string) {
+  return { substitute: { vars: { X } } };
+}
+
+async function runWithVariables() {
+  const shop = await runShop(withValue("1"));
+  await shop.push("${X}");
+  await shop.restart(withValue("2"));
+  return shop;
+}
+
 describe("variables", () => {
-  const withValue = (X: string) => ({ substitute: { vars: { X } } });
-
-  async function runWithVariables() {
-    const shop = await runShop(withValue("1"));
-    await shop.push("${X}");
-    await shop.restart(withValue("2"));
-    return shop;
-  }
-
   test("go back too, until they change again", async () => {
     const shop = await runWithVariables();
     await shop.rollBack();

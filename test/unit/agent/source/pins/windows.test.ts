@@ -110,20 +110,20 @@ test("a rollback proceeds, and the commit that ends it waits", async () => {
   expect([shop.value(), shop.stackOf("shop")?.source.pins.isRollback]).toEqual(["fixed", false]);
 });
 
-describe("another stack", () => {
-  async function runWithOther(other: JsonObject) {
-    const shop = await runShop();
-    const files = {
-      "b.yaml": configMapText("b", "1"),
-      "c.yaml": configMapText("c", "1"),
-      "d.yaml": configMapText("d", "1"),
-    };
-    shop.repository("other").commit(files);
-    await shop.install({ shop: { windows: [FREEZE] }, other });
-    await shop.until(CLOSES_AT_MS);
-    return { ...shop, files };
-  }
+async function runWithOther(other: JsonObject) {
+  const shop = await runShop();
+  const files = {
+    "b.yaml": configMapText("b", "1"),
+    "c.yaml": configMapText("c", "1"),
+    "d.yaml": configMapText("d", "1"),
+  };
+  shop.repository("other").commit(files);
+  await shop.install({ shop: { windows: [FREEZE] }, other });
+  await shop.until(CLOSES_AT_MS);
+  return { ...shop, files };
+}
 
+describe("another stack", () => {
   test("that depends on it waits for the held change, and says why", async () => {
     const shop = await runWithOther({ dependsOn: ["shop"] });
     await shop.push("2");
@@ -144,6 +144,11 @@ describe("another stack", () => {
   });
 });
 
+function change(value: string) {
+  const text = configMapText("a", value);
+  return { "apps/db/a.yaml": text, "apps/web/a.yaml": text };
+}
+
 describe("children", () => {
   const FILES = {
     "apps/db/a.yaml": configMapText("a", "1"),
@@ -153,11 +158,6 @@ describe("children", () => {
       dependsOn: ["db"],
     }),
   };
-  const change = (value: string) => ({
-    "apps/db/a.yaml": configMapText("a", value),
-    "apps/web/a.yaml": configMapText("a", value),
-  });
-
   test("stay with their parent, and only the changed one is out of sync", async () => {
     const agent = await runParent(FILES, { windows: [FREEZE] });
     await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
