@@ -94,7 +94,7 @@ async function measure(bySize: readonly Operations[]): Promise<readonly (readonl
   return rows;
 }
 
-async function run(fixture: ServedFixture): Promise<void> {
+async function runBenchmark(fixture: ServedFixture): Promise<void> {
   const folder = join(fixture.root, "client");
   const urls = await Promise.all(SIZES.map(async (size) => seed(fixture, size)));
   const [port] = await freePorts(1);
@@ -124,7 +124,7 @@ async function run(fixture: ServedFixture): Promise<void> {
 
 const served = await makeServedFixture();
 try {
-  await run(served);
+  await runBenchmark(served);
 } finally {
   await served.close();
 }
