@@ -13,6 +13,7 @@ import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Executor, type PassStep } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
+import { FailureResponder } from "../failure/responder.ts";
 import { HotfixTracker } from "../hotfixes/tracker.ts";
 import { CommitStatusPublisher } from "../publish/commit-statuses.ts";
 import { Notifier } from "../publish/notifier.ts";
@@ -108,6 +109,7 @@ export class Reconciler {
   readonly recorder: Recorder;
   readonly hotfixes: HotfixTracker;
   readonly rollouts: RolloutRecorder;
+  readonly failures: FailureResponder;
   readonly #status: StatusTracker;
   readonly #registry: StackRegistry;
   readonly #dependencies: StackDependencies;
@@ -187,12 +189,14 @@ export class Reconciler {
       reports,
       rollouts,
     });
+    this.failures = new FailureResponder(this, registry);
     this.#manualSync = new ManualSync({ setup, recorder: this.recorder, registry, state });
     this.#status = new StatusTracker(
       {
         setup,
         cache,
         errors,
+        failures: this.failures,
         healthChecks,
         hotfixes: this.hotfixes,
         planning,
@@ -406,6 +410,7 @@ export class Reconciler {
     await this.pullRequests.settle();
     await this.hotfixes.pullRequests.settle();
     await this.commitStatuses.settle();
+    await this.failures.settle();
   }
 
   async close(): Promise<void> {
@@ -415,6 +420,7 @@ export class Reconciler {
     this.source.inputs.close();
     this.#registry.delete(config.name);
     this.notifier.stop();
+    this.failures.stop();
     await this.flush();
     this.hotfixes.stop();
     for (const part of [this.recorder, this.reports, this.pullRequests, this.commitStatuses]) {
@@ -483,6 +489,7 @@ export class Reconciler {
       await this.recorder.record({ ...summary, plan, index: planned.index, previous }, isLeader);
       await planning.family.onRecorded(planned, stacks, isLeader);
     }
+    if (!isPreview) await this.failures.respond(planned.snapshot, this.ownStatus, isLeader);
     const needsRequeue =
       execution.needsRequeue || plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
     const hasEnded = await this.#manualSync.onPassEnded({

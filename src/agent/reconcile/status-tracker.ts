@@ -16,6 +16,7 @@ import { findUnenforcedFights } from "../../core/report/status/waits.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { ChildStacks } from "../children/child-stacks.ts";
+import type { FailureResponder } from "../failure/responder.ts";
 import type { HotfixTracker } from "../hotfixes/tracker.ts";
 import { isOutdatedHold, type Promoter } from "../publish/promoter.ts";
 import type { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
@@ -36,6 +37,7 @@ interface Parts {
   readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findWarnings">;
   readonly planning: Pick<PlannerState, "history" | "hasSlowObjects" | "otherAgent">;
   readonly hotfixes: Pick<HotfixTracker, "status">;
+  readonly failures: Pick<FailureResponder, "status">;
   readonly promoter: Pick<Promoter, "status">;
   readonly pullRequests: Pick<PullRequestPublisher, "pullRequestState">;
 }
@@ -202,6 +204,7 @@ export class StatusTracker {
       ...this.#progress(rollout, isFullyObserved),
       ...this.#otherAgent,
       ...source.pins.status,
+      ...this.#parts.failures.status,
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
       inSync:
         status.inSync &&

@@ -64,6 +64,17 @@ export const incidentFields = {
   window: windowHoldSchema.exactOptional(),
   hotfixes: z.array(hotfixSchema).exactOptional(),
   endedHotfixes: z.array(endedHotfixSchema).exactOptional(),
+  /** Set while `onFailure` waits, or does not do what it is configured to. */
+  onFailure: z
+    .object({
+      /** RFC 3339: when the stall counts as a failure, if it lasts. */
+      actsAt: z.string().exactOptional(),
+      /** Why the cluster was not rolled back. */
+      noRollback: z.string().exactOptional(),
+      /** Why no pull request is open. */
+      noPullRequest: z.string().exactOptional(),
+    })
+    .exactOptional(),
   /** The open pull request that restores the files of the last good commit. */
   revertPullRequest: pullRequestLink.exactOptional(),
 };

@@ -1,0 +1,224 @@
+import { dequal } from "dequal";
+import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
+import { formatTime } from "../../core/model/base/time.ts";
+import { decideResponse, type FailedRollout } from "../../core/plan/failure/response.ts";
+import {
+  advanceStallClock,
+  DEFAULT_AFTER_MS,
+  type StallClock,
+} from "../../core/plan/failure/stall-clock.ts";
+import {
+  type Failure,
+  parseFailure,
+  type Revert,
+  type StoredFailure,
+  updateFailure,
+} from "../../core/plan/inventory/stored-failure.ts";
+import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+import type { RolloutRecorder } from "../reconcile/rollout-recorder.ts";
+import { Timer } from "../runtime/timers.ts";
+import type { SourceTracker } from "../source/tracker.ts";
+import type { InheritingStateStore } from "../state/inheriting-store.ts";
+import type { LeaderElector } from "../state/leader-elector.ts";
+import { findRevertObstacle, type RevertParts, RevertPublisher } from "./revert-publisher.ts";
+
+interface Parts extends RevertParts {
+  readonly source: SourceTracker;
+  readonly elector: Pick<LeaderElector, "isLeader" | "term">;
+  readonly state: InheritingStateStore;
+  readonly rollouts: Pick<RolloutRecorder, "records" | "storedText">;
+}
+
+/** The stalls of one rollout that this leader has seen. */
+interface Watched extends Pick<FailedRollout, "records" | "stalled"> {
+  readonly clock: StallClock;
+}
+
+/**
+ * Carries out `onFailure`. A stack responds only to stalls of its own objects, so the smallest unit
+ * that has failed goes back. Its configured stack opens the pull request.
+ */
+export class FailureResponder {
+  readonly #parts: Parts;
+  readonly #timer: Timer;
+  readonly #revert: RevertPublisher | undefined;
+  #watched: Watched | undefined;
+  #actsAtMs: number | undefined;
+  #term: number | undefined;
+  #announced = "";
+
+  constructor(stack: Omit<Parts, "registry">, registry: Parts["registry"]) {
+    const { elector, errors, queue, rollouts, setup, source, state } = stack;
+    this.#parts = { elector, errors, queue, registry, rollouts, setup, source, state };
+    this.#timer = new Timer(setup.ports.clock);
+    this.#revert = setup.config.parent ? undefined : new RevertPublisher(this.#parts);
+  }
+
+  get status(): Pick<StackStatus, "onFailure" | "revertPullRequest"> {
+    const { failure } = this.#stored;
+    const { pullRequest, noPullRequest } = this.#describeRevert(failure);
+    const noRollback = failure && this.#isRollbackWanted ? failure.noRollback : undefined;
+    const onFailure = {
+      ...(this.#actsAtMs !== undefined && { actsAt: formatTime(this.#actsAtMs) }),
+      ...(noRollback !== undefined && { noRollback }),
+      ...(noPullRequest !== undefined && { noPullRequest }),
+    };
+    return {
+      ...(Object.keys(onFailure).length > 0 && { onFailure }),
+      ...(pullRequest && { revertPullRequest: pullRequest }),
+    };
+  }
+
+  get #isRollbackWanted(): boolean {
+    const { setup, source, state } = this.#parts;
+    const isRolledBack = source.pins.isRollback || Boolean(state.current?.content.rollback);
+    return setup.config.onFailure?.rollback === true && !isRolledBack;
+  }
+
+  /** A child shows its configured stack's pull request only while it has failed itself. */
+  #describeRevert(failure: Failure | undefined): Pick<Revert, "pullRequest" | "noPullRequest"> {
+    const { registry, setup } = this.#parts;
+    if (setup.config.onFailure?.pullRequest !== true) return {};
+    const obstacle = failure && findRevertObstacle(setup, failure);
+    if (obstacle !== undefined) return { noPullRequest: obstacle };
+    if (setup.config.parent === undefined) return this.#stored.revert ?? {};
+    const root = failure && registry.get(rootNameOf(setup.config));
+    return parseFailure(root?.state.current?.content.failure).revert ?? {};
+  }
+
+  /**
+   * Call it after each pass with a complete plan, on every replica.
+   *
+   * @param status Without the stack's children.
+   * @throws {ClusterError}
+   */
+  async respond(snapshot: Snapshot, status: StackStatus, isLeader: () => boolean): Promise<void> {
+    const { elector, queue, setup, state } = this.#parts;
+    if (setup.config.onFailure === undefined && !state.current?.content.failure) return;
+    // Only time that this leader has observed counts.
+    if (!isLeader() || this.#term !== elector.term) {
+      [this.#watched, this.#actsAtMs, this.#term] = [undefined, undefined, elector.term];
+    }
+    if (isLeader()) {
+      await this.#respond(snapshot, status, isLeader);
+      await this.#revert?.update(isLeader);
+    }
+    const { onFailure, revertPullRequest } = this.status;
+    if (!dequal([onFailure, revertPullRequest], [status.onFailure, status.revertPullRequest])) {
+      queue.requestPass();
+    }
+    this.#announce();
+  }
+
+  async settle(): Promise<void> {
+    await this.#revert?.settle();
+  }
+
+  stop(): void {
+    this.#timer.stop();
+    this.#revert?.stop();
+  }
+
+  get #stored(): StoredFailure {
+    return parseFailure(this.#parts.state.current?.content.failure);
+  }
+
+  async #respond(snapshot: Snapshot, status: StackStatus, isLeader: () => boolean): Promise<void> {
+    const { queue, rollouts, setup, source, state } = this.#parts;
+    const { name, onFailure: { pullRequest, rollback } = {}, parent } = setup.config;
+    const isOn = (pullRequest === true || rollback === true) && parent?.isRemoved !== true;
+    this.#actsAtMs = undefined;
+    if (!isOn || this.#hasRecovered(snapshot, status)) {
+      this.#watched = undefined;
+      if (this.#stored.failure === undefined) return;
+      const cleared = { failure: undefined, rolledBack: undefined };
+      await state.write(({ failure }) =>
+        isLeader() ? { failure: updateFailure(failure, cleared) } : {},
+      );
+      return;
+    }
+    const failed = this.#findFailed(snapshot, status);
+    if (failed === undefined || !source.isCurrent(status.revision)) return;
+    const isWritten = await state.write((newest) => {
+      if (!isLeader()) return {};
+      const isRolledBack = snapshot.isRollback === true || parseRollback(newest.rollback);
+      const obstacle = isRolledBack ? "its rollback was ended" : this.#findObstacle(status);
+      const response = decideResponse(
+        { ...failed, stack: name, hasChildren: declaresChildren(setup.config), snapshot, obstacle },
+        parseFailure(newest.failure),
+      );
+      // One write, so that a crash can neither lose nor repeat the rollback.
+      return {
+        failure: updateFailure(newest.failure, response.stored),
+        rollouts: rollouts.storedText(newest),
+        ...(response.rollback && { rollback: JSON.stringify(response.rollback) }),
+      };
+    });
+    if (isWritten) queue.requestPass();
+  }
+
+  /** A rollback is no recovery, because Git is still wrong. */
+  #hasRecovered({ isRollback }: Snapshot, status: StackStatus): boolean {
+    const { source, state } = this.#parts;
+    return (
+      (status.rollout === "complete" || status.rollout === "pruning") &&
+      status.revision === source.tip &&
+      isRollback !== true &&
+      status.window === undefined &&
+      parseRollback(state.current?.content.rollback) === undefined
+    );
+  }
+
+  /** The newest rollout, if one of the stack's own objects has been stalled for long enough. */
+  #findFailed({ isRollback, nowMs }: Snapshot, status: StackStatus): Watched | undefined {
+    const previous = this.#watched;
+    const watched = isRollback === true ? previous : this.#watch(status, nowMs);
+    this.#watched = isRollback === true ? undefined : watched;
+    const isKnown = watched?.records[0].number === this.#stored.failure?.number;
+    // A user who rolls back a stalled rollout has decided that it failed.
+    if (isRollback === true) return isKnown ? undefined : watched;
+    const dueAtMs = watched?.clock.dueAtMs;
+    if (dueAtMs === undefined) return undefined;
+    if (dueAtMs <= nowMs || isKnown) return watched;
+    this.#actsAtMs = dueAtMs;
+    this.#timer.set(dueAtMs - nowMs, () => this.#parts.queue.requestPass());
+    return undefined;
+  }
+
+  #watch({ objects }: StackStatus, nowMs: number): Watched | undefined {
+    const { rollouts, setup } = this.#parts;
+    const [newest, ...earlier] = rollouts.records;
+    if (newest?.outcome !== "failed" || newest.trigger === "rollback") return undefined;
+    const previous = this.#watched?.records[0].number === newest.number ? this.#watched : undefined;
+    const unready = withoutReady(objects).filter(({ mode }) => mode !== "observe");
+    const afterMs = setup.config.onFailure?.after ?? DEFAULT_AFTER_MS;
+    const clock = advanceStallClock(previous?.clock, unready, { nowMs, afterMs });
+    const stalled = unready.filter(({ phase }) => phase === "Stalled");
+    if (stalled.length === 0) return previous && { ...previous, clock };
+    return { records: [newest, ...earlier], stalled, clock };
+  }
+
+  #findObstacle(status: StackStatus): string | undefined {
+    const { setup, state } = this.#parts;
+    const { onFailure, mode } = setup.config;
+    if (onFailure?.rollback !== true) return "onFailure.rollback is off";
+    if (state.suspension !== undefined) return "the stack is suspended";
+    if (state.awaitsSync) return "the stack is synced manually";
+    if (mode === "observe" || mode === "off") return `the stack's mode is ${mode}`;
+    return (status.hotfixes?.length ?? 0) > 0 ? "a hot-fix is active" : undefined;
+  }
+
+  /** Requeues the stacks that read this one's state, whichever replica has changed it. */
+  #announce(): void {
+    const { registry, setup, state } = this.#parts;
+    const { failure = "", rollback = "" } = state.current?.content ?? {};
+    const text = failure === "" ? "" : failure + rollback;
+    if (text === this.#announced) return;
+    this.#announced = text;
+    const readers = setup.config.parent ? [rootNameOf(setup.config)] : this.#stored.revert?.stacks;
+    for (const name of readers ?? []) registry.get(name)?.queue.requestPass();
+  }
+}

@@ -1,0 +1,312 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import {
+  type DocumentRef,
+  declarationRefOf,
+  findDeclaringDocuments,
+} from "../../core/config/children/declaring-objects.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
+import { compareDocuments } from "../../core/manifests/files/document-merge.ts";
+import { entriesOf, TreeChanges } from "../../core/manifests/files/footprint.ts";
+import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
+import type { ParsedManifest } from "../../core/manifests/manifest.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import { canonicalText } from "../../core/model/object/json.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import type { FileChange } from "../../ports/proposal-branch-port.ts";
+import { readEditable } from "../adopt/draft-commit.ts";
+import { mayOpenPullRequests } from "../publish/branch-pull-request.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { Content } from "../source/render/content.ts";
+import type { RegisteredStack } from "../stacks/registry.ts";
+import type { LocalStacks } from "../stacks/tip-state.ts";
+import { type Tree, TrialRenderer } from "./trial-renderer.ts";
+
+/** The most renders of one stack in the search for the files that matter. */
+const TRIALS_MAX = 200;
+
+/** A commit and its files. */
+interface Commit {
+  readonly commit: string;
+  readonly tree: Tree;
+}
+
+/** A search for the files that make part of a stack's render what it was at the good commit. */
+interface Search {
+  readonly good: Commit;
+  /** Whether a tree renders that part as the good commit does. */
+  readonly isRestored: (tree: Tree) => Promise<boolean>;
+}
+
+/** Ends the work on a stack whose files cannot be restored. The message says why. */
+class Unrestorable extends Error {}
+
+/** The branch's tip, with the files of failed stacks restored one stack after another. */
+export class RevertDraft {
+  readonly #root: StackSetup;
+  readonly #stacks: LocalStacks;
+  readonly #tip: Commit;
+  readonly #texts = new Map<string, string>();
+  #tree: Tree;
+  #files = new Map<string, FileChange>();
+
+  /** @throws {SourceError} */
+  static async open(root: StackSetup, stacks: LocalStacks, tip: string): Promise<RevertDraft> {
+    return new RevertDraft(root, stacks, { commit: tip, tree: await readTree(root, tip) });
+  }
+
+  private constructor(root: StackSetup, stacks: LocalStacks, tip: Commit) {
+    this.#root = root;
+    this.#stacks = stacks;
+    this.#tip = tip;
+    this.#tree = tip.tree;
+  }
+
+  get files(): ReadonlyMap<string, FileChange> {
+    return this.#files;
+  }
+
+  /** The running stacks that read a restored file, without the parents that only declare with it. */
+  findReaders(): readonly string[] {
+    const changes = new TreeChanges([...this.#tip.tree.values()], [...this.#tree.values()]);
+    return [this.#root.config, ...this.#root.stacksOnBranch()].flatMap((config) => {
+      const { footprint = [] } = this.#stacks.get(config.name)?.source.active ?? {};
+      const named = footprint.filter((each) => each !== ".");
+      return !declaresChildren(config) && named.length > 0 && changes.touches(named)
+        ? [config.name]
+        : [];
+    });
+  }
+
+  /**
+   * Restores a stack's files, and what declares it.
+   *
+   * @returns why nothing was restored, if so.
+   * @throws {AgentError}
+   */
+  async restore(name: string, commit: string): Promise<string | undefined> {
+    const [tree, files] = [this.#tree, new Map(this.#files)];
+    try {
+      const good = { commit, tree: await readTree(this.#root, commit) };
+      const stack = this.#running(name);
+      const isShared = await this.#restoreOwn(stack, good);
+      await this.#restoreDeclaration(stack.setup.config, good);
+      if (isShared || differingPaths(tree, this.#tree).length > 0) return undefined;
+      throw new Unrestorable(`its files are the same as in ${shortCommit(commit)}`);
+    } catch (error) {
+      [this.#tree, this.#files] = [tree, files];
+      if (error instanceof Unrestorable) return error.message;
+      const isGone =
+        error instanceof SourceError && ["lost-commit", "unverified-commit"].includes(error.code);
+      if (!isGone) throw error;
+      return `the last good commit ${shortCommit(commit)} can no longer be read`;
+    }
+  }
+
+  /** @returns whether the stack reads a file that was restored for an earlier one. */
+  async #restoreOwn(stack: RegisteredStack, good: Commit): Promise<boolean> {
+    const { config } = stack.setup;
+    const renderer = this.#rendererOf(stack);
+    const [before, after] = [await renderer.render(good.tree), await renderer.render(this.#tree)];
+    const footprint = [...before.footprint, ...after.footprint];
+    const paths = this.#pathsIn(footprint, config, good);
+    const isShared = paths.some((path) => this.#files.has(path));
+    // A parent's folder also holds declarations, and the repository's root holds anything.
+    if (declaresChildren(config) || footprint.includes(".")) {
+      await this.#restoreNeeded(paths, searchFor(good, renderer, before, objectsOf));
+    } else {
+      // Unchanged files are included, because an entry does not show the executable bit.
+      this.#accept(
+        paths.filter((path) => footprint.some((each) => isWithin(path, each))),
+        good,
+      );
+    }
+    return isShared;
+  }
+
+  /** Goes up the lineage for as long as the declaration refers to documents that were not found. */
+  async #restoreDeclaration(child: StackConfig, good: Commit): Promise<void> {
+    let refs: readonly DocumentRef[] = [declarationRefOf(child)];
+    for (const name of child.parent?.lineage.toReversed() ?? []) {
+      const parent = this.#running(name);
+      const { config } = parent.setup;
+      if (refs.length === 0 || !mayOpenPullRequests(parent.setup)) return;
+      const wanted = refs;
+      const renderer = this.#rendererOf(parent);
+      const [before, after] = [await renderer.render(good.tree), await renderer.render(this.#tree)];
+      const select = (content: Content): readonly ParsedManifest[] =>
+        findDeclaringDocuments(wanted, documentsOf(content)).found;
+      // Without a document at the good commit, restoring would remove the child.
+      if (select(before).length > 0) {
+        const paths = this.#pathsIn([...before.footprint, ...after.footprint], config, good);
+        await this.#restoreNeeded(paths, searchFor(good, renderer, before, select));
+      }
+      const { missing } = findDeclaringDocuments(wanted, documentsOf(before));
+      // The template of an ApplicationSet is part of the declaration of its Applications.
+      refs = [...missing, ...(config.applicationSet ? [declarationRefOf(config)] : [])];
+    }
+  }
+
+  /** Restores as few of the files as the search needs, and of each as few documents. */
+  async #restoreNeeded(paths: readonly string[], search: Search): Promise<void> {
+    const { good, isRestored } = search;
+    const tree = this.#tree;
+    const changed = new Set(differingPaths(tree, good.tree));
+    // A file that refers to another can be left as it is only if that one is.
+    const rank = (path: string): number => Number(good.tree.has(path)) + Number(!tree.has(path));
+    const candidates = paths
+      .filter((path) => changed.has(path))
+      .toSorted((a, b) => rank(a) - rank(b));
+    if (candidates.length === 0 || (await isRestored(tree))) return;
+    if (!(await isRestored(withEntries(tree, candidates, good.tree)))) {
+      throw new Unrestorable(`${shortCommit(good.commit)} no longer renders as it did`);
+    }
+    const needed = await shrink(candidates, async (kept) =>
+      isRestored(withEntries(tree, kept, good.tree)),
+    );
+    this.#accept(needed, good);
+    for (const path of needed) await this.#keepOtherDocuments(path, tree, search);
+  }
+
+  /** One file may declare several stacks. The documents of the others stay as they are in `newer`. */
+  async #keepOtherDocuments(
+    path: string,
+    newer: Tree,
+    { good, isRestored }: Search,
+  ): Promise<void> {
+    const [before, after] = [
+      await this.#readText(good.tree, path),
+      await this.#readText(newer, path),
+    ];
+    const merge = before && after ? compareDocuments(before, after) : undefined;
+    if (merge === undefined || merge.changed.length < 2) return;
+    const treeWith = (text: string): Tree => {
+      const oid = this.#root.ports.digest(text);
+      this.#texts.set(oid, text);
+      return new Map(this.#tree).set(path, { path, kind: "file", oid });
+    };
+    const needed = await shrink(merge.changed, async (kept) =>
+      isRestored(treeWith(merge.restore(kept))),
+    );
+    if (needed.size === merge.changed.length) return;
+    const text = merge.restore(needed);
+    this.#tree = treeWith(text);
+    this.#files.set(path, text);
+  }
+
+  async #readText(tree: Tree, path: string): Promise<string | undefined> {
+    const entry = tree.get(path);
+    if (entry?.kind !== "file") return undefined;
+    return this.#texts.get(entry.oid) ?? readEditable(this.#root.ports.source, entry.oid);
+  }
+
+  #accept(paths: Iterable<string>, good: Commit): void {
+    this.#tree = withEntries(this.#tree, paths, good.tree);
+    for (const path of paths) this.#files.set(path, { from: good.commit });
+  }
+
+  /** The files of either commit in a footprint, without those of stacks in folders below the stack's. */
+  #pathsIn(footprint: readonly string[], config: StackConfig, good: Commit): readonly string[] {
+    const own = normalizeFolder(config.source.path);
+    const nested = this.#root.stacksOnBranch().flatMap(({ source, parent, applicationSet }) => {
+      const path = normalizeFolder(source.path);
+      const hasFolder = parent?.isChartOnly !== true && applicationSet === undefined;
+      return hasFolder && path !== own && isWithin(path, own) ? [path] : [];
+    });
+    const entries = entriesOf(
+      [...new Set(footprint)],
+      [...good.tree.values(), ...this.#tree.values()],
+    );
+    return [...new Set(entries.map(({ path }) => path))].filter(
+      (path) => !nested.some((each) => isWithin(path, each)),
+    );
+  }
+
+  #rendererOf(stack: RegisteredStack): TrialRenderer {
+    const { source } = this.#root.ports;
+    return new TrialRenderer(stack, { source, commit: this.#tip.commit }, this.#texts);
+  }
+
+  #running(name: string): RegisteredStack {
+    const stack = this.#stacks.get(name);
+    if (stack?.source.active !== undefined) return stack;
+    throw new SourceError("held-by-parent", `stack ${name} has not read its commit yet`);
+  }
+}
+
+async function readTree({ ports }: StackSetup, commit: string): Promise<Tree> {
+  const entries = await ports.source.readRepositoryTree(commit);
+  return new Map(entries.map((entry) => [entry.path, entry]));
+}
+
+function withEntries(tree: Tree, paths: Iterable<string>, from: Tree): Tree {
+  const result = new Map(tree);
+  for (const path of paths) {
+    const entry = from.get(path);
+    if (entry === undefined) result.delete(path);
+    else result.set(path, entry);
+  }
+  return result;
+}
+
+function differingPaths(a: Tree, b: Tree): readonly string[] {
+  return [...new Set([...a.keys(), ...b.keys()])].filter(
+    (path) => a.get(path)?.oid !== b.get(path)?.oid || a.get(path)?.kind !== b.get(path)?.kind,
+  );
+}
+
+function objectsOf({ objects }: Content): readonly ParsedManifest[] {
+  return objects.flat();
+}
+
+function documentsOf({ children, objects }: Content): readonly ParsedManifest[] {
+  return [...children.documents, ...children.toolDocuments, ...objects.flat()];
+}
+
+function searchFor(
+  good: Commit,
+  renderer: TrialRenderer,
+  goodContent: Content,
+  select: (content: Content) => readonly ParsedManifest[],
+): Search {
+  function describe(content: Content): string {
+    // An object with a random value differs in every render.
+    const texts = select(content).map(({ id, body, rendering }) =>
+      (rendering?.generated.length ?? 0) > 0 ? objectKey(id) : canonicalText(body),
+    );
+    return texts.toSorted().join("\n");
+  }
+  const wanted = describe(goodContent);
+  return {
+    good,
+    async isRestored(tree) {
+      if (renderer.count >= TRIALS_MAX) {
+        throw new Unrestorable(`too many files have changed since ${shortCommit(good.commit)}`);
+      }
+      const content = await renderer.render(tree);
+      const [problem] = content.problems;
+      if (content.retryAtMs !== undefined)
+        throw new SourceError("unreachable", problem?.what ?? "");
+      return problem === undefined && describe(content) === wanted;
+    },
+  };
+}
+
+/** Drops items by halves while `holds` stays true. It must be true for all of them together. */
+async function shrink(
+  items: readonly string[],
+  holds: (kept: ReadonlySet<string>) => Promise<boolean>,
+): Promise<ReadonlySet<string>> {
+  let kept: ReadonlySet<string> = new Set(items);
+  async function drop(group: readonly string[]): Promise<void> {
+    const dropped = new Set(group);
+    const rest = new Set([...kept].filter((each) => !dropped.has(each)));
+    if (rest.size > 0 && (await holds(rest))) kept = rest;
+    else if (group.length > 1) {
+      await drop(group.slice(0, group.length >> 1));
+      await drop(group.slice(group.length >> 1));
+    }
+  }
+  await drop(items);
+  return kept;
+}

@@ -1,0 +1,64 @@
+import type { TreeEntry } from "../../core/manifests/files/source-tree.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import { buildCheckOutOptions, type CheckOutOptions } from "../source/checkout.ts";
+import { type Content, readContent } from "../source/render/content.ts";
+import { openSourceCache } from "../source/render/source-cache.ts";
+import type { RegisteredStack } from "../stacks/registry.ts";
+
+/** The entries of a repository by path. */
+export type Tree = ReadonlyMap<string, TreeEntry>;
+
+/** Renders trees that no commit has, with the settings and inputs of a running stack. */
+export class TrialRenderer {
+  readonly #options: CheckOutOptions;
+  readonly #texts: ReadonlyMap<string, string>;
+  readonly #commit: string;
+  #count = 0;
+
+  /** @param texts The blobs that are not in the repository, by a hash of their content. */
+  constructor(
+    { setup, source: { inputs } }: RegisteredStack,
+    repository: { readonly source: SourcePort; readonly commit: string },
+    texts: ReadonlyMap<string, string>,
+  ) {
+    const { source, commit } = repository;
+    this.#options = {
+      // A separate cache, so that trials do not evict the stack's own renders.
+      ...buildCheckOutOptions(setup, { ...setup.ports, source, cache: openSourceCache() }),
+      ...inputs.current,
+      release: undefined,
+    };
+    this.#texts = texts;
+    this.#commit = commit;
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** @throws {AgentError} */
+  async render(tree: Tree): Promise<Content> {
+    const { source, variables } = this.#options;
+    const entries = [...tree.values()];
+    const trial: SourcePort = {
+      findTip: async () => this.#commit,
+      readTree: async () => entries,
+      readRepositoryTree: async () => entries,
+      findFile: async (_, path) => (tree.get(path)?.kind === "file" ? tree.get(path) : undefined),
+      readBytes: async (oid) => {
+        const text = this.#texts.get(oid);
+        return text === undefined ? source.readBytes(oid) : Buffer.from(text);
+      },
+      readText: async (oid) => this.#texts.get(oid) ?? source.readText(oid),
+      readCommit: async () => source.readCommit(this.#commit),
+      relate: async () => "unknown",
+      watch: () => () => undefined,
+      close: async () => undefined,
+    };
+    this.#count += 1;
+    const values = variables?.ok === true ? variables.value : undefined;
+    // Failures are cached by commit, and all trials have the same one.
+    const cache = { ...this.#options.cache, failures: openSourceCache().failures };
+    return readContent(this.#commit, { ...this.#options, cache, source: trial }, values);
+  }
+}

@@ -1,0 +1,67 @@
+import type { ParsedManifest } from "../../manifests/manifest.ts";
+import { isJsonList, isJsonObject, type Json, textAt } from "../../model/object/json.ts";
+import type { StackConfig } from "../agent-config.ts";
+
+/** A document by its kind and name. The namespace is empty if it may be any. */
+export interface DocumentRef {
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** The keys under which a kind and a name are no input of the declaration. */
+const UNRELATED_KEYS: ReadonlySet<string> = new Set([
+  "dependsOn",
+  "healthChecks",
+  "ignore",
+  "ignoreDifferences",
+  "patches",
+  "postRenderers",
+  "values",
+  "valuesObject",
+]);
+
+export function declarationRefOf({ name, parent }: StackConfig): DocumentRef {
+  return parent?.tool?.id ?? { kind: "Stack", namespace: "", name };
+}
+
+/**
+ * The documents that `refs` name, and those that they take inputs from, such as a HelmRelease's
+ * source and the ConfigMaps with its values. `missing` may be declared by another stack.
+ */
+export function findDeclaringDocuments(
+  refs: readonly DocumentRef[],
+  documents: readonly ParsedManifest[],
+): { readonly found: readonly ParsedManifest[]; readonly missing: readonly DocumentRef[] } {
+  const found = new Set<ParsedManifest>();
+  const missing: DocumentRef[] = [];
+  const pending = [...refs];
+  for (let ref = pending.pop(); ref !== undefined; ref = pending.pop()) {
+    const matches = documents.filter(matcherOf(ref));
+    if (matches.length === 0) missing.push(ref);
+    for (const each of matches.filter((match) => !found.has(match))) {
+      found.add(each);
+      pending.push(...findRefs(each.body["spec"] ?? null, each.id.namespace));
+    }
+  }
+  return { found: [...found], missing };
+}
+
+function matcherOf({ kind, namespace, name }: DocumentRef): (each: ParsedManifest) => boolean {
+  return ({ id }) =>
+    id.kind === kind &&
+    id.name === name &&
+    (id.namespace === namespace || id.namespace === "" || namespace === "");
+}
+
+function findRefs(value: Json, namespace: string): readonly DocumentRef[] {
+  if (isJsonList(value)) return value.flatMap((each) => findRefs(each, namespace));
+  if (!isJsonObject(value)) return [];
+  const [kind, name] = [textAt(value, "kind"), textAt(value, "name")];
+  if (kind !== undefined && name !== undefined) {
+    return [{ kind, name, namespace: textAt(value, "namespace") ?? namespace }];
+  }
+  return Object.entries(value).flatMap(([key, each]) =>
+    UNRELATED_KEYS.has(key) ? [] : findRefs(each, namespace),
+  );
+}

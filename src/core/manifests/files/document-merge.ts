@@ -1,0 +1,46 @@
+/** Two versions of a YAML file, which can be mixed document by document. */
+export interface DocumentMerge {
+  /** The keys of the documents that differ. */
+  readonly changed: readonly string[];
+  /** The newer text, with these documents as they are in the older one. */
+  restore(keys: ReadonlySet<string>): string;
+}
+
+/** `undefined` unless kinds and names tell the documents apart. */
+export function compareDocuments(older: string, newer: string): DocumentMerge | undefined {
+  const [before, after] = [splitDocuments(older), splitDocuments(newer)];
+  if (before === undefined || after === undefined) return undefined;
+  const keys = [...new Set([...after.keys(), ...before.keys()])];
+  return {
+    changed: keys.filter((key) => bodyOf(before.get(key)) !== bodyOf(after.get(key))),
+    restore: (restored) =>
+      keys
+        .flatMap((key) => (restored.has(key) ? before : after).get(key) ?? [])
+        .reduce((text, next) => {
+          if (text === "") return next;
+          return `${text}${text.endsWith("\n") ? "" : "\n"}${SEPARATOR.test(next) ? "" : "---\n"}${next}`;
+        }, ""),
+  };
+}
+
+const SEPARATOR = /^---[ \t]*\r?\n/;
+
+function bodyOf(document: string | undefined): string | undefined {
+  return document?.replace(SEPARATOR, "");
+}
+
+/** Each document keeps the separator before it. */
+function splitDocuments(text: string): ReadonlyMap<string, string> | undefined {
+  const documents = text.split(/^(?=---[ \t]*\r?$)/m);
+  const byKey = new Map(documents.map((each) => [keyOf(each), each]));
+  return byKey.size === documents.length ? byKey : undefined;
+}
+
+function keyOf(document: string): string {
+  const metadata = document.slice(Math.max(0, document.search(/^metadata:/m)));
+  return [
+    /^kind:.*/m.exec(document),
+    /\bname:[^,}\n]*/.exec(metadata),
+    /\bnamespace:[^,}\n]*/.exec(metadata),
+  ].join("\n");
+}

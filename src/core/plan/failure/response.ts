@@ -1,0 +1,133 @@
+import { shortCommit, truncate } from "../../model/base/text.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { textAt } from "../../model/object/json.ts";
+import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { ObjectStatus } from "../../report/documents/status-document.ts";
+import { chooseRollback, type RollbackChoice } from "../inventory/rollback-target.ts";
+import type { Failure, StoredFailure } from "../inventory/stored-failure.ts";
+import type { StoredRollback } from "../inventory/stored-rollback.ts";
+import type { Snapshot } from "../model/snapshot.ts";
+import { findDataLoss } from "../policy/data-loss.ts";
+
+const STALLED_MAX = 5;
+const NEW_DATA_MAX = 20;
+const ROLLED_BACK_MAX = 20;
+const MESSAGE_LENGTH_MAX = 500;
+/** How far the API server's clock may be behind the agent's. */
+const CLOCK_SKEW_MS = 300_000;
+
+/** A rollout whose stall counts. */
+export interface FailedRollout {
+  readonly stack: string;
+  readonly hasChildren: boolean;
+  /** Newest first, beginning with the failed one. */
+  readonly records: readonly [RolloutRecord, ...RolloutRecord[]];
+  readonly stalled: readonly Pick<ObjectStatus, "id" | "cause">[];
+  readonly snapshot: Pick<Snapshot, "rollouts" | "members" | "rules" | "nowMs">;
+  /** Why the stack may not be rolled back now, apart from its history. */
+  readonly obstacle: string | undefined;
+}
+
+interface Response {
+  readonly stored: StoredFailure;
+  readonly rollback?: StoredRollback;
+}
+
+type Chosen = Extract<RollbackChoice, { kind: "chosen" }>;
+
+/** Describes a failed rollout, and decides whether the cluster goes back. */
+export function decideResponse(failed: FailedRollout, stored: StoredFailure): Response {
+  const { stack, records, snapshot, hasChildren } = failed;
+  const [{ id, cause } = { id: "the rollout" }] = failed.stalled;
+  const choice = chooseRollback({
+    stack,
+    records,
+    reason: `${id} stalled: ${cause?.reason ?? "Stalled"}`,
+    nowMs: snapshot.nowMs,
+    comparesContent: !hasChildren,
+    isAutomatic: true,
+  });
+  const described = describeRollout(failed, stored.failure);
+  if (choice.kind !== "chosen") {
+    return { stored: { failure: { ...described, noRollback: "no earlier rollout succeeded" } } };
+  }
+  const { target, undone, rollback } = choice;
+  const failure = {
+    ...described,
+    ...describeChange(target, undone),
+    newData: findNewData(snapshot, target, undone),
+  };
+  const { rolledBack = [] } = stored;
+  const noRollback = failed.obstacle ?? findObstacle(failure, rolledBack, choice);
+  if (noRollback !== undefined) return { stored: { failure: { ...failure, noRollback } } };
+  const contents = [failure.content, ...rolledBack].slice(0, ROLLED_BACK_MAX);
+  return { stored: { failure, rolledBack: contents }, rollback };
+}
+
+/** The first description of a change stays, because the messages of a crash loop keep changing. */
+function describeRollout({ records, stalled }: FailedRollout, known: Failure | undefined): Failure {
+  const [{ number, commit, inputs = "", subject, author, held, versions }] = records;
+  const { content = `${commit} ${inputs}` } = records[0];
+  if (known?.content === content) {
+    const { noRollback: _, ...description } = known;
+    return { ...description, number };
+  }
+  const causes = stalled.slice(0, STALLED_MAX).map(({ id, cause }) => ({
+    id,
+    reason: cause?.reason ?? "Stalled",
+    message: truncate(cause?.message ?? "", MESSAGE_LENGTH_MAX),
+  }));
+  const rollout = { number, commit, subject, author, content, versions, ...(held && { held }) };
+  return { ...rollout, stalled: causes, newData: [] };
+}
+
+function describeChange(
+  good: RolloutRecord,
+  undone: readonly RolloutRecord[],
+): Pick<Failure, "good" | "isInputsOnly" | "startedHooks"> {
+  const isInputsOnly = undone.every(
+    ({ trigger, commit }) => trigger !== "commit" || commit === good.commit,
+  );
+  const startedHooks = undone.some((each) => each.startedHooks === true);
+  return {
+    good: good.commit,
+    ...(isInputsOnly && { isInputsOnly }),
+    ...(startedHooks && { startedHooks }),
+  };
+}
+
+function findObstacle(
+  failure: Failure,
+  rolledBack: readonly string[],
+  { target, undone }: Chosen,
+): string | undefined {
+  if (rolledBack.includes(failure.content)) {
+    return `${shortCommit(failure.commit)} was already rolled back once`;
+  }
+  // The stored history has dropped some of the rollouts since the last good one.
+  if (failure.number - target.number > undone.length) {
+    return "too many rollouts have failed to tell whether a hook has started";
+  }
+  return failure.startedHooks && "a hook has started, and its work may not be reversible";
+}
+
+/** Goes by the time of creation, which also works if a chart's version added the object. */
+function findNewData(
+  { rollouts, members, rules }: FailedRollout["snapshot"],
+  good: RolloutRecord,
+  undone: readonly RolloutRecord[],
+): Failure["newData"] {
+  const startMs = Date.parse(undone.at(-1)?.start ?? "");
+  const earliestMs = Math.max(Date.parse(good.end ?? good.start), startMs - CLOCK_SKEW_MS);
+  // The API server rounds its times down to seconds.
+  const sinceMs = Math.min(earliestMs, startMs - (startMs % 1_000));
+  function isNew(object: JsonObject): boolean {
+    return Date.parse(textAt(object, "metadata", "creationTimestamp") ?? "") >= sinceMs;
+  }
+  return [...rollouts]
+    .flatMap(([id, { object }]) => {
+      const loss = members.has(id) && isNew(object) ? findDataLoss(object, rules) : undefined;
+      return loss === undefined ? [] : [{ id, loss }];
+    })
+    .slice(0, NEW_DATA_MAX);
+}

@@ -1,0 +1,40 @@
+import type { ObjectStatus } from "../../report/documents/status-document.ts";
+
+/** How long an object must be stalled before `onFailure` acts, unless `onFailure.after` is set. */
+export const DEFAULT_AFTER_MS = 120_000;
+
+/** How long each object of one rollout has been stalled. */
+export interface StallClock {
+  readonly atMs: number;
+  readonly objects: ReadonlyMap<string, { readonly totalMs: number; readonly isStalled: boolean }>;
+  /** When the first stall counts, if it goes on. `undefined` while no object is stalled. */
+  readonly dueAtMs: number | undefined;
+}
+
+/**
+ * Adds up the time for which each object is stalled, until it is ready. A crash loop is not stalled
+ * while its container runs, so the time need not be continuous. An object that has missed its
+ * progress deadline has waited already.
+ *
+ * @param unready The objects that are not ready.
+ */
+export function advanceStallClock(
+  previous: StallClock | undefined,
+  unready: readonly Pick<ObjectStatus, "id" | "phase" | "cause">[],
+  { nowMs, afterMs }: { readonly nowMs: number; readonly afterMs: number },
+): StallClock {
+  const elapsedMs = Math.max(0, nowMs - (previous?.atMs ?? nowMs));
+  const objects = new Map<string, { totalMs: number; isStalled: boolean }>();
+  let dueAtMs: number | undefined;
+  for (const { id, phase, cause } of unready) {
+    const earlier = previous?.objects.get(id);
+    const isStalled = phase === "Stalled";
+    if (earlier === undefined && !isStalled) continue;
+    const totalMs = (earlier?.totalMs ?? 0) + (earlier?.isStalled === true ? elapsedMs : 0);
+    objects.set(id, { totalMs, isStalled });
+    if (!isStalled) continue;
+    const waitMs = cause?.reason === "ProgressDeadlineExceeded" ? 0 : afterMs - totalMs;
+    dueAtMs = Math.min(dueAtMs ?? Infinity, nowMs + waitMs);
+  }
+  return { atMs: nowMs, objects, dueAtMs };
+}

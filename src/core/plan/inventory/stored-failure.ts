@@ -1,0 +1,64 @@
+import { z } from "zod";
+import { parseJson } from "../../model/object/json.ts";
+import type { Published } from "../../report/documents/published-schemas.ts";
+import { rolloutRecordSchema } from "../../report/documents/rollout-record.ts";
+
+const failureSchema = rolloutRecordSchema
+  .pick({ number: true, commit: true, subject: true, author: true, held: true, versions: true })
+  .extend({
+    /** Identifies what was rolled out, so that an unrelated commit does not make it a new failure. */
+    content: z.string(),
+    /** The last good commit. Absent if the history has none. */
+    good: z.string().exactOptional(),
+    /** Set if only inputs have changed since that commit. */
+    isInputsOnly: z.literal(true).exactOptional(),
+    stalled: z.array(z.object({ id: z.string(), reason: z.string(), message: z.string() })),
+    /** Set if a hook has started since the last good rollout. */
+    startedHooks: z.literal(true).exactOptional(),
+    /** The objects that hold data and were created since the last good rollout. */
+    newData: z.array(z.object({ id: z.string(), loss: z.string() })),
+    /** Why the cluster is not rolled back. */
+    noRollback: z.string().exactOptional(),
+  });
+
+/** A failed rollout that the stack has not recovered from. */
+export type Failure = Published<typeof failureSchema>;
+
+const revertSchema = z.object({
+  branch: z.string(),
+  /** The failed commits that the pull request is about, and their stacks. */
+  commits: z.array(z.string()),
+  stacks: z.array(z.string()),
+  /** The failed commits of earlier pull requests, which were merged or closed. */
+  settled: z.array(z.string()),
+  /** Set while it is open. */
+  pullRequest: z.object({ number: z.int(), url: z.string() }).exactOptional(),
+  /** Why none is open. */
+  noPullRequest: z.string().exactOptional(),
+});
+
+/** The pull request of a configured stack, for its own failure and those of the stacks below it. */
+export type Revert = Published<typeof revertSchema>;
+
+const storedFailureSchema = z.object({
+  failure: failureSchema.optional(),
+  /** The `content` of the rollouts that were rolled back since the last recovery. */
+  rolledBack: z.array(z.string()).optional(),
+  revert: revertSchema.optional(),
+});
+
+/** What `onFailure` has seen and done. */
+export type StoredFailure = Published<typeof storedFailureSchema>;
+
+const NOTHING: StoredFailure = {};
+
+/** Text that was edited and is invalid counts as empty. */
+export function parseFailure(text = ""): StoredFailure {
+  return text === "" ? NOTHING : (storedFailureSchema.safeParse(parseJson(text)).data ?? NOTHING);
+}
+
+/** The text after a change. Equal content gives equal text. */
+export function updateFailure(text: string | undefined, change: StoredFailure): string {
+  const updated = JSON.stringify(storedFailureSchema.parse({ ...parseFailure(text), ...change }));
+  return updated === "{}" ? "" : updated;
+}

@@ -1,0 +1,134 @@
+import { countText, shortCommit } from "../../model/base/text.ts";
+import type { Failure } from "../../plan/inventory/stored-failure.ts";
+import {
+  commitText,
+  markdownCode,
+  markdownRow,
+  markdownSection,
+  markdownSentence,
+  markdownTable,
+} from "./markdown.ts";
+
+const ROWS_MAX = 15;
+/** The most stacks that are described in full. */
+const DETAILED_MAX = 3;
+
+/** A failed stack whose files a pull request restores. */
+export interface RevertedStack extends Failure {
+  readonly stack: string;
+  readonly good: string;
+  /** The commit that the cluster was rolled back to, if it was. */
+  readonly rolledBackTo: string | undefined;
+}
+
+interface RevertRequest {
+  readonly cluster: string;
+  readonly stacks: readonly [RevertedStack, ...RevertedStack[]];
+  /** The failed stacks whose files it does not restore, with the reason. */
+  readonly omitted: readonly { readonly stack: string; readonly reason: string }[];
+  /** The other stacks that read one of the restored files. */
+  readonly sharing: readonly string[];
+}
+
+export const RECOVERY_COMMENT =
+  "Closing because the rollout has recovered: the cluster runs the branch's newest commit, and is healthy.";
+
+/** The texts of the pull request that restores the files of failed stacks. */
+export function describeRevert(
+  request: RevertRequest,
+): Record<"title" | "body" | "message", string> {
+  const { cluster, stacks, omitted, sharing } = request;
+  const [first, ...others] = stacks;
+  const subject =
+    others.length === 0
+      ? `${first.stack} to ${shortCommit(first.good)}`
+      : `${first.stack} and ${countText(others.length, "other stack")}`;
+  const title = `Revert ${subject}: the rollout failed in cluster ${cluster}`;
+  const blocks = [
+    ...stacks.slice(0, DETAILED_MAX).map((each) => summarize(each, cluster)),
+    ...markdownSection("Before you merge", [
+      ...stacks.flatMap((each) => warningsOf(each, others.length > 0)).slice(0, ROWS_MAX),
+      ...(sharing.length === 0 ? [] : [`- **Other stacks read these files:** ${names(sharing)}.`]),
+    ]),
+    ...stacks.slice(0, DETAILED_MAX).flatMap((each) => detailsOf(each, others.length > 0)),
+    ...markdownSection("Also restored", list(stacks.slice(DETAILED_MAX).map(describeBriefly))),
+    ...markdownSection(
+      "Failed, but not restored",
+      list(omitted.map(({ stack, reason }) => `- ${markdownCode(stack)}: ${reason}`)),
+    ),
+    "---",
+    "Lockstep never merges this pull request. It closes it when the rollout recovers, for example after a commit that fixes the cause. If you close it, it stays closed.",
+  ];
+  const lines = stacks.map(
+    ({ stack, commit, good, stalled: [cause] }) =>
+      `${stack}: ${shortCommit(commit)} failed (${commitText(cause?.reason ?? "Stalled")}); restore the files of ${shortCommit(good)}.`,
+  );
+  return { title, body: blocks.join("\n\n"), message: `Revert ${subject}\n\n${lines.join("\n")}` };
+}
+
+/** Commits are written in full, so that forges link them. */
+function summarize(failed: RevertedStack, cluster: string): string {
+  const { stack, commit, subject, author, good, rolledBackTo, noRollback } = failed;
+  const by = author === "" ? "" : ` by ${markdownCode(author)}`;
+  const state =
+    rolledBackTo === undefined
+      ? `**not rolled back**, because ${noRollback ?? "the rollback was ended"}`
+      : `**rolled back** to ${rolledBackTo}, and stays there until Git is fixed`;
+  return [
+    `The rollout of **${stack}** failed in cluster **${cluster}**. Merge this to restore the stack's files to the last good commit.`,
+    "",
+    `- Failed commit: ${commit} ${markdownCode(subject)}${by}`,
+    `- Last good commit: ${good}`,
+    `- Cluster: ${state}`,
+  ].join("\n");
+}
+
+function warningsOf({ stack, newData, startedHooks }: RevertedStack, isNamed: boolean): string[] {
+  const where = isNamed ? ` in ${stack}` : "";
+  const hooks = `- **Hooks have run${where}.** Merging does not undo their work, such as a migration, and runs the hooks of the restored version.`;
+  return [
+    ...newData.map(
+      ({ id, loss }) =>
+        `- **Data may be deleted.** Merging removes ${markdownCode(id)} from Git. If it were pruned, ${loss}.`,
+    ),
+    ...(startedHooks === true ? [hooks] : []),
+  ];
+}
+
+function detailsOf(failed: RevertedStack, isNamed: boolean): readonly string[] {
+  const { stack, stalled, held = [], versions } = failed;
+  const where = isNamed ? ` in ${stack}` : "";
+  const causes = stalled.map(
+    ({ id, reason, message }) =>
+      `- ${markdownCode(id)} stalled: ${markdownCode(reason)}${message === "" ? "" : `\\\n  ${markdownSentence(message)}`}`,
+  );
+  const rows = versions.map(({ id, before, after }) =>
+    markdownRow([id, before, after].map((each) => (each === null ? "none" : markdownCode(each)))),
+  );
+  return [
+    ...markdownSection(`Cause${where}`, causes),
+    ...markdownSection(
+      `Held back, so never applied${where}`,
+      list(held.map((id) => `- ${markdownCode(id)}`)),
+    ),
+    ...markdownSection(
+      `Versions${where}`,
+      list(rows, ["Object", "Before", "In the failed commit"]),
+    ),
+  ];
+}
+
+function describeBriefly({ stack, good, stalled: [cause] }: RevertedStack): string {
+  return `- ${markdownCode(stack)} to ${good}: ${markdownCode(cause?.reason ?? "Stalled")}`;
+}
+
+function list(rows: readonly string[], columns: readonly string[] = []): readonly string[] {
+  return markdownTable({ columns, rows }, ROWS_MAX, (more) =>
+    more === 0 ? [] : [`And ${more} more.`],
+  );
+}
+
+function names(stacks: readonly string[]): string {
+  const more = stacks.length > ROWS_MAX ? ` and ${stacks.length - ROWS_MAX} more` : "";
+  return stacks.slice(0, ROWS_MAX).map(markdownCode).join(", ") + more;
+}

@@ -1,0 +1,52 @@
+import { ClusterError } from "../../../src/core/model/base/errors.ts";
+import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
+import { keyFrom } from "../plan/snapshot-builder.ts";
+import { CHART_RENDERER } from "./chart-renderer.ts";
+import { runParent } from "./child-stacks.ts";
+import { runFakeManager } from "./fake-manager.ts";
+import { FakePullRequests } from "./fake-pull-requests.ts";
+import { PLAIN_RENDERERS } from "./plain-renderers.ts";
+
+const FORGE = { forge: "gitea", tokenFile: "/token" };
+
+/**
+ * Runs the parent `prod` with all of `onFailure`. The cluster rejects a ConfigMap whose `x` is in
+ * `rejected`.
+ */
+export async function runFailingParent(
+  files: Parameters<typeof runParent>[0],
+  settings: JsonObject = {},
+) {
+  const manager = runFakeManager();
+  const { cluster, hooks } = manager;
+  const forge = new FakePullRequests({ url: "https://git.example/team/prod", branch: "main" });
+  const rejected = new Set(["bad", "worse", "2.0.0"]);
+  const apply = cluster.apply.bind(cluster);
+  cluster.apply = async (request) => {
+    if (!rejected.has(textAt(request.body, "data", "x") ?? "")) return apply(request);
+    throw new ClusterError("invalid", "x is not allowed");
+  };
+  hooks.portsOf = () => ({ pullRequests: forge });
+  hooks.renderers = [...PLAIN_RENDERERS, CHART_RENDERER];
+  const onFailure = { pullRequest: true, rollback: true, after: "30s" };
+  const agent = await runParent(
+    files,
+    { onFailure, reports: { pullRequest: FORGE }, ...settings },
+    manager,
+  );
+  return {
+    ...agent,
+    forge,
+    rejected,
+    /** Commits, and waits until a stall counts. */
+    async pushAndWait(changes: Parameters<typeof agent.push>[0]): Promise<string> {
+      const commit = await agent.push(changes);
+      await agent.clock.advance(40_000);
+      return commit;
+    },
+    pulls: () => [...forge.branches.values()].flatMap(({ pulls }) => pulls),
+    /** The changes on the newest branch. */
+    proposed: () => Object.fromEntries([...forge.branches.values()].at(-1)?.branchTip?.files ?? []),
+    valueOf: (id: string) => textAt(cluster.objects.get(keyFrom(`ConfigMap/${id}`)), "data", "x"),
+  };
+}

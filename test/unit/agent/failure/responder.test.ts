@@ -1,0 +1,178 @@
+import { expect, test } from "vitest";
+import { suspendStack } from "../../../../src/agent/operations/controls.ts";
+import { ForgeError } from "../../../../src/core/model/base/errors.ts";
+import { stackDocument } from "../../../support/agent/child-stacks.ts";
+import { runFailingParent } from "../../../support/agent/failing-parent.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+
+const FILES = {
+  "clusters/prod/own.yaml": configMapText("own", "1"),
+  "apps/web/a.yaml": configMapText("a", "1"),
+  "apps/db/a.yaml": configMapText("a", "1"),
+};
+const BAD = { "apps/web/a.yaml": configMapText("a", "bad") };
+
+test("only the failed child goes back, once its stall has lasted, and one pull request opens", async () => {
+  const agent = await runFailingParent(FILES);
+  const bad = await agent.push({ ...BAD, "apps/db/a.yaml": configMapText("a", "2") });
+  expect(agent.statusOf("web")?.onFailure).toEqual({ actsAt: expect.any(String) });
+  expect([agent.statusOf("web")?.rollback, agent.pulls()]).toEqual([undefined, []]);
+
+  await agent.clock.advance(40_000);
+  const rollback = { to: agent.firstCommit, from: bad, automatic: true };
+  expect(agent.statusOf("web")?.rollback).toMatchObject(rollback);
+  expect(["prod", "db"].map((name) => agent.statusOf(name)?.rollback)).toEqual([
+    undefined,
+    undefined,
+  ]);
+  expect(agent.valueOf("db/a")).toBe("2");
+  expect(agent.proposed()).toEqual({ "apps/web/a.yaml": { from: agent.firstCommit } });
+  expect(agent.pulls()).toMatchObject([
+    { state: "open", body: expect.stringMatching(/\*\*rolled back\*\*/) },
+  ]);
+  expect(
+    ["prod", "web", "db"].map((name) => agent.statusOf(name)?.revertPullRequest?.number),
+  ).toEqual([1, 1, undefined]);
+
+  const { writes } = agent.forge;
+  await agent.restart();
+  await agent.clock.advance(60_000);
+  expect(agent.forge.writes).toEqual(writes);
+
+  await agent.pushAndWait({ "apps/web/a.yaml": configMapText("a", "3") });
+  expect(agent.forge.writes.slice(-2)).toEqual(["close 1", "comment 1"]);
+  expect(agent.statusOf("prod")).toMatchObject({ inSync: true });
+  expect(agent.statusOf("prod")?.revertPullRequest).toBeUndefined();
+  expect(agent.stackOf("prod")?.state.current?.content.failure ?? "").toBe("");
+});
+
+test("a stall that ends in time has no consequences", async () => {
+  const agent = await runFailingParent(FILES, { onFailure: { pullRequest: true, rollback: true } });
+  await agent.push(BAD);
+  agent.rejected.clear();
+  await agent.restart();
+  await agent.clock.advance(300_000);
+  expect([agent.valueOf("web/a"), agent.forge.writes]).toEqual(["bad", []]);
+});
+
+test("two children that fail share one pull request", async () => {
+  const agent = await runFailingParent(FILES);
+  await agent.pushAndWait({ ...BAD, "apps/db/a.yaml": configMapText("a", "bad") });
+  expect(agent.pulls()).toMatchObject([{ title: expect.stringMatching(/and 1 other stack/) }]);
+  expect(Object.keys(agent.proposed()).toSorted()).toEqual(["apps/db/a.yaml", "apps/web/a.yaml"]);
+
+  await agent.pushAndWait({ "apps/db/a.yaml": FILES["apps/db/a.yaml"] });
+  expect(agent.pulls()).toMatchObject([
+    { state: "open", title: expect.stringMatching(/^Revert web to/) },
+  ]);
+});
+
+test("after resume, the same content is not rolled back again, but the next failure is", async () => {
+  const agent = await runFailingParent(FILES);
+  await agent.pushAndWait(BAD);
+  await agent.pushAndWait({ "apps/web/README.md": "unrelated" });
+  await agent.editState("web", { rollback: "" });
+  await agent.clock.advance(120_000);
+  expect(agent.statusOf("web")?.rollback).toBeUndefined();
+  expect(agent.statusOf("web")?.onFailure?.noRollback).toMatch(/already rolled back once/);
+  expect(agent.pulls()).toMatchObject([
+    { state: "open", body: expect.stringMatching(/\*\*not rolled back\*\*/) },
+  ]);
+
+  const worse = await agent.pushAndWait({ "apps/web/a.yaml": configMapText("a", "worse") });
+  expect(agent.statusOf("web")?.rollback).toMatchObject({ to: agent.firstCommit, from: worse });
+  expect(agent.pulls()).toHaveLength(1);
+});
+
+test("a rollback that stalls starts no other", async () => {
+  const agent = await runFailingParent(FILES);
+  const good = await agent.push({ "apps/web/a.yaml": configMapText("a", "2") });
+  await agent.push({
+    "apps/web/a.yaml": configMapText("a", "3"),
+    "apps/web/b.yaml": configMapText("b", "bad"),
+  });
+  agent.rejected.add("2");
+  await agent.clock.advance(300_000);
+  expect(agent.statusOf("web")?.rollback?.to).toBe(good);
+  const triggers = agent.stackOf("web")?.rollouts.records.map(({ trigger }) => trigger);
+  expect(triggers?.filter((each) => each === "rollback")).toHaveLength(1);
+});
+
+test("a closed pull request stays closed, and the next failed commit gets a new one", async () => {
+  const agent = await runFailingParent(FILES);
+  await agent.pushAndWait(BAD);
+  for (const branch of agent.forge.branches.values())
+    branch.editPullRequest(1, { state: "closed" });
+  await agent.restart({ "README.md": "unrelated" });
+  await agent.clock.advance(120_000);
+  expect(agent.pulls()).toHaveLength(1);
+  expect(agent.statusOf("web")?.onFailure?.noPullRequest).toBe("number 1 was closed");
+
+  await agent.pushAndWait({ "apps/web/a.yaml": configMapText("a", "worse") });
+  expect(agent.pulls().map(({ state }) => state)).toEqual(["closed", "open"]);
+});
+
+test("the rollback does not wait for the forge, and the pull request opens when that is back", async () => {
+  const agent = await runFailingParent(FILES);
+  agent.forge.error = new ForgeError("unreachable", "down");
+  await agent.pushAndWait(BAD);
+  expect(agent.statusOf("web")?.rollback).toBeDefined();
+  expect(agent.statusOf("prod")?.refusals).toMatchObject([{ service: "forge" }]);
+  agent.forge.error = undefined;
+  await agent.clock.advance(130_000);
+  expect([agent.pulls().length, agent.statusOf("prod")?.refusals]).toEqual([1, []]);
+});
+
+const HOOK = configMapText("migrate", "1", '{ argocd.argoproj.io/hook: "PreSync" }');
+
+test("nothing is rolled back after a hook has started, and the pull request warns of it", async () => {
+  const agent = await runFailingParent(FILES, { apply: { preflight: false } });
+  await agent.pushAndWait({ ...BAD, "apps/web/hook.yaml": HOOK });
+  expect(agent.statusOf("web")?.rollback).toBeUndefined();
+  expect(agent.statusOf("web")?.onFailure?.noRollback).toMatch(/a hook has started/);
+  expect(agent.pulls()).toMatchObject([{ body: expect.stringMatching(/Hooks have run/) }]);
+});
+
+test("a suspended stack is not rolled back", async () => {
+  const agent = await runFailingParent(FILES);
+  await agent.push(BAD);
+  await suspendStack(agent.stackOf("prod"), { reason: "freeze", until: "" });
+  await agent.clock.advance(120_000);
+  expect(agent.stackOf("web")?.state.current?.content.rollback ?? "").toBe("");
+});
+
+test("a declaration may turn the rollback off, and keeps the pull request", async () => {
+  const spec = { source: { path: "apps/web" }, onFailure: { rollback: false } };
+  const agent = await runFailingParent({
+    ...FILES,
+    "clusters/prod/web.yaml": stackDocument("web", spec),
+  });
+  await agent.pushAndWait(BAD);
+  expect([agent.statusOf("web")?.rollback, agent.statusOf("prod")?.rollback]).toEqual([
+    undefined,
+    undefined,
+  ]);
+  expect(agent.pulls()).toMatchObject([
+    { body: expect.stringMatching(/because onFailure.rollback is off/) },
+  ]);
+});
+
+test("a first rollout that fails has nothing to return to", async () => {
+  const agent = await runFailingParent(FILES);
+  await agent.pushAndWait({ "apps/new/a.yaml": configMapText("a", "bad") });
+  const reason = "no earlier rollout succeeded";
+  expect(agent.statusOf("new")?.onFailure).toEqual({ noRollback: reason, noPullRequest: reason });
+  expect(agent.pulls()).toEqual([]);
+});
+
+test("a parent whose own object fails goes back, and its children start no rollback", async () => {
+  const agent = await runFailingParent(FILES);
+  await agent.pushAndWait({
+    "clusters/prod/own.yaml": configMapText("own", "bad"),
+    "clusters/prod/README.md": "unrelated",
+    "apps/db/a.yaml": configMapText("a", "2"),
+  });
+  expect(agent.statusOf("prod")?.rollback).toMatchObject({ automatic: true });
+  expect(agent.stackOf("db")?.state.current?.content.rollback ?? "").toBe("");
+  expect(Object.keys(agent.proposed())).toEqual(["clusters/prod/own.yaml"]);
+});

@@ -1,0 +1,117 @@
+import { expect, test } from "vitest";
+import { stringify } from "yaml";
+import { SOURCE_WITH_CHARTS } from "../../../support/agent/chart-renderer.ts";
+import { stackDocument } from "../../../support/agent/child-stacks.ts";
+import { runFailingParent } from "../../../support/agent/failing-parent.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { dataObject, FLUX_SOURCES, helmRelease } from "../../../support/agent/flux-inputs.ts";
+import { applyObject } from "../../../support/agent/server-side-apply.ts";
+
+const FLUX = { source: SOURCE_WITH_CHARTS, children: { from: ["flux"] } };
+
+function release(name: string, version: string): string {
+  return stringify(JSON.parse(helmRelease(name, { values: { x: "{{version}}" } }, version)));
+}
+
+test("restores changed, added and removed files, but no other stack's", async () => {
+  const agent = await runFailingParent({
+    "apps/web/a.yaml": configMapText("a", "1"),
+    "apps/web/old.yaml": configMapText("old", "1"),
+    "apps/db/a.yaml": configMapText("a", "1"),
+  });
+  await agent.pushAndWait({
+    "apps/web/a.yaml": configMapText("a", "bad"),
+    "apps/web/old.yaml": null,
+    "apps/web/new.yaml": configMapText("new", "1"),
+    "apps/db/a.yaml": configMapText("a", "2"),
+    "README.md": "unrelated",
+  });
+  const restored = ["a", "new", "old"].map((name) => `apps/web/${name}.yaml`);
+  expect(Object.keys(agent.proposed()).toSorted()).toEqual(restored);
+});
+
+test("restores a HelmRelease's version, and not that of another release", async () => {
+  const others = Array.from({ length: 30 }, (_, index) => `clusters/prod/c${index}.yaml`);
+  function configMaps(value: string): Record<string, string> {
+    return Object.fromEntries(others.map((path, at) => [path, configMapText(`c${at}`, value)]));
+  }
+  const agent = await runFailingParent(
+    {
+      ...FLUX_SOURCES,
+      ...configMaps("1"),
+      "clusters/prod/web.yaml": release("web", "1.0.0"),
+      "clusters/prod/db.yaml": release("db", "1.0.0"),
+    },
+    FLUX,
+  );
+  await agent.pushAndWait({
+    ...configMaps("2"),
+    "clusters/prod/web.yaml": release("web", "2.0.0"),
+    "clusters/prod/db.yaml": release("db", "1.1.0"),
+  });
+  expect(agent.proposed()).toEqual({ "clusters/prod/web.yaml": { from: agent.firstCommit } });
+  expect(agent.statusOf("shop-web-helm")?.rollback).toMatchObject({ automatic: true });
+  expect(["web", "db"].map((name) => agent.valueOf(`shop/${name}`))).toEqual(["1.0.0", "1.1.0"]);
+
+  await agent.pushAndWait({ "clusters/prod/web.yaml": release("web", "1.0.0") });
+  expect([agent.statusOf("prod")?.inSync, agent.pulls()[0]?.state]).toEqual([true, "closed"]);
+});
+
+test("restores only the failed releases in a file that declares several", async () => {
+  function file(...versions: readonly string[]): string {
+    return versions.map((version, at) => release(`r${at}`, version)).join("---\n");
+  }
+  const path = "clusters/prod/releases.yaml";
+  const agent = await runFailingParent(
+    { ...FLUX_SOURCES, [path]: file("1.0.0", "1.0.0", "1.0.0") },
+    FLUX,
+  );
+  await agent.pushAndWait({ [path]: file("2.0.0", "1.1.0", "2.0.0") });
+  expect(agent.proposed()).toEqual({ [path]: file("1.0.0", "1.1.0", "1.0.0") });
+});
+
+const FROM_CONFIG_MAP = helmRelease("web", { valuesFrom: [{ kind: "ConfigMap", name: "values" }] });
+
+function values(x: string) {
+  return dataObject("ConfigMap", "values", { "values.yaml": `x: "${x}"` });
+}
+
+test("restores the ConfigMap in the parent from which a release takes its values", async () => {
+  const path = "clusters/prod/values.yaml";
+  const agent = await runFailingParent(
+    { ...FLUX_SOURCES, "clusters/prod/web.yaml": FROM_CONFIG_MAP, [path]: stringify(values("1")) },
+    FLUX,
+  );
+  await agent.pushAndWait({ [path]: stringify(values("bad")) });
+  expect(Object.keys(agent.proposed())).toEqual([path]);
+});
+
+test("a failure from values in the cluster opens no pull request, and says why", async () => {
+  const agent = await runFailingParent({ ...FLUX_SOURCES }, FLUX);
+  const first = applyObject(undefined, values("1"));
+  agent.cluster.put(first);
+  await agent.push({ "clusters/prod/web.yaml": FROM_CONFIG_MAP });
+  agent.cluster.put(applyObject(first, values("bad")));
+  await agent.clock.advance(60_000);
+  expect(agent.statusOf("shop-web-helm")).toMatchObject({
+    rollback: { automatic: true },
+    onFailure: { noPullRequest: expect.stringMatching(/only inputs have changed/) },
+  });
+  expect(agent.pulls()).toEqual([]);
+});
+
+test("a child that follows a tag opens no pull request, and says why", async () => {
+  const url = "https://git.example/team/other";
+  const children = { from: ["lockstep"], allow: { repositories: [url] } };
+  const agent = await runFailingParent({}, { children });
+  agent.repository("other").commit({ "a.yaml": configMapText("a", "1") });
+  await agent.push({
+    "clusters/prod/web.yaml": stackDocument("web", { source: { url, tag: "v1" } }),
+  });
+  agent.repository("other").commit({ "a.yaml": configMapText("a", "bad") });
+  await agent.clock.advance(60_000);
+  expect(agent.statusOf("web")?.onFailure?.noPullRequest).toBe(
+    "its source is tag v1, not a branch",
+  );
+  expect(agent.pulls()).toEqual([]);
+});

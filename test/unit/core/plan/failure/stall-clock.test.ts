@@ -1,0 +1,30 @@
+import { expect, test } from "vitest";
+import {
+  advanceStallClock,
+  type StallClock,
+} from "../../../../../src/core/plan/failure/stall-clock.ts";
+
+const PHASES = { S: "Stalled", D: "Stalled", a: "ApplyingChanges" } as const;
+
+/** One letter for each second: stalled, past its deadline, applying, or `-` for ready. */
+test.each<[string, number | undefined]>([
+  ["S", 3],
+  ["aaS", 5],
+  ["SSS", 3],
+  ["SSa", undefined],
+  ["SSaaS", 5],
+  ["SS--S", 7],
+  ["aaD", 2],
+])("with the phases %s, the stall counts at second %s", (history, expected) => {
+  let clock: StallClock | undefined;
+  for (const [second, letter] of Array.from(history).entries()) {
+    const cause = {
+      pod: "",
+      reason: letter === "D" ? "ProgressDeadlineExceeded" : "",
+      message: "",
+    };
+    const unready = letter === "-" ? [] : [{ id: "web", phase: PHASES[letter], cause }];
+    clock = advanceStallClock(clock, unready, { nowMs: second * 1_000, afterMs: 3_000 });
+  }
+  expect(clock?.dueAtMs).toBe(expected && expected * 1_000);
+});
