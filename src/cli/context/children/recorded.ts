@@ -48,7 +48,10 @@ export function findRecorded(
   const found: ChildConfig[] = [];
   for (const parent of stacks) {
     for (const state of byParent.get(parent.name) ?? []) {
-      const child = configureRecorded(state, parent, agentNamespace);
+      const configured = configureRecorded(state, parent, agentNamespace);
+      // These settings are only a part of the declaration, so a write must not record them.
+      const record = { parent: state.parent, root: state.root, settings: state.settings };
+      const child = { ...configured, parent: { ...configured.parent, record } };
       stacks.push(child);
       found.push(child);
     }
