@@ -18,7 +18,7 @@ function formatParsed(parsed: Parsed<Command>): string {
 
 const DEFAULTS = "config=agent.config.yaml output=text";
 const COMMANDS =
-  "run, sync, plan, graph, status, wait, drift, blame, consumers, adopt, validate, suspend, resume, release, disown, cluster, demo, init, check, install, version, completion";
+  "run, sync, plan, graph, status, wait, history, drift, blame, consumers, adopt, validate, suspend, resume, rollback, hotfix, release, disown, cluster, demo, init, check, install, version, completion";
 
 describe("a valid command line", () => {
   test.each([
@@ -87,11 +87,11 @@ describe("a valid command line", () => {
     },
     {
       commandLine: "status --config a.yaml --output json --stack shop",
-      command: "status config=a.yaml output=json stack=shop",
+      command: "status config=a.yaml output=json stack=shop needsConfigFile=true",
     },
     {
       commandLine: "--config a.yaml --output json --stack shop status",
-      command: "status config=a.yaml output=json stack=shop",
+      command: "status config=a.yaml output=json stack=shop needsConfigFile=true",
     },
     { commandLine: "version", command: "version text=0.1.0\n" },
     {
@@ -251,44 +251,49 @@ const HELP = `Usage: lockstep [options] [command]
 Syncs a Kubernetes cluster with a Git repository, in dependency order.
 
 Options:
-  --version                  print the version
-  --config <file>            path to the configuration file (default: "agent.config.yaml")
-  -o, --output <format>      text or json; markdown for plan; mermaid for graph; helm-values for
-                             install (default: "text")
-  --stack <name>             limit the command to this stack
-  -n, --namespace <name>     the namespace of an object or source, or of the stacks to select
-  --context <name>           the kubeconfig context to use
-  --kubeconfig <file>        the kubeconfig file to use
-  -h, --help                 print this help
+  --version                   print the version
+  --config <file>             path to the configuration file (default: "agent.config.yaml")
+  -o, --output <format>       text or json; markdown for plan; mermaid for graph; helm-values for
+                              install (default: "text")
+  --stack <name>              limit the command to this stack
+  -n, --namespace <name>      the namespace of an object or source, or of the stacks to select
+  --context <name>            the kubeconfig context to use
+  --kubeconfig <file>         the kubeconfig file to use
+  --agent <namespace>         use the agent installed there, or namespace/name, instead of a file
+  -h, --help                  print this help
 
 Commands:
-  run [options] [stack]      run the agent until it is stopped
-  sync [options] [target]    sync once and wait until every object is ready or cannot progress
-  plan [options] [target]    show what a sync would do, without writing anything
-  graph [stack]              show the dependency graph by tier, as text, Mermaid or JSON
-  status [stack]             show the state of each stack
-  wait [options] [stack]     wait until a commit or a descendant of it is rolled out
-  drift [stack]              explain each difference between the cluster and Git, without writing
-                             anything
-  blame <id>                 show which field manager owns each field of an object, since when, and
-                             whether it is allowed
-  consumers <id>             show which workloads use a Secret or ConfigMap, and whether they
-                             restart when it changes
-  adopt [options] [ids...]   copy drift from the cluster into the manifests of a Git working tree
-  validate [options] [path]  check the configuration and the manifests; needs no cluster
-  suspend [options] [stack]  suspend a stack: keep watching it, but apply no changes
-  resume [options] [stack]   resume a suspended stack
-  release [options] <id>     stop managing an object or a stack, without deleting it
-  disown [options] <id>      remove the owner references that Wave added to a Secret or ConfigMap
-  cluster                    run only the embedded cluster, for kubectl, until it is stopped
-  demo [options]             demonstrate an upgrade, drift and a fight over a field on an embedded
-                             cluster
-  init [options] [url]       write a configuration file for a repository, or from Flux or Argo CD
-  check [options] [stack]    test the cluster, Git, the forge token, rendering and permissions
-  install [options]          print the manifests and roles that run the agent in the cluster
-  version                    print the version
-  completion <shell>         print a shell completion script
-  help [command]             print help for a command
+  run [options] [stack]       run the agent until it is stopped
+  sync [options] [target]     sync once and wait until every object is ready or cannot progress
+  plan [options] [target]     show what a sync would do, without writing anything
+  graph [stack]               show the dependency graph by tier, as text, Mermaid or JSON
+  status [stack]              show the state of each stack
+  wait [options] [stack]      wait until a commit or a descendant of it is rolled out
+  history [options] [stack]   list the rollouts of each stack, and its last good commit
+  drift [stack]               explain each difference between the cluster and Git, without writing
+                              anything
+  blame <id>                  show which field manager owns each field of an object, since when, and
+                              whether it is allowed
+  consumers <id>              show which workloads use a Secret or ConfigMap, and whether they
+                              restart when it changes
+  adopt [options] [ids...]    copy drift from the cluster into the manifests of a Git working tree
+  validate [options] [path]   check the configuration and the manifests; needs no cluster
+  suspend [options] [stack]   suspend a stack: keep watching it, but apply no changes
+  resume [options] [stack]    resume a suspended stack, or end its rollback
+  rollback [options] <stack>  return a stack to its last good commit, until a commit changes it
+  hotfix [options] <id>       let manual edits of one object stay live for a while, and propose them
+                              to Git
+  release [options] <id>      stop managing an object or a stack, without deleting it
+  disown [options] <id>       remove the owner references that Wave added to a Secret or ConfigMap
+  cluster                     run only the embedded cluster, for kubectl, until it is stopped
+  demo [options]              demonstrate an upgrade, drift and a fight over a field on an embedded
+                              cluster
+  init [options] [url]        write a configuration file for a repository, or from Flux or Argo CD
+  check [options] [stack]     test the cluster, Git, the forge token, rendering and permissions
+  install [options]           print the manifests and roles that run the agent in the cluster
+  version                     print the version
+  completion <shell>          print a shell completion script
+  help [command]              print help for a command
 `;
 
 const SYNC_HELP = `Usage: lockstep sync [options] [target]
@@ -318,4 +323,5 @@ Global Options:
   -n, --namespace <name>    the namespace of an object or source, or of the stacks to select
   --context <name>          the kubeconfig context to use
   --kubeconfig <file>       the kubeconfig file to use
+  --agent <namespace>       use the agent installed there, or namespace/name, instead of a file
 `;
