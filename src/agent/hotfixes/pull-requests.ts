@@ -1,10 +1,13 @@
-import { explainUnproposed, renderHotfixPullRequest } from "../../core/drift/proposals/hotfix.ts";
+import {
+  expiryText,
+  explainUnproposed,
+  renderHotfixPullRequest,
+} from "../../core/drift/proposals/hotfix.ts";
 import {
   driftIdentity,
   isReportable,
   withholdValues,
 } from "../../core/drift/proposals/proposal.ts";
-import { formatTime } from "../../core/model/base/time.ts";
 import { canonicalText } from "../../core/model/object/json.ts";
 import type { HotfixObservation } from "../../core/plan/hotfixes/lifecycle.ts";
 import type { HotfixRecord } from "../../core/plan/hotfixes/records.ts";
@@ -143,6 +146,6 @@ function explainClose({ end, untilMs }: HotfixRecord, nowMs: number): string {
   if (end?.why === "ended")
     return "Closing because the hot-fix was ended. Lockstep reverts its edits.";
   return nowMs >= untilMs
-    ? `Closing because the hot-fix expired at ${formatTime(untilMs)}. Lockstep reverts its edits.`
+    ? `Closing because the hot-fix expired at ${expiryText(untilMs)}. Lockstep reverts its edits; reopen and merge this to get them back.`
     : "Closing because nothing is left to propose: the edits were undone or committed, or cannot be written to Git.";
 }

@@ -28,10 +28,9 @@ const ROWS_MAX = 25;
 /** Renders the pull request of a hot-fix. Equal input gives equal text. */
 export function renderHotfixPullRequest(content: HotfixContent): RenderedPullRequest {
   const { stack, cluster, hotfix, adoption } = content;
-  const until = formatTime(hotfix.untilMs)
-    .replace("T", " ")
-    .replace(/:\d\dZ$/, " UTC");
-  const reason = escapeForgeCommands(hotfix.reason.split(/\s+/).map(commitText).join(" "));
+  const reason = escapeForgeCommands(
+    hotfix.reason.split(/\s+/).map(commitText).join(" ").replaceAll("?", ""),
+  );
   const subject = `Hot-fix of ${commitText(hotfix.id.replace(/\.[^/]*/, ""))} in ${cluster}`;
   const title = reason === "" ? subject : `${subject}: ${truncate(reason, 60)}`;
   const edited = adoption.edited.map(({ drift, file, line }) =>
@@ -48,7 +47,8 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
     markdownRow([markdownCode(readablePath(each.drift.path)), explainUnadopted(each.reason)]),
   );
   const body = [
-    `${markdownCode(hotfix.id)} of stack ${markdownCode(stack)} was edited by hand in cluster ${markdownCode(cluster)}. **Unless this is merged, Lockstep reverts the fix at ${until}.**`,
+    `${markdownCode(hotfix.id)} of stack ${markdownCode(stack)} was edited by hand in cluster ${markdownCode(cluster)}.`,
+    `**Unless this is merged, Lockstep reverts the fix at ${expiryText(hotfix.untilMs)}.**`,
     ...(hotfix.reason === "" ? [] : [`Reason: ${markdownCode(hotfix.reason)}`]),
     ...markdownSection("Changes", tableOf(["Git → cluster", "Changed by"], edited)),
     ...markdownSection(
@@ -65,6 +65,10 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
   const lines = adoption.edited.map(({ drift }) => `- ${commitText(readablePath(drift.path))}`);
   const message = `${title}\n\n${lines.join("\n")}\n\nLockstep-Offer: ${cluster}/${stack}\n`;
   return { title, body: `${body.join("\n\n")}\n`, message };
+}
+
+export function expiryText(untilMs: number): string {
+  return `${formatTime(untilMs).slice(0, 16).replace("T", " ")} UTC`;
 }
 
 function tableOf(columns: readonly string[], rows: readonly string[]): readonly string[] {

@@ -163,7 +163,8 @@ function describePlannedEndpoint(context: PlanContext, plan: ObjectPlan): Planne
     isDrifted: plan.drifts.some(
       ({ action, drift }) =>
         action !== "ignored" &&
-        action !== "hotfix" &&
+        // Git's dependents expect Git's version of the target, which a hot-fix may have replaced.
+        (action !== "hotfix" || /\/(?:image|version)$/.test(drift.path)) &&
         ["changed", "removed", "missing"].includes(drift.class),
     ),
     error: plan.error?.message,
