@@ -10,6 +10,6 @@ export interface PullRequestPorts {
   /** The configured stack's source, which the pull requests target. */
   readonly base: { readonly url: string; readonly branch: string };
   readonly labels: readonly string[];
-  branchOf(name: string): Omit<ProposalBranchPort, "close">;
+  readonly branchOf: (name: string) => Omit<ProposalBranchPort, "close">;
   close(): Promise<void>;
 }

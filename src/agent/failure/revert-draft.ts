@@ -134,8 +134,9 @@ export class RevertDraft {
       const wanted = refs;
       const renderer = this.#rendererOf(parent);
       const [before, after] = [await renderer.render(good.tree), await renderer.render(this.#tree)];
-      const select = (content: Content): readonly ParsedManifest[] =>
-        findDeclaringDocuments(wanted, documentsOf(content)).found;
+      function select(content: Content): readonly ParsedManifest[] {
+        return findDeclaringDocuments(wanted, documentsOf(content)).found;
+      }
       // Without a document at the good commit, restoring would remove the child.
       if (select(before).length > 0) {
         const paths = this.#pathsIn([...before.footprint, ...after.footprint], config, good);
@@ -153,7 +154,9 @@ export class RevertDraft {
     const tree = this.#tree;
     const changed = new Set(differingPaths(tree, good.tree));
     // A file that refers to another can be left as it is only if that one is.
-    const rank = (path: string): number => Number(good.tree.has(path)) + Number(!tree.has(path));
+    function rank(path: string): number {
+      return Number(good.tree.has(path)) + Number(!tree.has(path));
+    }
     const candidates = paths
       .filter((path) => changed.has(path))
       .toSorted((a, b) => rank(a) - rank(b));
@@ -285,8 +288,9 @@ function searchFor(
       }
       const content = await renderer.render(tree);
       const [problem] = content.problems;
-      if (content.retryAtMs !== undefined)
+      if (content.retryAtMs !== undefined) {
         throw new SourceError("unreachable", problem?.what ?? "");
+      }
       return problem === undefined && describe(content) === wanted;
     },
   };

@@ -71,8 +71,7 @@ export class RevertPublisher {
     const isOn = setup.config.onFailure?.pullRequest === true;
     if (!isOn && stored === undefined) return;
     const failed = isOn ? this.#listFailed() : [];
-    const isFinished = ["merged", "closed"].includes(this.#requestOf(stored)?.current?.state ?? "");
-    const next = isOn ? this.#advance(stored, failed, isFinished) : undefined;
+    const next = isOn ? this.#advance(stored, failed) : undefined;
     if (!dequal(next, stored)) {
       // The branch is stored before it is pushed, so that a later leader closes its pull request.
       await state.write(({ failure }) =>
@@ -98,18 +97,14 @@ export class RevertPublisher {
     this.#request?.stop();
   }
 
-  /** The state after this pass. @param isFinished Whether the pull request is merged or closed. */
-  #advance(
-    stored: Revert | undefined,
-    failed: readonly FailedStack[],
-    isFinished: boolean,
-  ): Revert | undefined {
+  /** The state after this pass. */
+  #advance(stored: Revert | undefined, failed: readonly FailedStack[]): Revert | undefined {
     const known = [...(stored?.commits ?? []), ...(stored?.settled ?? [])];
     const eligible = failed.filter(({ obstacle }) => obstacle === undefined);
     const added = eligible.filter(({ commit }) => !known.includes(commit));
     const [first] = added;
     const commits = added.map(({ commit }) => commit);
-    if (first !== undefined && (stored === undefined || isFinished)) {
+    if (first !== undefined && (stored === undefined || this.#isFinished(stored))) {
       return {
         branch: incidentBranchOf(this.#parts.setup, `revert-${shortCommit(first.commit)}`),
         commits: bounded(commits),
@@ -117,13 +112,25 @@ export class RevertPublisher {
         settled: bounded(known),
       };
     }
-    if (stored === undefined) return undefined;
-    const { current, isDone = false } = this.#request ?? {};
+    return stored && this.#follow(stored, failed, commits);
+  }
+
+  #isFinished(stored: Revert): boolean {
+    return ["merged", "closed"].includes(this.#requestOf(stored)?.current?.state ?? "");
+  }
+
+  /** Adds the newly failed `commits`, and what the forge says. `undefined` once nothing is left to do. */
+  #follow(
+    stored: Revert,
+    failed: readonly FailedStack[],
+    commits: readonly string[],
+  ): Revert | undefined {
+    const { current, isDone = false } = this.#requestOf(stored) ?? {};
     if (this.#hasRecovered(stored, failed) && isDone && current?.state !== "open") return undefined;
     // A new commit belongs to this pull request only if that is known not to be closed.
     if (current === undefined) return stored;
-    const stacks = eligible.flatMap((each) =>
-      stored.settled.includes(each.commit) ? [] : each.stack,
+    const stacks = failed.flatMap(({ commit, obstacle, stack }) =>
+      obstacle !== undefined || stored.settled.includes(commit) ? [] : stack,
     );
     return {
       branch: stored.branch,

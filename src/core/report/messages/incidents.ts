@@ -41,6 +41,7 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
       parts: ["to restore the last good files in Git, merge "],
       pullRequest: revertPullRequest,
     },
+    ...noteOnFailure(stack.onFailure, nowMs),
     noteStall(stack),
   ];
   return notes.filter((each) => each !== undefined);
@@ -102,6 +103,18 @@ export function noteHotfix(hotfix: HotfixStatus, name: string, nowMs?: number): 
     ],
     pullRequest,
   };
+}
+
+function noteOnFailure(
+  { actsAt, noRollback, noPullRequest }: StackStatus["onFailure"] = {},
+  nowMs?: number,
+): readonly IncidentNote[] {
+  const notes = [
+    ["next", actsAt && `if the stall lasts, onFailure acts at ${deadlineText(actsAt, nowMs)}`],
+    ["rollback", noRollback && `not started automatically, because ${noRollback}`],
+    ["revert", noPullRequest && `no pull request is open, because ${noPullRequest}`],
+  ] as const;
+  return notes.flatMap(([label, text]) => (text ? [{ label, parts: [text] }] : []));
 }
 
 /** An error of the API server names its own next step, and a hot-fix may be what stalls its object. */

@@ -60,9 +60,14 @@ describeReal("onFailure on Gitea", () => {
       const state = await admin().find({ apiVersion: "v1", kind: "ConfigMap", ...own });
       return textAt(state, "data", key) ?? "";
     }
-    const readStored = async () => readStatus(await readState("status.json"));
-    const readOutcomes = async () =>
-      parseRollouts(await readState("rollouts")).map((each) => `${each.trigger} ${each.outcome}`);
+    async function readStored() {
+      return readStatus(await readState("status.json"));
+    }
+    async function readOutcomes() {
+      return parseRollouts(await readState("rollouts")).map(
+        (each) => `${each.trigger} ${each.outcome}`,
+      );
+    }
     /** Runs a new agent until the check passes, kills it and frees its Lease. */
     async function runUntil(what: string, check: () => Promise<boolean>): Promise<void> {
       const agent = await startAgent(stack, { lines: shop.config });
@@ -88,7 +93,9 @@ describeReal("onFailure on Gitea", () => {
         resource === "deployments" && code < 300 ? [imageOf(body)] : [],
       );
     }
-    const hasWritten = (count: number) => async () => (await readImages()).length >= count;
+    function hasWritten(count: number) {
+      return async () => (await readImages()).length >= count;
+    }
     const bad = await shop.commit({
       ...files("2.0.0", "broken-2.0.0"),
       "claim.yaml": stringify(CLAIM),

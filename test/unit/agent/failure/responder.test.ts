@@ -101,8 +101,9 @@ test("a rollback that stalls starts no other", async () => {
 test("a closed pull request stays closed, and the next failed commit gets a new one", async () => {
   const agent = await runFailingParent(FILES);
   await agent.pushAndWait(BAD);
-  for (const branch of agent.forge.branches.values())
+  for (const branch of agent.forge.branches.values()) {
     branch.editPullRequest(1, { state: "closed" });
+  }
   await agent.restart({ "README.md": "unrelated" });
   await agent.clock.advance(120_000);
   expect(agent.pulls()).toHaveLength(1);

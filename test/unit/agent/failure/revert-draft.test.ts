@@ -57,10 +57,11 @@ test("restores a HelmRelease's version, and not that of another release", async 
   expect([agent.statusOf("prod")?.inSync, agent.pulls()[0]?.state]).toEqual([true, "closed"]);
 });
 
+function file(...versions: readonly string[]): string {
+  return versions.map((version, at) => release(`r${at}`, version)).join("---\n");
+}
+
 test("restores only the failed releases in a file that declares several", async () => {
-  function file(...versions: readonly string[]): string {
-    return versions.map((version, at) => release(`r${at}`, version)).join("---\n");
-  }
   const path = "clusters/prod/releases.yaml";
   const agent = await runFailingParent(
     { ...FLUX_SOURCES, [path]: file("1.0.0", "1.0.0", "1.0.0") },
