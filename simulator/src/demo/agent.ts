@@ -1,5 +1,5 @@
 import { StackManager } from "../../../src/agent/manager/manager.ts";
-import type { StackSetup } from "../../../src/agent/runtime/setup.ts";
+import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import type { CommandContext } from "../../../src/cli/context/command-context.ts";
 import type { AgentConfig } from "../../../src/core/config/agent-config.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";
@@ -11,8 +11,8 @@ import type { ClockPort } from "../../../src/ports/clock-port.ts";
 export interface DemoAgent {
   readonly clock: ClockPort;
   start(): void;
-  /** The settings and ports of a stack that is running. */
-  setupOf(stack: string): StackSetup;
+  /** A stack that is running. */
+  stackOf(name: string): Reconciler;
   /** The dependencies between the objects of all stacks. */
   readEdges(): GraphDocument["edges"];
   /** Rejects with the error if the agent fails. It never resolves. */
@@ -25,7 +25,7 @@ export async function openDemoAgent(
   { feed, context }: { readonly feed: StatusFeed; readonly context: CommandContext },
 ): Promise<DemoAgent> {
   const stopController = new AbortController();
-  const setups = new Map<string, StackSetup>();
+  const running = new Map<string, Reconciler>();
   const ports = await context.openManagerPorts(config);
   const manager: StackManager = new StackManager({
     ...ports,
@@ -34,8 +34,8 @@ export async function openDemoAgent(
     signal: stopController.signal,
     open: async (stack, stacks) => context.openStack(config, stack, {}, stacks),
     refresh: async () => undefined,
-    onStatus({ setup }) {
-      setups.set(setup.config.name, setup);
+    onStatus(stack) {
+      running.set(stack.setup.config.name, stack);
       const [parent, ...children] = manager.view.read().stacks.map(({ status }) => status);
       if (parent !== undefined) feed.publish(mergeChildren(parent, children));
     },
@@ -50,10 +50,10 @@ export async function openDemoAgent(
   return {
     clock: ports.clock,
     start: () => manager.setStacks(config.stacks),
-    setupOf(stack) {
-      const setup = setups.get(stack);
-      invariant(setup, `the demo's stack ${stack} is running`);
-      return setup;
+    stackOf(name) {
+      const stack = running.get(name);
+      invariant(stack, `the demo's stack ${name} is running`);
+      return stack;
     },
     readEdges: () => manager.view.read().stacks.flatMap(({ edges }) => edges),
     waitForFailure: async () => run.then(async () => new Promise<never>(() => undefined)),

@@ -4,6 +4,9 @@ import type { DemoAgent, StatusFeed } from "./agent.ts";
 import { findEvents } from "./events.ts";
 import type { Narrator } from "./narrator.ts";
 
+/** The child stack that fails, and whose objects are edited. */
+export const SHOP_STACK = "shop";
+
 /** The dependencies of the demo's acts (its numbered parts). */
 export interface DemoContext {
   readonly environment: DemoEnvironment;

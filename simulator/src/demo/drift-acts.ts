@@ -2,10 +2,7 @@ import type { Line } from "../../../src/cli/terminal/line.ts";
 import { isJsonEqual, type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import type { ObjectRef } from "../../../src/core/model/object/object-id.ts";
 import { reportPaths } from "../../../src/core/report/plan.ts";
-import { type DemoContext, narrateUntil } from "./context.ts";
-
-/** The child stack that the edited object belongs to. */
-const SHOP_STACK = "shop";
+import { type DemoContext, narrateUntil, SHOP_STACK } from "./context.ts";
 
 const EDIT_MANAGER = "kubectl-edit";
 
@@ -34,7 +31,7 @@ const EDIT_PATCH: JsonObject = {
   },
 };
 
-/** Act 3: a manual edit of a live object is reverted. */
+/** Act 4: a manual edit of a live object is reverted. */
 export async function runManualEdit(demo: DemoContext): Promise<undefined> {
   const { narrator, feed } = demo;
   await narrator.printParagraphs(EDIT_INTRO);
@@ -71,7 +68,7 @@ const FIGHT_SUMMARY = [
 ];
 
 /**
- * Act 4: another controller keeps writing the same field, until Lockstep detects a fight and backs
+ * Act 5: another controller keeps writing the same field, until Lockstep detects a fight and backs
  * off.
  */
 export async function runFight(demo: DemoContext): Promise<undefined> {
@@ -139,7 +136,7 @@ const WEB_DEPLOYMENT_REF: ObjectRef = {
 
 /** The live spec of the Deployment `web`, or `undefined` if it does not exist. */
 async function readWebSpec({ agent }: DemoContext): Promise<JsonObject | undefined> {
-  const observed = await agent.setupOf(SHOP_STACK).ports.cluster.read(WEB_DEPLOYMENT_REF);
+  const observed = await agent.stackOf(SHOP_STACK).setup.ports.cluster.read(WEB_DEPLOYMENT_REF);
   return observed.kind === "present" ? objectAt(observed.object, "spec") : undefined;
 }
 
@@ -154,7 +151,7 @@ interface DriftReportFile {
 
 /** Waits until the report names a field manager. Only the act's time-out limits the wait. */
 async function readReport(demo: DemoContext, manager: string): Promise<DriftReportFile> {
-  const { config, clusterName, ports } = demo.agent.setupOf(SHOP_STACK);
+  const { config, clusterName, ports } = demo.agent.stackOf(SHOP_STACK).setup;
   const { branch, path } = config.reports;
   // `markdown` is the path of the Markdown report on the branch.
   const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });

@@ -10,6 +10,7 @@ import { openDemoAgent, openStatusFeed } from "./agent.ts";
 import type { DemoContext } from "./context.ts";
 import { runFight, runManualEdit } from "./drift-acts.ts";
 import { openNarrator } from "./narrator.ts";
+import { runFailedRollout } from "./rollback-act.ts";
 import { runInstall, runUpgrade } from "./rollout-acts.ts";
 
 /** One part of the demo. */
@@ -22,12 +23,13 @@ interface Act {
 const ACTS: readonly Act[] = [
   { title: "Act 1: install", run: runInstall },
   { title: "Act 2: upgrade everything in one commit", run: runUpgrade },
-  { title: "Act 3: revert a manual edit", run: runManualEdit },
-  { title: "Act 4: a fight with another controller", run: runFight },
+  { title: "Act 3: roll back a failed upgrade", run: runFailedRollout },
+  { title: "Act 4: revert a manual edit", run: runManualEdit },
+  { title: "Act 5: a fight with another controller", run: runFight },
 ];
 
 const OPENING_TEXT = [
-  "Lockstep keeps a Kubernetes cluster in sync with a Git repository. This demo has four acts and takes about a minute. It runs the real agent against a small embedded cluster and a copy of the example repository. Both are removed when it ends.",
+  "Lockstep keeps a Kubernetes cluster in sync with a Git repository. This demo has five acts and takes a little over a minute. It runs the real agent against a small embedded cluster and a copy of the example repository. Both are removed when it ends.",
 ];
 
 const CLOSING_TEXT = [

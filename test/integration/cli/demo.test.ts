@@ -21,13 +21,14 @@ async function makeFolders({
 
 // The tests run concurrently, because the demo spends most of its time sleeping.
 describe.concurrent("`lockstep demo`", () => {
-  test("runs its four acts, exits with 0, and leaves no files behind", async (context) => {
+  test("runs its five acts, exits with 0, and leaves no files behind", async (context) => {
     const { folder, temporary } = await makeFolders(context);
     const env = { TMPDIR: temporary };
     const { code, stdout, stderr } = await lockstep(["demo", "--fast"], { folder, env });
 
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-    const [, install = "", upgrade = "", edit = "", fight = ""] = stdout.split(/^Act \d: .*$/m);
+    const [, install = "", upgrade = "", failure = "", edit = "", fight = ""] =
+      stdout.split(/^Act \d: .*$/m);
     expect(install).toMatch(/waits +Deployment\/shop\/api for Deployment\/shop\/db/);
     expect(install).toMatch(/in sync at [0-9a-f]{7}, 10 objects/);
     expect(upgrade).toContain("image: registry.example/shop-db:1.4.0 → 1.5.0");
@@ -38,6 +39,14 @@ describe.concurrent("`lockstep demo`", () => {
     ]);
     expect(upgrade).toMatch(/waits +Deployment\/shop\/web for .*: it runs 1\.4\.0, 1\.5\.0 wanted/);
     expect(upgrade).toContain("no object was ahead of its dependencies");
+    const [stall = "", rollback = "", revert = ""] = failure.split(
+      /\$ (?:lockstep rollback|git revert)/,
+    );
+    expect(stall).toMatch(/stalled Deployment\/shop\/web is not progressing/);
+    expect(stall).toMatch(/last good: [0-9a-f]{7} succeeded .*: Upgrade every component/);
+    expect(captureAll(rollback, /applied .*\/(db|api|web)\b/g)).toEqual(["web", "api", "db"]);
+    expect(revert).toContain("in sync");
+    expect(revert).not.toContain("applied");
     expect(edit).toMatch(/\d+ ms after the edit, the Deployment matched Git again/);
     expect(edit).toMatch(/drift +Deployment\/shop\/web: kubectl-edit/);
     expect(edit).toContain("│ # Drift of shop on demo");

@@ -1,0 +1,76 @@
+import { readHistory } from "../../../src/agent/operations/history.ts";
+import { requestRollback } from "../../../src/agent/operations/rollback.ts";
+import { renderHistory } from "../../../src/cli/status/history.ts";
+import { PLAIN } from "../../../src/cli/terminal/palette.ts";
+import { chooseRollback } from "../../../src/core/plan/inventory/rollback-target.ts";
+import { parseRollouts } from "../../../src/core/plan/inventory/rollout-history.ts";
+import { findHold } from "../../../src/core/report/documents/holds.ts";
+import type { RolloutRecord } from "../../../src/core/report/documents/rollout-record.ts";
+import { describeState } from "../../../src/core/report/messages/stack-state.ts";
+import { type DemoContext, narrateUntil, SHOP_STACK } from "./context.ts";
+import { changedLines, raiseVersions } from "./rollout-acts.ts";
+
+const COMMIT_MESSAGE = "Upgrade the shop again";
+
+/** Act 3: an upgrade stalls, is rolled back, and is then reverted in Git. */
+export async function runFailedRollout(demo: DemoContext): Promise<string | undefined> {
+  const { agent, environment, feed, narrator, now, repository } = demo;
+  const shop = agent.stackOf(SHOP_STACK);
+  await narrator.printParagraphs(["The next upgrade names an image of web that does not exist."]);
+  const before = feed.current();
+  const { changes } = await environment.commitEdit({
+    repository,
+    message: COMMIT_MESSAGE,
+    edit: breakUpgrade,
+  });
+  narrator.resetClock();
+  narrator.printCommand(`git commit -am "${COMMIT_MESSAGE}"`);
+  narrator.printLines(changedLines(changes));
+  const stalled = await narrateUntil(
+    demo,
+    before,
+    () => storedRollouts(demo)[0]?.outcome === "failed",
+  );
+
+  await narrator.printParagraphs(["The history shows the last good commit:"]);
+  narrator.printCommand(`lockstep history ${SHOP_STACK} | head -3`);
+  const history = await readHistory(shop, { limit: 1, mayReadGit: false });
+  const table = renderHistory({ stacks: [history] }, { nowMs: now(), palette: PLAIN });
+  narrator.printQuote(table.split("\n").slice(0, 3).join("\n"));
+
+  await narrator.printParagraphs([
+    "A rollback returns to it without waiting for Git. Watch the order: dependents go first, so that none runs against an older dependency.",
+  ]);
+  const request = { stack: SHOP_STACK, records: storedRollouts(demo), reason: "", nowMs: now() };
+  const choice = chooseRollback(request);
+  if (choice.kind !== "chosen") return "there is no commit to roll back to";
+  narrator.resetClock();
+  narrator.printCommand(`lockstep rollback ${SHOP_STACK}`);
+  await requestRollback(shop, request, choice.rollback);
+  const rolledBack = await narrateUntil(demo, stalled, () => findHold(shop.status) === "rollback");
+
+  await narrator.printParagraphs([
+    `The shop is ${describeState(shop.status).text}. It stays there until a commit changes it, such as a revert:`,
+  ]);
+  const originals = new Map(changes.map((each) => [each.path, each.before]));
+  const { commit } = await environment.commitEdit({
+    repository,
+    message: `Revert "${COMMIT_MESSAGE}"`,
+    edit: (path, text) => originals.get(path) ?? text,
+  });
+  narrator.resetClock();
+  narrator.printCommand("git revert HEAD");
+  await narrateUntil(demo, rolledBack, ({ inSync, revision }) => inSync && revision === commit);
+  return undefined;
+}
+
+/** What a command would read. The agent itself may know an outcome a moment earlier. */
+function storedRollouts({ agent }: DemoContext): readonly RolloutRecord[] {
+  return parseRollouts(agent.stackOf(SHOP_STACK).state.current?.content.rollouts);
+}
+
+/** Upgrades the shop. The embedded cluster cannot pull a tag that starts with `broken-`. */
+function breakUpgrade(path: string, text: string): string {
+  if (!path.startsWith("shop/")) return text;
+  return raiseVersions(path, text).replace("/shop-web:", "/shop-web:broken-");
+}
