@@ -99,6 +99,20 @@ describeReal("a Flux repository without a configuration file", () => {
     expect(offline.stdout).toMatch(/3 of 4 applications can run; 1 of them not rendered;/);
   });
 
+  test("validate does not count a chart against a repository if it needs a Secret", async () => {
+    const { run, commit, host } = await openRepository();
+    const url = `http://${host}/private`;
+    const sourceRef = { kind: "HelmRepository", name: "private" };
+    await commit({
+      "apps/private.yaml": yaml(
+        fluxObject("HelmRepository", "shop/private", { url, secretRef: { name: "login" } }),
+        fluxObject("HelmRelease", "shop/db", { chart: { spec: { chart: "db", sourceRef } } }),
+      ),
+    });
+    const { stdout } = await run(`validate ${FROM_FLUX}`, { KUBECONFIG: "missing" });
+    expect(stdout).toContain("4 of 5 applications can run; 1 of them not rendered;");
+  });
+
   test("validate reads past encrypted files, and says if no object names their key", async () => {
     const { run, commit } = await openRepository();
     await commit({ "clusters/prod/login.yaml": SOPS_SECRET });

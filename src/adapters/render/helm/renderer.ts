@@ -2,7 +2,10 @@ import { posix } from "node:path";
 import type { SelectedFile } from "../../../core/manifests/files/selection.ts";
 import { folderOf } from "../../../core/manifests/files/source-tree.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { PUBLISHED_CHART_FOLDER } from "../../../core/manifests/render/published-chart.ts";
+import {
+  gitUrlOf,
+  PUBLISHED_CHART_FOLDER,
+} from "../../../core/manifests/render/published-chart.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { textAt } from "../../../core/model/object/json.ts";
@@ -167,7 +170,11 @@ async function render(
   // Helm takes its APIs from the server that answers lookups, so it cannot have both.
   const lookups = settings.apiVersions === undefined ? release.lookups : undefined;
   const seen = settings.templateOnly === true ? { revision: 1 } : { ...release, lookups };
-  const files = await new TemplateRun({ ...build, args }, seen, tools).render();
+  // A published chart's schemas may be on its own server, which may need its Secrets.
+  const { repository } = settings.chart ?? {};
+  const hasServer = repository !== undefined && gitUrlOf(repository) === undefined;
+  const downloads = hasServer ? tools.downloadsFrom(repository) : tools.downloads;
+  const files = await new TemplateRun({ ...build, args }, seen, { ...tools, downloads }).render();
   const crdRules = {
     ...(crdPolicy && { crdPolicy }),
     ...(settings.crds?.skipOtherKinds === true && { skipsOtherKinds: true }),

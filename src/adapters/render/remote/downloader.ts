@@ -1,3 +1,4 @@
+import { describeUse } from "../../../core/config/secret-refs.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { withSecretErrors } from "../../../core/manifests/render/secret-errors.ts";
@@ -38,8 +39,8 @@ export interface DownloadResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: Buffer;
-  /** The configuration key of the server's Secret, if it has one. */
-  readonly loginKey?: string | undefined;
+  /** Names the server's Secret, if it has one. */
+  readonly login?: string | undefined;
 }
 
 /**
@@ -130,7 +131,8 @@ export class Downloader {
         throw downloadError({ url, where }, `larger than ${BODY_MIB_MAX} MiB`);
       }
       const { status, headers: received } = response;
-      return { url, via, status, headers: received, body, loginKey: secrets?.login?.key };
+      const login = secrets?.login && describeUse(secrets.login);
+      return { url, via, status, headers: received, body, login };
     } catch (error) {
       throw translateError(error, { url, where }, caFile, timeout);
     } finally {
@@ -192,10 +194,10 @@ export function bodyOf(response: DownloadResponse, where: string): Buffer {
 }
 
 export function statusError(
-  { url, status, loginKey = "source.credentials" }: DownloadResponse,
+  { url, status, login = "source.credentials" }: DownloadResponse,
   where: string,
 ): RenderError {
-  const advice = status === 401 || status === 403 ? `; check ${loginKey} for ${url.host}` : "";
+  const advice = status === 401 || status === 403 ? `; check ${login} for ${url.host}` : "";
   return downloadError({ url, where }, `HTTP ${status}${advice}`);
 }
 

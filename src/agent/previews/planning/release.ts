@@ -32,12 +32,17 @@ export class PreviewRelease {
   /** The revision that a sync would give to these charts. */
   readonly next = async (chartsKey: string): Promise<Release> => {
     const active = this.#active;
+    const counter = active?.counter;
     if (active?.key !== this.#digest(chartsKey)) {
-      return { revision: (active?.revision ?? 0) + 1, lookups: this.#lookups };
+      return { revision: (active?.revision ?? 0) + 1, counter, lookups: this.#lookups };
     }
-    return { revision: active.revision, lookups: active.lookups && this.#lookups };
+    return { revision: active.revision, counter, lookups: active.lookups && this.#lookups };
   };
 
   /** For charts that refuse to upgrade when they cannot look up their passwords. */
-  readonly install = async (): Promise<Release> => ({ revision: 1, lookups: this.#lookups });
+  readonly install = async (): Promise<Release> => ({
+    revision: 1,
+    counter: this.#active?.counter,
+    lookups: this.#lookups,
+  });
 }

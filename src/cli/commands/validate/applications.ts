@@ -13,7 +13,7 @@ export interface Applications {
   readonly total: number;
   readonly canRun: number;
   readonly cannotRun: readonly string[];
-  /** Those that count as able to run, although `--offline` kept them from being rendered. */
+  /** Those that count as able to run, although `--offline` or a Secret of the cluster kept them from being rendered. */
   readonly notRendered: readonly string[];
   /** The stacks with errors whose applications could not be read, and so are not counted. */
   readonly unread: readonly string[];
@@ -24,7 +24,7 @@ export interface StackResult {
   readonly stack: StackConfig;
   readonly problems: readonly Problem[];
   readonly checkout: CheckOutResult;
-  /** Whether only a download is missing, which `--offline` does not allow. */
+  /** Whether only a download is missing, which `--offline` does not allow or which needs a Secret. */
   readonly needsDownload: boolean;
 }
 

@@ -118,7 +118,10 @@ async function validateStacks(
   const results = stacks.flatMap((stack, index): StackResult | [] => {
     const checkout = checkouts[index];
     if (checkout === undefined) return [];
-    const needsDownload = !checkout.ok && stack.parent !== undefined && refused.has(stack.name);
+    const needsDownload =
+      !checkout.ok &&
+      stack.parent !== undefined &&
+      (refused.has(stack.name) || (hasChartSecret(stack) && checkout.retryAtMs !== undefined));
     const ownProblems = [
       ...checkDependencies(stack),
       ...(needsDownload ? [] : problemsOf(checkout)),
@@ -150,6 +153,11 @@ async function validateStacks(
     if (applications) context.stdout(paintLines(listApplications(applications), context.palette));
   }
   return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.success;
+}
+
+/** Only a cluster has that Secret, so a failed download says nothing about the chart. */
+function hasChartSecret({ helm: { chart } }: StackConfig): boolean {
+  return (chart?.secretRef ?? chart?.certSecretRef) !== undefined;
 }
 
 /**

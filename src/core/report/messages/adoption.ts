@@ -40,7 +40,7 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
   "values-off":
     "reports.values is false: run lockstep drift to see the value, and lockstep adopt to keep it",
   encrypted:
-    "the object holds secret values: edit its file with sops, or change the Secret that provides them",
+    "the object holds secret values: make the change by hand, in Git (with sops if the file is encrypted) or in the Secret that provides the value",
   "missing-object":
     "the object was deleted from the cluster: delete its manifest to adopt the deletion",
   ownership: "the value matches Git; only field ownership differs",

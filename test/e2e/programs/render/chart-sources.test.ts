@@ -150,7 +150,9 @@ test.each(["1.0.0", "latest"])("logs in with a Secret once it is right (%s)", as
     "helm.chart: the Secret store/login (helm.chart.secretRef) does not exist; will retry",
   ]);
   secrets["login"] = { ".dockerconfigjson": JSON.stringify({ auths: { "other.example": LOGIN } }) };
-  expect((await render(NO_FILES)).errors.join()).toContain("HTTP 401; check helm.chart.secretRef");
+  expect((await render(NO_FILES)).errors.join()).toMatch(
+    /HTTP 401; check the Secret \S+ \(helm.chart.secretRef\)/,
+  );
   secrets["login"] = { ".dockerconfigjson": JSON.stringify({ auths: { [host]: LOGIN } }) };
   expect(await render(NO_FILES)).toMatchObject(printing("1.0.0"));
 });

@@ -1,0 +1,9 @@
+import { expect, test } from "vitest";
+import { PreviewRelease } from "../../../../../src/agent/previews/planning/release.ts";
+
+test("a preview renders every revision with the version counter of the live release", async () => {
+  const release = new PreviewRelease({ revision: 4, key: "live", counter: 2 }, (text) => text);
+  expect(
+    await Promise.all([release.next("live"), release.next("bumped"), release.install()]),
+  ).toMatchObject([4, 5, 1].map((revision) => ({ revision, counter: 2 })));
+});
