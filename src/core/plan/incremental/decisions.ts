@@ -1,7 +1,9 @@
 import { dequal } from "dequal";
 import { isQuiet } from "../../drift/fights/fight.ts";
 import { setMembership, setOrDelete } from "../../model/base/collections.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { invariant } from "../../model/base/invariant.ts";
+import { annotationOf } from "../../model/object/live-object.ts";
 import { rateLimitRules } from "../../rollout/restart/rate-limit.ts";
 import { type PlanContext, requestQueries } from "../context/plan-context.ts";
 import { isUnlistedKind } from "../context/unlisted-kind.ts";
@@ -135,10 +137,13 @@ export class DecisionTable {
       hasNewHistory || this.#requests.has(entry) || isActive(plan),
     );
     // These plans are recomputed whenever time passes. A history update may contain the current
-    // time, a hook's delete time replaces its other timers, and a failed list is retried 30 s from now.
+    // time, a hook's delete time replaces its other timers, a failed list is retried 30 s from now, and
+    // a hot-fix annotation is valid only before the time that it names.
+    const live = entry.stateWithRestarts?.live;
     const dependsOnNow =
       hasNewHistory ||
       entry.manifest.hook !== undefined ||
+      (live !== undefined && annotationOf(live, CONTROL_KEYS.hotfix) !== undefined) ||
       plan.blockers.some(isUnlistedKind) ||
       isRateLimited(plan, snapshot);
     const expiryMs = dependsOnNow ? snapshot.nowMs : findExpiry(plan, snapshot);
