@@ -33,6 +33,7 @@ test("a freeze of all stacks ends neither a rollback nor a child's own suspensio
   await run("sync");
   await commit({ "apps/shop/settings.yaml": settings("2") });
   await run("sync");
+  expect(await run("rollback shop")).toMatchObject({ code: 0 });
   await run("suspend web --reason INC-7");
   expect((await run("suspend --all --until 30d --reason freeze")).stdout).toMatch(
     /^prod: suspended until \S+\n$/,
@@ -42,6 +43,7 @@ test("a freeze of all stacks ends neither a rollback nor a child's own suspensio
   });
   expect((await run("resume --all")).stdout.split("\n")).toEqual([
     expect.stringMatching(/^prod: resumed; it was suspended until \S+: freeze$/),
+    expect.stringMatching(/^shop: stays rolled back to /),
     "web: still suspended: INC-7",
     "",
   ]);

@@ -1,0 +1,121 @@
+import { expect, test } from "vitest";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+// Berlin repeats an hour that night, so the freeze lasts from 23:00 to 03:00 UTC.
+const FREEZE = {
+  kind: "deny",
+  schedule: "0 1 25 10 *",
+  duration: "3h",
+  timeZone: "Europe/Berlin",
+  allowOverride: true,
+};
+const OPENS_AT = "2026-10-25T03:00:00.000Z";
+
+/** Runs a stack of the ConfigMaps `a` and `b`, in sync at value 1, just before the freeze. */
+async function startBeforeFreeze() {
+  const config = [`windows: [${JSON.stringify(FREEZE)}]`];
+  let fake = openFakeStack({ config });
+  const { clock, cluster, source } = fake;
+  async function advanceTo(time: string): Promise<void> {
+    await clock.advance(Date.parse(time) - clock.now());
+  }
+  async function push(value: string, message?: string): Promise<string> {
+    const files = { "a.yaml": configMapText("a", value), "b.yaml": configMapText("b", value) };
+    const commit = source.commit(files, message);
+    await clock.advance(5000);
+    return commit;
+  }
+  await advanceTo("2026-10-24T22:59:00Z");
+  const first = await push("1");
+  let running = runFakeStack(fake);
+  await clock.advance(5000);
+  return {
+    clock,
+    cluster,
+    first,
+    advanceTo,
+    push,
+    stack: () => fake.stack,
+    values: () =>
+      ["a", "b"].map((name) => textAt(cluster.objects.get(keyOf(name)), "data", "x")).join(" "),
+    async editA(): Promise<void> {
+      const live = cluster.objects.get(keyOf("a")) ?? {};
+      cluster.put(editObject(live, "kubectl-edit", { data: { x: "edited" } }));
+      await clock.advance(5000);
+    },
+    async restart(): Promise<void> {
+      await running.stop();
+      fake = openFakeStack({ config, reuseFrom: fake });
+      running = runFakeStack(fake);
+      await clock.advance(5000);
+    },
+  };
+}
+
+function keyOf(name: string) {
+  return keyFrom(`ConfigMap/shop/${name}`);
+}
+
+test("a freeze holds a change across a restart and a daylight-saving change, and reverts drift", async () => {
+  const agent = await startBeforeFreeze();
+  await agent.advanceTo("2026-10-24T23:00:00Z");
+  await agent.push("2");
+  const held = { inSync: false, revision: agent.first, window: { opensAt: OPENS_AT } };
+  expect([agent.values(), agent.stack().status]).toMatchObject(["1 1", held]);
+
+  await agent.restart();
+  await agent.editA();
+  expect([agent.values(), agent.stack().status]).toMatchObject(["1 1", held]);
+
+  await agent.advanceTo("2026-10-25T02:59:59Z");
+  expect(agent.values()).toBe("1 1");
+  await agent.advanceTo("2026-10-25T03:00:01Z");
+  expect([agent.values(), agent.stack().status.inSync]).toEqual(["2 2", true]);
+  expect(agent.stack().status.window).toBeUndefined();
+});
+
+test("a rollout that has begun finishes in a freeze, after a restart and despite a newer commit", async () => {
+  const agent = await startBeforeFreeze();
+  agent.cluster.onRequest = (line) => {
+    if (line === "apply ConfigMap/shop/b") throw new ClusterError("throttled", "busy");
+  };
+  await agent.push("2");
+  await agent.advanceTo("2026-10-24T23:00:10Z");
+  await agent.push("3");
+  expect(agent.values()).toBe("2 1");
+
+  await agent.restart();
+  agent.cluster.onRequest = () => undefined;
+  await agent.clock.advance(120_000);
+  expect(agent.values()).toBe("2 2");
+  expect(agent.stack().rollouts.records[0]).toMatchObject({ number: 2, outcome: "succeeded" });
+  expect(agent.stack().status.window).toMatchObject({ opensAt: OPENS_AT });
+});
+
+test("a freeze allows an override and a rollback, but not the resume after it", async () => {
+  const agent = await startBeforeFreeze();
+  await agent.advanceTo("2026-10-25T00:30:00Z");
+  await agent.push("2", "Fix it\n\nLockstep-Override-Window: shop");
+  await agent.push("3");
+  const { records } = agent.stack().rollouts;
+  expect([agent.values(), records]).toMatchObject(["2 2", [{ overrodeWindow: true }, {}]]);
+  expect(records[1]?.overrodeWindow).toBeUndefined();
+
+  const choice = chooseRollback({ stack: "shop", records, reason: "", nowMs: agent.clock.now() });
+  if (choice.kind !== "chosen") throw new Error(choice.kind);
+  await agent.stack().state.write(() => ({ rollback: JSON.stringify(choice.rollback) }));
+  await agent.restart();
+  expect(agent.values()).toBe("1 1");
+
+  await agent.stack().state.write(() => ({ rollback: "" }));
+  await agent.editA();
+  expect(agent.values()).toBe("1 1");
+  await agent.advanceTo("2026-10-25T03:00:01Z");
+  expect(agent.values()).toBe("3 3");
+});
