@@ -52,7 +52,14 @@ export class CheckedPlanner {
    */
   #findCachedManifest(lookupKey: string, { queries }: Plan): Manifest | undefined {
     const [key, commit] = lookupKey.split("\n");
-    if (queries.some(({ type, ref }) => type === "manifest-at" && objectKey(ref.id) === key)) {
+    if (
+      queries.some(
+        (query) =>
+          query.type === "manifest-at" &&
+          objectKey(query.ref.id) === key &&
+          query.commit === commit,
+      )
+    ) {
       return undefined;
     }
     return this.#source.commits

@@ -19,6 +19,9 @@ import type { Random } from "./random.ts";
 /** The desired state at one commit. */
 export interface Commit {
   readonly revision: string;
+  /** Equal for commits with the same manifests. */
+  readonly content: string;
+  readonly message: string;
   /** The spec of each object by index, or `undefined` if the object is not in Git. */
   readonly specs: readonly (DesiredSpec | undefined)[];
   readonly manifests: readonly Manifest[];
@@ -56,6 +59,8 @@ export interface CommitOptions {
   readonly isSatisfiable: boolean;
   /** No rollout hangs forever. */
   readonly isHealthy: boolean;
+  /** The new pods of one object never get ready. */
+  readonly isBroken?: boolean;
   /** All objects are removed, as by a wrong source path. */
   readonly isEmpty?: boolean;
   /**
@@ -73,9 +78,13 @@ export function drawCommit(
 ): Commit {
   if (options.isEmpty === true) return commitOf(identities, identities.map(noSpec));
   const isConfigOnly = before !== undefined && !isEmpty(before.specs) && random.chance(0.1);
-  return isConfigOnly
+  const commit = isConfigOnly
     ? drawConfigCommit(random, identities, { before, options })
     : drawSpecCommit(random, identities, { before, options });
+  if (options.isBroken !== true) return commit;
+  const index = random.int(identities.length);
+  const spec = commit.specs[index];
+  return commitOf(identities, commit.specs.with(index, spec && { ...spec, neverGetsReady: true }));
 }
 
 /** Changes most specs a little, removes some objects and restores others. */
@@ -311,7 +320,14 @@ function commitOf(
   const revision = hash("sha1", JSON.stringify(manifests));
   const sorted = manifests.toSorted((a, b) => (objectKey(a.id) < objectKey(b.id) ? -1 : 1));
   const graph = buildGraph({ manifests: sorted, associations: NO_ASSOCIATIONS });
-  return { revision, specs, manifests, desired: { revision, manifests: sorted, graph } };
+  const desired = { revision, manifests: sorted, graph };
+  return { revision, content: revision, message: "change", specs, manifests, desired };
+}
+
+/** The same manifests in another commit. */
+export function recommit(commit: Commit, serial: number, message: string): Commit {
+  const revision = hash("sha1", `${serial} ${commit.content}`);
+  return { ...commit, revision, message, desired: { ...commit.desired, revision } };
 }
 
 /** Generates a user's edit of a live spec. */
@@ -331,7 +347,7 @@ export function editVersion(identity: ObjectIdentity, number: number): JsonObjec
     : { spec: { template: { metadata: { labels: { "app.kubernetes.io/version": version } } } } };
 }
 
-function editConfig(identity: ObjectIdentity, config: string): JsonObject {
+export function editConfig(identity: ObjectIdentity, config: string): JsonObject {
   return hasHiddenPods(identity)
     ? { spec: { config } }
     : { spec: { template: { metadata: { annotations: { config } } } } };

@@ -63,7 +63,7 @@ export function versionText(version: number): string {
  * Identifies the pod template. Pods with another revision are old. The suffix `bad` means that the
  * pods never get ready.
  */
-function revisionOf(desiredSpec: DesiredSpec): string {
+export function configText(desiredSpec: DesiredSpec): string {
   return `r${desiredSpec.version}-${desiredSpec.config}-${desiredSpec.neverGetsReady ? "bad" : "good"}`;
 }
 
@@ -89,7 +89,7 @@ export function manifestOf(
     ? {
         version: versionText(desiredSpec.version),
         count: desiredSpec.replicas,
-        config: revisionOf(desiredSpec),
+        config: configText(desiredSpec),
         ...ref,
       }
     : workloadSpec(id.name, desiredSpec);
@@ -123,13 +123,13 @@ function workloadSpec(app: string, desiredSpec: DesiredSpec): JsonObject {
     replicas: desiredSpec.replicas,
     ...(desiredSpec.isPaused ? { paused: true } : {}),
     selector: { matchLabels: { app } },
-    template: { metadata: { labels, annotations: { config: revisionOf(desiredSpec) } } },
+    template: { metadata: { labels, annotations: { config: configText(desiredSpec) } } },
   };
 }
 
 /** The `LiveSpec.revision` of an object with this spec. */
 export function revisionText(desiredSpec: DesiredSpec): string {
-  return `${versionText(desiredSpec.version)} ${revisionOf(desiredSpec)}`;
+  return `${versionText(desiredSpec.version)} ${configText(desiredSpec)}`;
 }
 
 /** The parsed live spec, regardless of its author. */

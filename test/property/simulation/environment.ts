@@ -8,6 +8,7 @@ import {
   drawEdit,
   drawVersion,
   editVersion,
+  recommit,
 } from "./commit.ts";
 import { isMember } from "./delete-check.ts";
 import { type DesiredSpec, manifestOf, readSpec, revisionText } from "./desired-spec.ts";
@@ -22,6 +23,8 @@ export interface SimEnvironment {
   readonly random: Random;
   readonly server: SimServer;
   readonly commits: Commit[];
+  /** Set in a scenario with incidents, where equal manifests do not make the same commit. */
+  readonly drawMessage?: (() => string) | undefined;
   /** Adds a line to the trace. The text is built only when tracing is on. */
   readonly trace: (text: () => string) => void;
 }
@@ -69,7 +72,7 @@ export function matchesGit(environment: SimEnvironment, object: SimObject): bool
   );
 }
 
-function isWritten(environment: SimEnvironment, object: SimObject): boolean {
+export function isWritten(environment: SimEnvironment, object: SimObject): boolean {
   const desiredSpec = desiredSpecOf(environment, object);
   if (desiredSpec === undefined) return !isMember(object);
   return object.live !== undefined && readSpec(object.live).revision === revisionText(desiredSpec);
@@ -89,11 +92,17 @@ export function randomObject({ random, server }: SimEnvironment): SimObject {
 }
 
 export function addCommit(environment: SimEnvironment, options: CommitOptions): void {
-  const { commits, random, trace, server } = environment;
+  const { commits, random, server } = environment;
   const identities = server.objects.map(({ identity }) => identity);
-  const commit = drawCommit(random, identities, { before: commits.at(-1), ...options });
+  pushCommit(environment, drawCommit(random, identities, { before: commits.at(-1), ...options }));
+}
+
+export function pushCommit(environment: SimEnvironment, drawn: Commit): void {
+  const { commits, drawMessage, trace, server } = environment;
+  const commit = drawMessage ? recommit(drawn, commits.length, drawMessage()) : drawn;
   commits.push(commit);
-  trace(() => `commit ${formatCommit(commit, server.objects)}`);
+  const trailer = commit.message.includes("\n") ? " (override)" : "";
+  trace(() => `commit ${formatCommit(commit, server.objects)}${trailer}`);
 }
 
 /** Adds a random commit. Most are satisfiable, some never get ready, and a few are empty. */

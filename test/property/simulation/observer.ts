@@ -29,7 +29,8 @@ export interface ObjectState {
 /** The version and revision of an object in Git. */
 export interface DesiredVersion {
   readonly version: number;
-  readonly revision: string;
+  /** `undefined` if a hot-fix may keep another. */
+  readonly revision: string | undefined;
 }
 
 /** A write by the agent. */
@@ -55,6 +56,8 @@ export interface ObservedWrite {
    * rule.
    */
   readonly isChange: boolean;
+  /** In a rollback, dependents return before a target that still has its newer spec. */
+  readonly isRollback: boolean;
 }
 
 /**
@@ -141,7 +144,15 @@ export class Observer {
         (each) => highestVersion(each) > (desired?.version ?? highestVersion(each)),
       );
       // In a downgrade, dependents go first. The skew rule checks that order.
-      const isExcused = edge.gate !== "range" && isDowngrading;
+      const isReturning =
+        write.isRollback &&
+        edge.gate === "rolled-out" &&
+        statesSinceRead.some(
+          (each) =>
+            (each.isActive && !each.isSettled) ||
+            (each.isActive && each.revision !== desired?.revision),
+        );
+      const isExcused = edge.gate !== "range" && (isDowngrading || isReturning);
       return isExcused || statesSinceRead.some((each) => isGateOpen(edge, each, desired?.revision))
         ? []
         : [`is applied although ${nameOf(target)} is not ${edge.gate}`];

@@ -1,3 +1,4 @@
+import { formatTime } from "../../../src/core/model/base/time.ts";
 import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import { setLeader } from "../../support/agent/leadership.ts";
 import { type Commit, drawIdentities } from "./commit.ts";
@@ -9,6 +10,7 @@ import {
   disruptOperator,
   editExternally,
   isAllWritten,
+  isWritten,
   matchesGit,
   randomObject,
   rollBackPair,
@@ -18,6 +20,10 @@ import {
   toggleWatchLag,
 } from "./environment.ts";
 import { FaultInjector } from "./fault-injector.ts";
+import { IncidentJudge } from "./incidents/judge.ts";
+import { OnCall } from "./incidents/on-call.ts";
+import { drawPolicy, OVERRIDE_MESSAGE, settingsOf } from "./incidents/policy.ts";
+import { readRollback, STATE_KEY } from "./incidents/stored-state.ts";
 import { type Random, seededRandom } from "./random.ts";
 import {
   fetchCommits,
@@ -57,6 +63,9 @@ const OPERATOR_STEPS_MAX = { perEvent: 30, betweenRequests: 14 } as const;
  */
 const IDLE_PASS_PROBABILITY = 0.2;
 
+/** One seed in this many has rollbacks, hot-fixes and windows. */
+const INCIDENT_SEED_STEP = 5;
+
 /**
  * One random history of a stack. The seed determines commits, rollouts, user edits, lagging
  * watches, API errors, kills and Lease changes, also between requests. The agent is the real code.
@@ -74,6 +83,10 @@ export class Scenario {
   #agentCount = 0;
   #passes = 0;
   readonly #clock = new SimClock();
+  readonly #onCall: OnCall | undefined;
+  readonly #settings: object = {};
+  /** Whether something has happened since the latest pass began that the agent may not have seen. */
+  #isDisturbed = false;
 
   constructor(seed: number, { isTraced }: { readonly isTraced: boolean }) {
     this.#random = seededRandom(seed);
@@ -83,7 +96,9 @@ export class Scenario {
       reportsEarly: this.#random.chance(0.4),
     }));
     this.#monitor = new WriteMonitor(this.#server);
+    const policy = seed % INCIDENT_SEED_STEP === 0 ? drawPolicy(this.#random) : undefined;
     this.#environment = {
+      drawMessage: policy && (() => (this.#random.chance(0.25) ? OVERRIDE_MESSAGE : "change")),
       random: this.#random,
       server: this.#server,
       commits: this.#commits,
@@ -91,23 +106,45 @@ export class Scenario {
         if (isTraced) this.#trace.push(text());
       },
     };
-    addCommit(this.#environment, { isSatisfiable: true, isHealthy: this.#random.chance(0.7) });
+    if (policy !== undefined) {
+      const parts = { policy, clock: this.#clock, violations: this.#monitor.violations };
+      const judge = new IncidentJudge(this.#environment, parts);
+      this.#monitor.judge = judge;
+      this.#settings = settingsOf(policy);
+      this.#onCall = new OnCall(this.#environment, {
+        ...parts,
+        judge,
+        runUntil: async (isDone, rounds) => this.#runUntil(isDone, rounds),
+      });
+    }
+    const isHealthy = policy !== undefined || this.#random.chance(0.7);
+    addCommit(this.#environment, { isSatisfiable: true, isHealthy });
     this.#agents = [this.#startAgent()];
   }
 
   async run(): Promise<ScenarioResult> {
+    if (this.#onCall !== undefined) {
+      this.#faultInjector.isStopped = true;
+      await this.#runUntilInSync();
+      await this.#onCall.drill();
+      this.#faultInjector.isStopped = false;
+    }
     const eventCount = 8 + this.#random.int(14);
     for (let step = 0; step < eventCount; step += 1) {
       await this.#runRandomEvent();
       this.#clock.advance(this.#random.int(20_000));
     }
     await this.#converge();
-    if (this.#random.chance(0.5)) await this.#rollBackManually();
+    if (this.#onCall === undefined && this.#random.chance(0.5)) await this.#rollBackManually();
     const { violations, writes, deletes } = this.#monitor;
     return { violations, trace: this.#trace, writes, deletes, passes: this.#passes };
   }
 
   async #runRandomEvent(): Promise<void> {
+    if (this.#onCall !== undefined && this.#random.chance(0.3)) {
+      this.#onCall.actRandomly();
+      if (this.#random.chance(0.5)) await this.#passIfTriggered();
+    }
     const roll = this.#random.int(100);
     if (roll < 29) await this.#passIfUseful();
     else if (roll < 48) runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.perEvent);
@@ -134,7 +171,7 @@ export class Scenario {
   }
 
   #hasUnseenCommit(): boolean {
-    return this.#holder().commit !== this.#commits.at(-1);
+    return this.#holder().tip !== this.#commits.at(-1);
   }
 
   /**
@@ -150,12 +187,18 @@ export class Scenario {
   async #pass(agent: SimAgent): Promise<void> {
     fetchCommits(agent, this.#commits);
     if (this.#faultInjector.lateRequests.isEmpty()) this.#monitor.trimHistory();
+    this.#monitor.judge?.onStateSeen();
     agent.reads.clear();
     agent.transferred.clear();
     this.#passes += 1;
-    this.#environment.trace(() => `pass of ${agent.name} at ${agent.stack.source.tip.slice(0, 6)}`);
+    this.#environment.trace(
+      () =>
+        `pass of ${agent.name} at ${agent.stack.source.tip.slice(0, 6)}, ${formatTime(this.#clock.now()).slice(14, 19)}`,
+    );
     const previousViolationCount = this.#monitor.violations.length;
+    this.#isDisturbed = !this.#faultInjector.lateRequests.isEmpty();
     const outcome = await passOnce(agent);
+    if (outcome?.status.inSync === true) this.#checkInSync(agent);
     for (const violation of this.#monitor.violations.slice(previousViolationCount)) {
       this.#environment.trace(() => `VIOLATION ${violation}`);
     }
@@ -164,6 +207,19 @@ export class Scenario {
     const others = this.#agents.filter((each) => each !== agent);
     this.#agents = others.length > 0 ? others : [this.#startAgent()];
     this.#takeLease(this.#holder());
+  }
+
+  /** A leader that has seen everything may say "in sync" only if the cluster has the tip. */
+  #checkInSync({ port, stack }: SimAgent): void {
+    const isLagging = [...port.watches].some((each) => each.isLagging && !each.isStopped);
+    if (this.#isDisturbed || isLagging || !stack.elector.isLeader) return;
+    const specs = this.#commits.at(-1)?.specs ?? [];
+    const differing = this.#server.objects.filter(
+      (each) => specs[each.identity.index] !== undefined && !isWritten(this.#environment, each),
+    );
+    const causes = differing.map(({ identity }) => `o${identity.index} differs`);
+    if (readRollback(this.#server) !== undefined) causes.push("it is rolled back");
+    this.#monitor.violations.push(...causes.map((cause) => `in sync although ${cause}`));
   }
 
   #takeLease(next: SimAgent): void {
@@ -191,7 +247,9 @@ export class Scenario {
       },
       write: (key, body, send) => {
         const object = this.#server.find(key);
-        if (object === undefined) return send();
+        if (object === undefined) {
+          return (key === STATE_KEY && this.#monitor.judge?.monitorState(send, agent)) || send();
+        }
         const after = this.#monitor.monitorWrite(object, { body, send }, agent);
         this.#environment.trace(
           () => `  wrote o${object.identity.index}: ${readSpec(body).revision}`,
@@ -206,19 +264,30 @@ export class Scenario {
     const agent = startAgent(
       { name: `agent-${this.#agentCount}`, port, reads, transferred },
       this.#clock,
+      this.#settings,
     );
     return agent;
   }
 
   /** Checks that no write starts for a superseded commit, or without the Lease. */
   #checkWriteStart({ verb, key }: Pick<SimRequest, "verb" | "key">, agent: SimAgent): void {
-    const { commit, stack, port } = agent;
+    const { tip, stack, port } = agent;
+    const { judge } = this.#monitor;
     const object = this.#server.find(key);
-    if (object === undefined || port.isDead || !WRITE_VERBS.has(verb)) return;
+    if (port.isDead || !WRITE_VERBS.has(verb)) return;
+    if (object === undefined || !agent.transferred.has(object)) judge?.onBegin(key, agent);
+    if (object === undefined) return;
+    // The judge decides whether another commit than the tip may be applied.
+    const active = judge && stack.source.desired?.revision;
+    agent.commit = this.#commits.find(({ revision }) => revision === active) ?? tip;
     // An apply after an ownership transfer completes a write that has already started.
     const hasStarted = agent.transferred.has(object);
     if (verb === "patch") agent.transferred.add(object);
-    if (hasStarted || (stack.elector.isLeader && stack.source.tip === commit?.revision)) return;
+    const isCurrent =
+      stack.source.tip === tip?.revision ||
+      agent.commit !== tip ||
+      judge?.isRollback(key, agent) === true;
+    if (hasStarted || (stack.elector.isLeader && isCurrent)) return;
     this.#monitor.violations.push(
       `o${object.identity.index}: a write begins after it was superseded`,
     );
@@ -237,9 +306,12 @@ export class Scenario {
 
   /** Injects a random event between two requests of a pass. */
   #interleaveEvent({ key }: SimRequest, agent: SimAgent): void {
-    const roll = this.#random.int(9);
+    const roll = this.#random.int(this.#onCall === undefined ? 9 : 12);
     this.#environment.trace(() => "  meanwhile:");
-    if (roll < 4) runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);
+    this.#isDisturbed = true;
+    if (roll >= 9) this.#onCall?.actRandomly();
+    else if (roll < 4)
+      runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);
     else if (roll < 6) editExternally(this.#environment);
     else if (roll < 7) this.#moveLease();
     else if (this.#server.find(key) !== undefined) {
@@ -281,13 +353,22 @@ export class Scenario {
     await this.#runUntilInSync();
   }
 
-  async #runUntilInSync(): Promise<void> {
-    for (let round = 0; round < ROUNDS_MAX; round += 1) {
+  async #runUntil(isDone: () => boolean, rounds = ROUNDS_MAX): Promise<boolean> {
+    for (let round = 0; round < rounds; round += 1) {
       await this.#passIfTriggered();
-      if (this.#isInSync()) return;
+      if (isDone()) return true;
       runAllOperators(this.#environment);
       this.#clock.advance(10_000);
     }
+    return false;
+  }
+
+  async #runUntilInSync(): Promise<void> {
+    const isInSync = await this.#runUntil(() => {
+      this.#onCall?.resumeIfStuck();
+      return this.#isInSync();
+    });
+    if (isInSync) return;
     const unsyncedObjects = this.#server.objects.filter(
       (each) => !matchesGit(this.#environment, each),
     );
@@ -313,6 +394,7 @@ export class Scenario {
     const { objects } = this.#server;
     return (
       isSyncedAndIdle(this.#holder()) &&
+      this.#holder().stack.status.inSync &&
       objects.every((each) => matchesGit(this.#environment, each))
     );
   }

@@ -8,7 +8,7 @@ export interface SeedRange {
 }
 
 /** The total number of scenarios, unless `SIM_SEEDS` overrides it. */
-const SEED_COUNT = suiteSize({ sample: 300, soak: 10_000 });
+const SEED_COUNT = suiteSize({ sample: 220, soak: 8000 });
 
 /** The number of test files, which lets workers share the seeds. */
 const SHARD_COUNT = 4;

@@ -7,7 +7,7 @@ import type { CheckOutResult } from "../../../src/agent/source/checkout.ts";
 import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { SourceError } from "../../../src/core/model/base/errors.ts";
-import { Memos } from "../../../src/core/model/base/memoize.ts";
+import { Memos, memoizeByString } from "../../../src/core/model/base/memoize.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import { FakeReportBranch } from "../../support/agent/fake-report-branch.ts";
 import { FakeSource } from "../../support/agent/fake-source.ts";
@@ -28,33 +28,39 @@ export interface SimAgent {
   /** The objects whose field ownership this pass has transferred. */
   readonly transferred: Set<SimObject>;
   readonly source: SimSource;
-  /** The active commit. */
+  /** The tip that its latest pass started with. */
+  tip: Commit | undefined;
+  /** The active commit: the tip, unless a rollback or a window pins another. */
   commit: Commit | undefined;
   /** Whether a requeue or an event has requested a pass. */
   isPassRequested: boolean;
   requeueAtMs: number | undefined;
 }
 
-const CONFIG = `
-cluster: { name: sim, connect: kubeconfig }
-agent: { namespace: agents, concurrency: 4 }
-stacks:
-  - name: shop
-    source: { url: https://git.example/team/stack }
-    namespace: shop
-    apply: { preflight: false }
-`;
+const STACK = {
+  name: "shop",
+  source: { url: "https://git.example/team/stack" },
+  namespace: "shop",
+  apply: { preflight: false },
+};
 
 type SetupInput = Parameters<typeof createSetup>;
 
-function parseStack(): readonly [SetupInput[0], SetupInput[1]] {
-  const parsed = parseConfig(CONFIG, "agent.config.yaml");
-  const stack = parsed.ok ? parsed.value.config.stacks[0] : undefined;
-  if (!parsed.ok || stack === undefined) throw new Error("no config");
-  return [parsed.value.config, stack];
-}
-
-const [config, stackConfig] = parseStack();
+/** Parses the configuration for the JSON of further stack keys. */
+const parseStack = memoizeByString(
+  (settings): readonly [SetupInput[0], SetupInput[1]] => {
+    const file = {
+      cluster: { name: "sim", connect: "kubeconfig" },
+      agent: { namespace: "agents", concurrency: 4 },
+      stacks: [{ ...STACK, ...JSON.parse(settings) }],
+    };
+    const parsed = parseConfig(JSON.stringify(file), "agent.config.yaml");
+    const stack = parsed.ok ? parsed.value.config.stacks[0] : undefined;
+    if (!parsed.ok || stack === undefined) throw new Error("no config");
+    return [parsed.value.config, stack];
+  },
+  { countMax: 100, lengthMax: 1000 },
+);
 
 /** The commits that a process has fetched, already parsed. */
 class SimSource extends FakeSource {
@@ -64,8 +70,9 @@ class SimSource extends FakeSource {
     return [];
   }
 
-  override async readCommit() {
-    return { message: "change", author: "someone" };
+  override async readCommit(revision: string) {
+    const commit = this.commits.find((each) => each.revision === revision);
+    return { message: commit?.message ?? "change", author: "someone" };
   }
 
   checkOut(revision: string): CheckOutResult {
@@ -79,7 +86,9 @@ class SimSource extends FakeSource {
 export function startAgent(
   agentFields: Pick<SimAgent, "name" | "port" | "reads" | "transferred">,
   clock: ClockPort,
+  settings: object = {},
 ): SimAgent {
+  const [config, stackConfig] = parseStack(JSON.stringify(settings));
   const source = new SimSource();
   const setup = createSetup(config, stackConfig, {
     ports: portsOf({ port: agentFields.port, source }, clock),
@@ -106,6 +115,7 @@ export function startAgent(
     ...agentFields,
     stack,
     source,
+    tip: undefined,
     commit: undefined,
     isPassRequested: true,
     requeueAtMs: undefined,
@@ -147,6 +157,7 @@ export function fetchCommits(agent: SimAgent, commits: readonly Commit[]): void 
   const tip = commits.at(-1);
   if (tip === undefined) return;
   agent.source.commits = [...commits];
+  agent.tip = tip;
   agent.commit = tip;
   agent.source.tip = tip.revision;
   agent.stack.source.observeTip(tip.revision);

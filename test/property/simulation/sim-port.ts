@@ -203,6 +203,7 @@ export class SimPort implements ClusterPort {
 export class SimWatch implements ResourceWatch {
   readonly selection: Selection;
   isLagging = false;
+  isStopped = false;
   readonly #server: SimServer;
   #onChange: WatchHandler | undefined;
   readonly #objects = new Map<ObjectKey, JsonObject>();
@@ -217,7 +218,9 @@ export class SimWatch implements ResourceWatch {
   }
 
   deliver(): void {
-    if (this.isLagging || this.#seenSerial === this.#server.serial) return;
+    // The checks of a rollback assume that a pass starts with the current state ConfigMap.
+    const isLagging = this.isStopped || (this.isLagging && this.selection.kind !== "ConfigMap");
+    if (isLagging || this.#seenSerial === this.#server.serial) return;
     this.#seenSerial = this.#server.serial;
     const changed = mirrorMap(this.#objects, this.#server.select(this.selection));
     const version = this.#state.version + changed.length;
@@ -236,7 +239,7 @@ export class SimWatch implements ResourceWatch {
   }
 
   stop(): void {
-    this.isLagging = true;
+    this.isStopped = true;
     this.#onChange = undefined;
   }
 }

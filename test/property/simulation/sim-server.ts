@@ -26,7 +26,7 @@ export class SimServer {
   /** Objects that the agent creates for itself, such as the state ConfigMap. */
   readonly #agentObjects = new Map<ObjectKey, JsonObject>();
   #resourceVersion = 0;
-  /** A counter that increases with each change of a simulated object. */
+  /** A counter that increases with each change of an object. */
   serial = 0;
   onChange: (object: SimObject) => void = () => undefined;
 
@@ -153,6 +153,8 @@ export class SimServer {
     switch (kind) {
       case "Pod":
         return this.objects.filter(({ identity }) => !hasHiddenPods(identity)).flatMap(podBodies);
+      case "ConfigMap":
+        return [...this.#agentObjects];
       case "ReplicaSet":
         return this.objects.flatMap((each) => each.replicaSets.map(withKey));
       default:
@@ -169,6 +171,7 @@ export class SimServer {
       return;
     }
     this.#agentObjects.set(key, after);
+    this.serial += 1;
     this.#trackResourceVersion(after);
   }
 

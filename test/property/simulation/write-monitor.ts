@@ -1,9 +1,15 @@
 import { CONTROL_KEYS } from "../../../src/core/model/base/control-keys.ts";
 import { canonicalText, type JsonObject } from "../../../src/core/model/object/json.ts";
-import { annotationOf, resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
+import {
+  annotationOf,
+  idOf,
+  resourceVersionOf,
+} from "../../../src/core/model/object/live-object.ts";
+import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import type { Commit } from "./commit.ts";
 import { checkDelete, isMember } from "./delete-check.ts";
-import { readSpec, revisionText, type SimEdge } from "./desired-spec.ts";
+import { objectIdOf, readSpec, revisionText, type SimEdge } from "./desired-spec.ts";
+import type { IncidentJudge } from "./incidents/judge.ts";
 import {
   absentState,
   currentState,
@@ -19,18 +25,18 @@ interface AppliedRecord {
   readonly edges: readonly SimEdge[];
   /** The applied spec and `after` annotation, serialized for comparison. */
   readonly text: string;
-  readonly writer: Writer;
+  readonly writer: SimAgent;
   /** The apply before this one. */
   readonly before: AppliedRecord | undefined;
 }
-
-type Writer = Pick<SimAgent, "commit" | "reads">;
 
 /** Intercepts each write by the agent, and has the observer check it. */
 export class WriteMonitor {
   readonly violations: string[] = [];
   writes = 0;
   deletes = 0;
+  /** Set in a scenario with incidents. */
+  judge: IncidentJudge | undefined;
   readonly #server: SimServer;
   readonly #observer = new Observer();
   /** The agent's last apply of each object. */
@@ -52,7 +58,7 @@ export class WriteMonitor {
   monitorWrite(
     object: SimObject,
     request: { readonly body: JsonObject; readonly send: () => JsonObject },
-    agent: Writer,
+    agent: SimAgent,
   ): JsonObject {
     const { live } = object;
     const stateBeforeWrite = currentState(object, this.#server.serial);
@@ -66,6 +72,8 @@ export class WriteMonitor {
       this.violations.push(`o${object.identity.index}: a write changed nothing`);
     }
     this.#checkWrite(object, { before, body: request.body }, agent);
+    if (live !== undefined && hasPrecondition)
+      this.judge?.checkEdit(keyOf(object), object, live, agent);
     // The agent has seen its own write, even without a read in this pass. It has not seen an object
     // that a user created since its snapshot.
     if (hasPrecondition || live === undefined) agent.reads.set(object, this.#server.serial);
@@ -76,8 +84,9 @@ export class WriteMonitor {
   monitorDelete(
     object: SimObject,
     request: { readonly hasPreconditions: boolean; readonly send: () => void },
-    { commit, reads }: Writer,
+    agent: SimAgent,
   ): void {
+    const { commit, reads } = agent;
     const { objects, serial } = this.#server;
     const { live } = object;
     const violations = checkDelete({
@@ -89,17 +98,21 @@ export class WriteMonitor {
     });
     request.send();
     this.deletes += 1;
-    if (live !== undefined) this.violations.push(...violations);
+    if (live === undefined) return;
+    this.violations.push(...violations);
+    this.judge?.checkDelete(keyOf(object), object, live, agent);
   }
 
   #checkWrite(
     object: SimObject,
     { before, body }: { readonly before: ObjectState; readonly body: JsonObject },
-    agent: Writer,
+    agent: SimAgent,
   ): void {
     const { commit, reads } = agent;
     const edges = commit?.specs[object.identity.index]?.edges ?? [];
-    const text = `${canonicalText(body["spec"] ?? {})} ${annotationOf(body, CONTROL_KEYS.after) ?? ""}`;
+    // A write leaves out the fields that a hot-fix keeps.
+    const whole = this.judge?.hotfixes.has(object) === true ? manifestAt(body, agent) : body;
+    const text = `${canonicalText(whole["spec"] ?? {})} ${annotationOf(whole, CONTROL_KEYS.after) ?? ""}`;
     const lastApply = lastVisibleApply(this.#lastApplies.get(object), {
       text,
       wasPresent: before.isActive,
@@ -109,22 +122,35 @@ export class WriteMonitor {
     const violations = this.#observer.checkWrite({
       object,
       before,
-      version: readSpec(body).version,
+      version: readSpec(object.live ?? body).version,
       edges,
       dependents: this.#dependentsOf(object, commit),
       target: (index) => this.#server.objects[index],
-      desiredVersion: (index) => desiredVersionOf(commit, index),
+      desiredVersion: (index) => this.#desiredVersionOf(commit, index),
       // The agent has also seen its own writes since the read.
       readAt: (other) =>
         Math.max(reads.get(other) ?? this.#server.serial, this.#lastWriteSerials.get(other) ?? 0),
       isChange,
+      isRollback: this.judge?.isRollback(keyOf(object), agent) === true,
     });
+    if (isChange) this.judge?.checkChange(keyOf(object), agent);
+    if (isChange && before.isSettled) this.judge?.checkReturn(keyOf(object), object, agent);
     this.violations.push(...violations);
     this.#lastApplies.set(
       object,
       isChange ? { edges, text, writer: agent, before: lastApply } : lastApply,
     );
     this.#lastWriteSerials.set(object, this.#server.serial);
+  }
+
+  #desiredVersionOf(commit: Commit | undefined, index: number): DesiredVersion | undefined {
+    const [desiredSpec, object] = [commit?.specs[index], this.#server.objects[index]];
+    if (desiredSpec === undefined || object === undefined) return undefined;
+    const hasHotfix = this.judge?.hotfixes.has(object) === true;
+    return {
+      version: desiredSpec.version,
+      revision: hasHotfix ? undefined : revisionText(desiredSpec),
+    };
   }
 
   /**
@@ -149,7 +175,7 @@ export class WriteMonitor {
  */
 function lastVisibleApply(
   last: AppliedRecord | undefined,
-  write: { readonly text: string; readonly wasPresent: boolean; readonly writer: Writer },
+  write: { readonly text: string; readonly wasPresent: boolean; readonly writer: SimAgent },
 ): AppliedRecord | undefined {
   const isUnrecorded =
     last?.writer !== write.writer && !write.wasPresent && last?.before?.text === write.text;
@@ -163,9 +189,13 @@ function edgeTo(
   return edges?.find((edge) => edge.target === identity.index);
 }
 
-function desiredVersionOf(commit: Commit | undefined, index: number): DesiredVersion | undefined {
-  const desiredSpec = commit?.specs[index];
-  return desiredSpec === undefined
-    ? undefined
-    : { version: desiredSpec.version, revision: revisionText(desiredSpec) };
+function keyOf({ identity }: SimObject): string {
+  return objectKey(objectIdOf(identity));
+}
+
+/** The manifest of the commit that a request names. */
+function manifestAt(body: JsonObject, { source }: SimAgent): JsonObject {
+  const revision = annotationOf(body, CONTROL_KEYS.revision);
+  const { manifests = [] } = source.commits.find((each) => each.revision === revision) ?? {};
+  return manifests.find(({ id }) => id.name === idOf(body).name)?.body ?? body;
 }

@@ -1,0 +1,28 @@
+import { objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { objectKey } from "../../../../src/core/model/object/object-id.ts";
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { stateConfigMapId } from "../../../../src/core/plan/inventory/state-config-map.ts";
+import {
+  parseRollback,
+  type StoredRollback,
+} from "../../../../src/core/plan/inventory/stored-rollback.ts";
+import type { RolloutRecord } from "../../../../src/core/report/documents/rollout-record.ts";
+import type { SimServer } from "../sim-server.ts";
+
+export const STATE_KEY = objectKey(stateConfigMapId("shop", "agents"));
+
+export function readRollback(server: SimServer): StoredRollback | undefined {
+  return parseRollback(textAt(server.read(STATE_KEY), "data", "rollback"));
+}
+
+export function readRecords(server: SimServer): readonly RolloutRecord[] {
+  return parseRollouts(textAt(server.read(STATE_KEY), "data", "rollouts"));
+}
+
+/** Stores or removes a rollback, as the CLI does. */
+export function writeRollback(server: SimServer, rollback: StoredRollback | undefined): void {
+  const live = server.read(STATE_KEY);
+  const { rollback: _, ...others } = objectAt(live, "data") ?? {};
+  const data = { ...others, ...(rollback && { rollback: JSON.stringify(rollback) }) };
+  server.apply({ ...live, data }, { isDryRun: false });
+}
