@@ -59,7 +59,11 @@ export async function suspendAll(
     throw failure.reason;
   }
   if (request === undefined) results.push(...findHeldChildren(loaded, top, nowMs));
-  const stacks = results.map(({ text: _, ...fields }) => fields);
+  const stacks = results.map(({ name, suspended, rolledBackTo }) => ({
+    name,
+    suspended,
+    rolledBackTo,
+  }));
   context.stdout(command.output === "json" ? renderJson({ stacks }) : renderLines(results));
   return EXIT_CODES.success;
 }
