@@ -146,7 +146,7 @@ export class Observer {
       // In a downgrade, dependents go first. The skew rule checks that order.
       const isReturning =
         write.isRollback &&
-        edge.gate === "rolled-out" &&
+        edge.gate !== "exists" &&
         statesSinceRead.some(
           (each) =>
             (each.isActive && !each.isSettled) ||

@@ -275,11 +275,8 @@ export class Scenario {
     const { judge } = this.#monitor;
     const object = this.#server.find(key);
     if (port.isDead || !WRITE_VERBS.has(verb)) return;
-    if (object === undefined || !agent.transferred.has(object)) judge?.onBegin(key, agent);
+    if (object === undefined || !agent.transferred.has(object)) this.#beginWrite(key, agent);
     if (object === undefined) return;
-    // The judge decides whether another commit than the tip may be applied.
-    const active = judge && stack.source.desired?.revision;
-    agent.commit = this.#commits.find(({ revision }) => revision === active) ?? tip;
     // An apply after an ownership transfer completes a write that has already started.
     const hasStarted = agent.transferred.has(object);
     if (verb === "patch") agent.transferred.add(object);
@@ -291,6 +288,15 @@ export class Scenario {
     this.#monitor.violations.push(
       `o${object.identity.index}: a write begins after it was superseded`,
     );
+  }
+
+  /** With incidents, the judge decides whether another commit than the tip may be applied. */
+  #beginWrite(key: string, agent: SimAgent): void {
+    const { judge } = this.#monitor;
+    if (judge === undefined) return;
+    judge.onBegin(key, agent);
+    const active = agent.stack.source.desired?.revision;
+    agent.commit = this.#commits.find(({ revision }) => revision === active) ?? agent.tip;
   }
 
   #onRequest(request: SimRequest, agent: SimAgent): void {
@@ -310,9 +316,9 @@ export class Scenario {
     this.#environment.trace(() => "  meanwhile:");
     this.#isDisturbed = true;
     if (roll >= 9) this.#onCall?.actRandomly();
-    else if (roll < 4)
+    else if (roll < 4) {
       runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);
-    else if (roll < 6) editExternally(this.#environment);
+    } else if (roll < 6) editExternally(this.#environment);
     else if (roll < 7) this.#moveLease();
     else if (this.#server.find(key) !== undefined) {
       // The pass has already read the repository, so it continues with its commit.

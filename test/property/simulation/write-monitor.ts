@@ -72,8 +72,9 @@ export class WriteMonitor {
       this.violations.push(`o${object.identity.index}: a write changed nothing`);
     }
     this.#checkWrite(object, { before, body: request.body }, agent);
-    if (live !== undefined && hasPrecondition)
+    if (live !== undefined && hasPrecondition) {
       this.judge?.checkEdit(keyOf(object), object, live, agent);
+    }
     // The agent has seen its own write, even without a read in this pass. It has not seen an object
     // that a user created since its snapshot.
     if (hasPrecondition || live === undefined) agent.reads.set(object, this.#server.serial);
@@ -110,9 +111,7 @@ export class WriteMonitor {
   ): void {
     const { commit, reads } = agent;
     const edges = commit?.specs[object.identity.index]?.edges ?? [];
-    // A write leaves out the fields that a hot-fix keeps.
-    const whole = this.judge?.hotfixes.has(object) === true ? manifestAt(body, agent) : body;
-    const text = `${canonicalText(whole["spec"] ?? {})} ${annotationOf(whole, CONTROL_KEYS.after) ?? ""}`;
+    const text = this.#textOf(object, body, agent);
     const lastApply = lastVisibleApply(this.#lastApplies.get(object), {
       text,
       wasPresent: before.isActive,
@@ -141,6 +140,12 @@ export class WriteMonitor {
       isChange ? { edges, text, writer: agent, before: lastApply } : lastApply,
     );
     this.#lastWriteSerials.set(object, this.#server.serial);
+  }
+
+  #textOf(object: SimObject, body: JsonObject, agent: SimAgent): string {
+    // A write leaves out the fields that a hot-fix keeps.
+    const whole = this.judge?.hotfixes.has(object) === true ? manifestAt(body, agent) : body;
+    return `${canonicalText(whole["spec"] ?? {})} ${annotationOf(whole, CONTROL_KEYS.after) ?? ""}`;
   }
 
   #desiredVersionOf(commit: Commit | undefined, index: number): DesiredVersion | undefined {

@@ -2,6 +2,7 @@ import { CONTROL_KEYS } from "../../../../src/core/model/base/control-keys.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { annotationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { StoredRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
+import type { RolloutRecord } from "../../../../src/core/report/documents/rollout-record.ts";
 import type { Commit } from "../commit.ts";
 import { configText, readSpec, revisionText } from "../desired-spec.ts";
 import type { SimEnvironment } from "../environment.ts";
@@ -81,28 +82,27 @@ export class IncidentJudge {
 
   /** Sends a write of the state ConfigMap, and checks what it begins or ends. */
   monitorState(send: () => JsonObject, agent: SimAgent): JsonObject {
-    const { server, trace } = this.#environment;
+    const { server } = this.#environment;
     const [before, [previous]] = [readRollback(server), readRecords(server)];
     const result = send();
-    if (!agent.port.isDead || before?.to !== readRollback(server)?.to) this.onStateSeen();
     const [after, [newest]] = [readRollback(server), readRecords(server)];
+    if (!agent.port.isDead || before?.to !== after?.to) this.onStateSeen();
     if (before !== undefined && after === undefined) this.#checkEnd(before, agent);
-    if (after?.automatic === true && after.since !== before?.since)
+    if (after?.automatic === true && after.since !== before?.since) {
       this.#checkAutomatic(after, agent);
-    if (
-      newest !== undefined &&
-      (newest.number !== previous?.number || newest.outcome !== previous.outcome)
-    ) {
-      trace(() => `  record ${newest.number}: ${newest.commit.slice(0, 6)} ${newest.outcome}`);
     }
-    if (newest === undefined || newest.number === previous?.number) return result;
-    // A rollout has begun once it is recorded, because the agent may be killed before its first write.
-    const commit = this.#find(newest.commit);
-    const needsNoWrite = newest.outcome === "succeeded";
+    if (newest !== undefined && newest.number !== previous?.number) this.#onRecord(newest, agent);
+    return result;
+  }
+
+  /** A rollout has begun once it is recorded, because the agent may be killed before its first write. */
+  #onRecord(record: RolloutRecord, agent: SimAgent): void {
+    this.#environment.trace(() => `  records ${record.commit.slice(0, 6)} as ${record.outcome}`);
+    const commit = this.#find(record.commit);
+    const needsNoWrite = record.outcome === "succeeded";
     if (needsNoWrite || this.#mayApply(commit, this.#momentOf(STATE_KEY, agent))) {
       this.#begun = commit?.content;
     }
-    return result;
   }
 
   /** Checks a delete, or a write that differs from the last one. */

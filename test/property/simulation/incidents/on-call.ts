@@ -67,7 +67,7 @@ export class OnCall {
     const { commits, random, server } = environment;
     const { policy, runUntil, violations } = this.#parts;
     const good = commits.slice(-1);
-    const isBroken = random.chance(0.5);
+    const isBroken = random.chance(policy.rollsBack ? 0.8 : 0.4);
     addCommit(environment, { isSatisfiable: true, isHealthy: true, isBroken });
     await runUntil(() => readRecords(server).length > 1, 10);
     if (isBroken && policy.rollsBack) {
