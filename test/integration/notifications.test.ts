@@ -144,7 +144,7 @@ test.each([
 test("at most 100 notifications are queued for an unresponsive receiver, and they do not block shutdown", async () => {
   const { url } = await startReceiver(() => undefined);
   const { receiver, warnings } = openReceiver({ url });
-  for (let count = 0; count < 102; count += 1) receiver.send(DRIFT);
+  for (let count = 0; count < 102; count += 1) void receiver.send(DRIFT);
   expect(warnings).toEqual(["dropped a notification: the queue is full"]);
   await receiver.close();
   expect(warnings).toHaveLength(102);

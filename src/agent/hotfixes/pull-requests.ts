@@ -143,8 +143,9 @@ function explainNoPullRequest({ ports }: Parts["setup"]): string {
 }
 
 function explainClose({ end, untilMs }: HotfixRecord, nowMs: number): string {
-  if (end?.why === "ended")
+  if (end?.why === "ended") {
     return "Closing because the hot-fix was ended. Lockstep reverts its edits.";
+  }
   return nowMs >= untilMs
     ? `Closing because the hot-fix expired at ${expiryText(untilMs)}. Lockstep reverts its edits; reopen and merge this to get them back.`
     : "Closing because nothing is left to propose: the edits were undone or committed, or cannot be written to Git.";

@@ -283,6 +283,11 @@ function findObstacle(status: StackStatus, commit: string): string | undefined {
   }
   if ((status.children?.rejected.length ?? 0) > 0) return `${stack} rejects a declaration`;
   if (status.revision !== commit) return `${stack} is at another commit`;
+  return findRolloutObstacle(status);
+}
+
+function findRolloutObstacle(status: StackStatus): string | undefined {
+  const stack = `stack ${status.name}`;
   if (status.rollout === "incomplete") return `${stack} is not rolled out and healthy`;
   // Its health may be due to the edits, which the commit does not have.
   if (status.hotfixes?.some(({ edits = 0 }) => edits > 0)) return `${stack} has a live hot-fix`;

@@ -140,75 +140,43 @@ export class Reconciler {
     });
     this.cache = new ClusterCache(setup, this.state, queue, () => this.ownStatus.inSync);
     this.otherStacks = new OtherStacks(setup, registry, planReadOnly);
-    const { cache, otherStacks, requests, source, state } = this;
     this.elector = this.#createElector();
-    const { elector, errors } = this;
+    const { cache, elector, errors, otherStacks, requests, source, state } = this;
     const currentStatus = (): StackStatus => this.#status.current;
-    const common = { setup, currentStatus };
-    const dependencies = new StackDependencies({ ...common, otherStacks, registry, requests });
-    const healthChecks = new HealthChecks({ setup, cache, dependencies, requests });
-    [this.#dependencies, this.#healthChecks] = [dependencies, healthChecks];
-    const sharedParts = { cache, otherStacks, queue, requests, source, state };
-    this.hotfixes = new HotfixTracker({ ...sharedParts, setup, elector, errors });
+    const base = { setup, registry, queue, requests, errors, elector, currentStatus };
+    const parts = { ...base, cache, otherStacks, source, state };
+    this.#dependencies = new StackDependencies(parts);
+    this.#healthChecks = new HealthChecks({ ...parts, dependencies: this.#dependencies });
+    this.hotfixes = new HotfixTracker(parts);
     this.planning = new PlannerState(setup, {
+      ...parts,
       hotfixes: this.hotfixes,
-      ...sharedParts,
       family: registry.children.memberOf(setup, this),
       otherAgent: new OtherAgent(setup, queue, registry),
-      dependencies,
+      dependencies: this.#dependencies,
       planner: overrides.planner ?? new Planner(),
     });
-    this.executor = new Executor(setup, { cache, requests, source, state });
-    this.rollouts = new RolloutRecorder({ setup, source, state, children: registry.children });
-    const { rollouts } = this;
+    this.executor = new Executor(setup, parts);
+    this.rollouts = new RolloutRecorder({ ...parts, children: registry.children });
+    const { executor, hotfixes, planning, rollouts } = this;
 
-    this.promoter = new Promoter({ ...common, elector, otherStacks, queue });
-    this.reports = new ReportPublisher({ ...common, ...sharedParts, elector, errors, rollouts });
-    this.pullRequests = new PullRequestPublisher(
-      { setup, elector, errors, queue, source, state },
-      this.reports,
-    );
-    this.commitStatuses = new CommitStatusPublisher({ ...common, elector, errors });
-    const { commitStatuses, executor, planning, promoter, pullRequests, reports } = this;
-    this.notifier = new Notifier({
-      ...sharedParts,
-      ...common,
-      elector,
-      registry,
-      rollouts,
-    });
-    this.recorder = new Recorder({
-      notifier: this.notifier,
-      ...sharedParts,
-      ...common,
-      commitStatuses,
-      elector,
-      executor,
-      planning,
-      pullRequests,
-      reports,
-      rollouts,
-    });
+    this.promoter = new Promoter(parts);
+    this.reports = new ReportPublisher({ ...parts, rollouts });
+    this.pullRequests = new PullRequestPublisher(parts, this.reports);
+    this.commitStatuses = new CommitStatusPublisher(parts);
+    this.notifier = new Notifier({ ...parts, rollouts });
+    const { commitStatuses, notifier, promoter, pullRequests, reports } = this;
+    const publishers = { commitStatuses, notifier, promoter, pullRequests, reports };
+    this.recorder = new Recorder({ ...parts, ...publishers, executor, planning, rollouts });
     this.failures = new FailureResponder(this, registry);
-    this.#manualSync = new ManualSync({ setup, recorder: this.recorder, registry, state });
+    this.#manualSync = new ManualSync({ ...parts, recorder: this.recorder });
+    const trackers = { failures: this.failures, healthChecks: this.#healthChecks, hotfixes };
     this.#status = new StatusTracker(
-      {
-        setup,
-        cache,
-        errors,
-        failures: this.failures,
-        healthChecks,
-        hotfixes: this.hotfixes,
-        planning,
-        promoter,
-        pullRequests,
-        source,
-        state,
-      },
+      { ...parts, ...publishers, ...trackers, planning },
       registry.children,
       overrides.summarizer,
     );
-    this.#secretCollector = new SecretCollector({ setup, otherStacks, registry }, this.#status);
+    this.#secretCollector = new SecretCollector(parts, this.#status);
     this.#registry = registry;
     registry.add(setup.config.name, this);
   }

@@ -206,16 +206,21 @@ export class StatusTracker {
       ...source.pins.status,
       ...this.#parts.failures.status,
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
-      inSync:
-        status.inSync &&
-        !source.pins.isBehind &&
-        !source.chart.isProvisional &&
-        staleWarnings.length === 0 &&
-        !planning.hasSlowObjects &&
-        source.isCurrent(plan.revision),
+      inSync: status.inSync && staleWarnings.length === 0 && this.#isUpToDate(plan.revision),
     });
     this.#relate();
     return summary;
+  }
+
+  /** Whether the plan of this revision covered every object, and nothing newer is waiting. */
+  #isUpToDate(revision: string): boolean {
+    const { planning, source } = this.#parts;
+    return (
+      !source.pins.isBehind &&
+      !source.chart.isProvisional &&
+      !planning.hasSlowObjects &&
+      source.isCurrent(revision)
+    );
   }
 
   /** The restored fields stay until a revision has been chosen. */

@@ -1,6 +1,6 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, assert, beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
 import { installManifests } from "../../../src/core/config/install/manifests.ts";
 import { stackDocument } from "../../support/agent/child-stacks.ts";
@@ -29,6 +29,14 @@ async function install(namespace: string, name: string, config): Promise<void> {
   expect(await kubectl(["apply", "-f", "-"], { input })).toMatchObject({ code: 0 });
 }
 
+  async function get(namespace: string, name: string, path: string): Promise<string> {
+    return (await kubectl(["-n", namespace, "get", "cm", name, "-o", `jsonpath={${path}}`])).stdout;
+  }
+
+async function setUp(args: readonly string[], input?: string): Promise<void> {
+  expect(await kubectl(args, { input })).toMatchObject({ code: 0 });
+}
+
 describeReal("on call with only a kubeconfig", () => {
   let workspace;
   let agent;
@@ -41,14 +49,10 @@ describeReal("on call with only a kubeconfig", () => {
     return lockstep(commandLine.split(" "), { folder: laptop, env });
   }
 
-  async function get(namespace: string, name: string, path: string): Promise<string> {
-    return (await kubectl(["-n", namespace, "get", "cm", name, "-o", `jsonpath={${path}}`])).stdout;
-  }
-
   async function rollOut(files): Promise<void> {
     const commit = await workspace.commit(files);
     const result = await lockstep(["wait", "--commit", commit, "--timeout", "20s"], workspace);
-    expect(result.code, result.stdout + agent.output()).toBe(0);
+    assert.equal(result.code, 0, result.stdout + agent.output());
   }
 
   beforeAll(async () => {
@@ -71,13 +75,13 @@ describeReal("on call with only a kubeconfig", () => {
     const [, role = ""] =
       /```yaml\n(# on-call\.yaml[^`]*)```/.exec(await readFile(GUIDE, "utf8")) ?? [];
     const input = role.replaceAll("lockstep-system", agentNamespace);
-    expect(await kubectl(["apply", "-f", "-"], { input })).toMatchObject({ code: 0 });
+    await setUp(["apply", "-f", "-"], input);
     for (const commandLine of [
       `-n ${agentNamespace} create rolebinding on-call --role lockstep-on-call --user ${user.name}`,
       `-n ${namespace} create role on-call --verb get --resource configmaps`,
       `-n ${namespace} create rolebinding on-call --role on-call --user ${user.name}`,
     ]) {
-      expect(await kubectl(commandLine.split(" "))).toMatchObject({ code: 0 });
+      await setUp(commandLine.split(" "));
     }
     laptop = join(folder, "laptop");
     await mkdir(laptop);

@@ -36,8 +36,9 @@ export function findKeepReason(
   if (rules.tools?.owns(object) === true) return OF_OTHER_TOOL;
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
-  if (hotfixes?.objects.get(key) === "active")
+  if (hotfixes?.objects.get(key) === "active") {
     return "it has a hot-fix, and is pruned when that ends";
+  }
   const protection = findPruneBan(object);
   if (protection !== undefined) return protection;
   const unappliedMark = history.get(key)?.unappliedMark;
