@@ -29,9 +29,9 @@ async function install(namespace: string, name: string, config): Promise<void> {
   expect(await kubectl(["apply", "-f", "-"], { input })).toMatchObject({ code: 0 });
 }
 
-  async function get(namespace: string, name: string, path: string): Promise<string> {
-    return (await kubectl(["-n", namespace, "get", "cm", name, "-o", `jsonpath={${path}}`])).stdout;
-  }
+async function get(namespace: string, name: string, path: string): Promise<string> {
+  return (await kubectl(["-n", namespace, "get", "cm", name, "-o", `jsonpath={${path}}`])).stdout;
+}
 
 async function setUp(args: readonly string[], input?: string): Promise<void> {
   expect(await kubectl(args, { input })).toMatchObject({ code: 0 });

@@ -124,7 +124,8 @@ describe("an invalid command line", () => {
     },
     {
       commandLine: ["resume", "shop", "--all"],
-      problem: "--all: cannot be combined with the stack shop; expected the command without this option",
+      problem:
+        "--all: cannot be combined with the stack shop; expected the command without this option",
     },
     {
       commandLine: ["sync", "--timeout", "25d"],
