@@ -1,3 +1,4 @@
+import type { Adoption } from "../../core/drift/adopt/adoption.ts";
 import {
   expiryText,
   explainUnproposed,
@@ -6,12 +7,14 @@ import {
 import {
   driftIdentity,
   isReportable,
+  type ProposedDrift,
   withholdValues,
 } from "../../core/drift/proposals/proposal.ts";
 import { canonicalText } from "../../core/model/object/json.ts";
 import type { HotfixObservation } from "../../core/plan/hotfixes/lifecycle.ts";
 import type { HotfixRecord } from "../../core/plan/hotfixes/records.ts";
 import type { PlannedDrift } from "../../core/plan/model/plan.ts";
+import type { DesiredState } from "../../core/plan/model/snapshot.ts";
 import {
   BranchPullRequest,
   incidentBranchOf,
@@ -97,6 +100,7 @@ export class HotfixPullRequests {
         edits.map(({ drift }) => [driftIdentity(drift), canonicalText(drift.desired ?? null)]),
         record.untilMs,
         record.reason,
+        Object.keys(source.pins.status),
         // Another commit may allow an edit. It is no reason to push again, which may dismiss reviews.
         entry.proposal?.paths.length === 0 ? source.desired?.revision : "",
       ]);
@@ -116,15 +120,36 @@ export class HotfixPullRequests {
     const drifts = edits
       .filter(({ drift }) => isReportable(drift))
       .map((each) => withholdValues(each, findWithholdReason(this.#parts, each.drift)).drift);
-    const adoption = await planOwnEdits(this.#parts, desired, drifts);
+    const { adoption, base } = await this.#planEdits(desired, drifts);
     entry.proposal = {
       paths: adoption.edited.map(({ drift }) => drift.path),
       note: explainUnproposed(adoption, edits.length),
     };
     if (adoption.edited.length === 0) return undefined;
     const names = { stack: setup.config.name, cluster: setup.clusterName };
-    const texts = renderHotfixPullRequest({ ...names, hotfix, adoption });
-    return { base: desired.revision, files: adoption.files, ...texts };
+    const pin = source.pins.status;
+    // The tip of a child is the commit that its parent is pinned to.
+    const isBehind =
+      base !== source.tip || (pin.rollback ?? pin.window)?.inheritedFrom !== undefined;
+    const texts = renderHotfixPullRequest({ ...names, hotfix, adoption, pin, isBehind });
+    return { base, files: adoption.files, ...texts };
+  }
+
+  /**
+   * A pinned stack edits its tip, so that the pull request merges cleanly. If the tip changes an
+   * edited field too, a person must choose, and gets that as a conflict.
+   */
+  async #planEdits(
+    active: DesiredState,
+    drifts: readonly ProposedDrift[],
+  ): Promise<{ readonly adoption: Adoption<ProposedDrift>; readonly base: string }> {
+    const { atTip, pins } = this.#parts.source;
+    if (pins.isPinned && atTip !== undefined) {
+      const adoption = await planOwnEdits(this.#parts, atTip.desired, drifts);
+      const hasConflict = adoption.refused.some(({ reason }) => reason === "git-moved");
+      if (!hasConflict) return { adoption, base: atTip.desired.revision };
+    }
+    return { adoption: await planOwnEdits(this.#parts, active, drifts), base: active.revision };
   }
 
   #branchOf({ id, sinceMs, round }: HotfixRecord): string {

@@ -13,7 +13,10 @@ import type { StateStore } from "../state/store.ts";
 export interface PublisherContext {
   readonly setup: StackSetup;
   readonly currentStatus: () => StackStatus;
-  readonly source: Pick<SourceTracker, "tip" | "desired" | "pins" | "inputs" | "privateValues">;
+  readonly source: Pick<
+    SourceTracker,
+    "tip" | "atTip" | "desired" | "pins" | "inputs" | "privateValues"
+  >;
   readonly elector: Pick<LeaderElector, "isLeader">;
   readonly state: Pick<StateStore, "write">;
   readonly queue: Pick<WorkQueue, "requestPass">;

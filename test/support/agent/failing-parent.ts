@@ -1,5 +1,6 @@
 import { ClusterError } from "../../../src/core/model/base/errors.ts";
 import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
+import type { Notification } from "../../../src/core/report/documents/notification.ts";
 import { keyFrom } from "../plan/snapshot-builder.ts";
 import { CHART_RENDERER } from "./chart-renderer.ts";
 import { runParent } from "./child-stacks.ts";
@@ -26,7 +27,12 @@ export async function runFailingParent(
     if (!rejected.has(textAt(request.body, "data", "x") ?? "")) return apply(request);
     throw new ClusterError("invalid", "x is not allowed");
   };
-  hooks.portsOf = () => ({ pullRequests: forge });
+  const notifications: Notification[] = [];
+  const receiver = {
+    send: async (each: Notification) => notifications.push(each) > 0,
+    close: async () => undefined,
+  };
+  hooks.portsOf = () => ({ pullRequests: forge, receivers: [receiver] });
   hooks.renderers = [...PLAIN_RENDERERS, CHART_RENDERER];
   const onFailure = { pullRequest: true, rollback: true, after: "30s" };
   const agent = await runParent(
@@ -38,6 +44,7 @@ export async function runFailingParent(
     ...agent,
     forge,
     rejected,
+    notifications,
     /** Commits, and waits until a stall counts. */
     async pushAndWait(changes: Parameters<typeof agent.push>[0]): Promise<string> {
       const commit = await agent.push(changes);

@@ -1,6 +1,7 @@
 import { countText, truncate } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import { readablePath } from "../../model/object/pointer.ts";
+import type { StackStatus } from "../../report/documents/status-document.ts";
 import { explainUnadopted } from "../../report/messages/adoption.ts";
 import {
   codeOfValue,
@@ -21,6 +22,9 @@ interface HotfixContent {
   readonly cluster: string;
   readonly hotfix: { readonly id: string; readonly reason: string; readonly untilMs: number };
   readonly adoption: Adoption<ProposedDrift>;
+  readonly pin: Pick<StackStatus, "rollback" | "window">;
+  /** Whether the edits are based on an earlier commit than the branch's tip. */
+  readonly isBehind: boolean;
 }
 
 const ROWS_MAX = 25;
@@ -50,6 +54,7 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
     `${markdownCode(hotfix.id)} of stack ${markdownCode(stack)} was edited by hand in cluster ${markdownCode(cluster)}.`,
     `**Unless this is merged, Lockstep reverts the fix at ${expiryText(hotfix.untilMs)}.**`,
     ...(hotfix.reason === "" ? [] : [`Reason: ${markdownCode(hotfix.reason)}`]),
+    ...warnOfPin(content),
     ...markdownSection("Changes", tableOf(["Git → cluster", "Changed by"], edited)),
     ...markdownSection(
       "Not included: commit these yourself, or they are reverted",
@@ -65,6 +70,17 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
   const lines = adoption.edited.map(({ drift }) => `- ${commitText(readablePath(drift.path))}`);
   const message = `${title}\n\n${lines.join("\n")}\n\nLockstep-Offer: ${cluster}/${stack}\n`;
   return { title, body: `${body.join("\n\n")}\n`, message };
+}
+
+function warnOfPin({ pin: { rollback, window }, isBehind }: HotfixContent): readonly string[] {
+  const warnings = [
+    rollback &&
+      "**Merging ends the rollback**, and deploys the commits that it left. Revert or fix them first.",
+    window &&
+      "A window holds the stack's changes. After a merge, the fix stays live for up to 7 days, until one opens.",
+    isBehind && "This is based on the commit that runs, and may conflict with later ones.",
+  ];
+  return warnings.filter((each) => typeof each === "string");
 }
 
 export function expiryText(untilMs: number): string {

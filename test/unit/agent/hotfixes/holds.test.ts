@@ -1,0 +1,134 @@
+import { describe, expect, test } from "vitest";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { requestRollback } from "../../../support/agent/pins.ts";
+import { runWorkloadParent, workload } from "../../../support/agent/workload-parent.ts";
+
+const PATH = "apps/web/a.yaml";
+/** The fake clock starts at 00:16:40. */
+const FREEZE = { windows: [{ kind: "deny", schedule: "18 0 * * *", duration: "10m" }] };
+
+function manifest(x: string, w = "git"): string {
+  return `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  x: ${x}\n  w: ${w}\n`;
+}
+
+type Agent = Awaited<ReturnType<typeof runWorkloadParent>>;
+
+function newestProposal({ forge }: Agent) {
+  const { branchTip, pulls } = [...forge.branches.values()].at(-1) ?? {};
+  return { base: branchTip?.base, text: branchTip?.files.get(PATH), body: pulls?.[0]?.body };
+}
+
+describe("with version gates", () => {
+  function files(tag: string, gate: string): Record<string, string> {
+    const after = { "lockstep.dev/after": `StatefulSet.apps/web/db${gate}` };
+    return {
+      "apps/web/db.yaml": workload("db", tag),
+      "apps/web/api.yaml": workload("api", tag, after),
+    };
+  }
+
+  test.each(["", "@lockstep"])("an undone target holds its dependent (gate '%s')", async (gate) => {
+    const agent = await runWorkloadParent(files("1.0.0", gate), { onFailure: {} });
+    await agent.deploy(files("1.0.9", gate));
+    await agent.hotfix("web/db");
+    await agent.setTag("web/db", "1.0.0");
+    expect([agent.tagOf("web/db"), agent.tagOf("web/api")]).toEqual(["1.0.0", "1.0.0"]);
+    await agent.deploy(files("1.1.0", gate));
+    expect([agent.tagOf("web/db"), agent.tagOf("web/api")]).toEqual(["1.1.0", "1.1.0"]);
+  });
+
+  test("the end of a target's hot-fix does not take it below a hot-fixed dependent", async () => {
+    const agent = await runWorkloadParent(files("1.0.0", "@lockstep"), { onFailure: {} });
+    for (const id of ["web/db", "web/api"]) {
+      await agent.hotfix(id);
+      await agent.setTag(id, "1.1.0");
+    }
+    await agent.hotfix("web/db", "end");
+    expect([agent.tagOf("web/db"), agent.tagOf("web/api")]).toEqual(["1.1.0", "1.1.0"]);
+    await agent.hotfix("web/api", "end");
+    expect([agent.tagOf("web/db"), agent.tagOf("web/api")]).toEqual(["1.0.0", "1.0.0"]);
+  });
+});
+
+describe("while the stack is rolled back", () => {
+  async function runRolledBack(stack = "web") {
+    const agent = await runWorkloadParent({ [PATH]: manifest("old") });
+    const tip = await agent.deploy({ [PATH]: manifest("new") });
+    requestRollback(agent.cluster, stack, agent.clock.now());
+    await agent.hotfix("web/a");
+    return { ...agent, tip };
+  }
+
+  test("the pull request is based on the tip, and says that a merge ends the rollback", async () => {
+    const agent = await runRolledBack();
+    await agent.edit("web/a", { data: { w: "fix" } });
+    expect(agent.find("web/a")["data"]).toEqual({ x: "old", w: "fix" });
+    expect(newestProposal(agent)).toEqual({
+      base: agent.tip,
+      text: manifest("new", "fix"),
+      body: expect.stringContaining("Merging ends the rollback"),
+    });
+    expect(newestProposal(agent).body).not.toContain("conflict");
+  });
+
+  test.each([
+    ["the tip changes the same field", "web", { x: "fix" }, manifest("fix")],
+    ["its parent is rolled back", "prod", { w: "fix" }, manifest("old", "fix")],
+  ])("the pull request warns of a conflict if %s", async (_, stack, data, text) => {
+    const agent = await runRolledBack(stack);
+    await agent.edit("web/a", { data });
+    expect(newestProposal(agent)).toEqual({
+      base: agent.firstCommit,
+      text,
+      body: expect.stringMatching(/Merging ends the rollback.*may conflict/s),
+    });
+  });
+});
+
+test("a merged hot-fix stays live until the window opens", async () => {
+  const path = "clusters/prod/a.yaml";
+  const agent = await runWorkloadParent({ [path]: manifest("old") }, FREEZE);
+  await agent.wait(60_000);
+  const tip = await agent.deploy({ [path]: manifest("new") });
+  await agent.hotfix("shop/a", "2m");
+  await agent.edit("shop/a", { data: { w: "fix" } });
+  expect(newestProposal(agent)).toMatchObject({ base: tip, body: expect.stringMatching(/window/) });
+  expect(agent.proposed()).toEqual({ [path]: manifest("new", "fix") });
+
+  for (const branch of agent.forge.branches.values())
+    branch.editPullRequest(1, { state: "merged" });
+  await agent.deploy({ [path]: manifest("new", "fix") });
+  await agent.clock.advance(180_000);
+  expect(agent.find("shop/a")["data"]).toEqual({ x: "old", w: "fix" });
+  await agent.clock.advance(300_000);
+  expect(agent.find("shop/a")["data"]).toEqual({ x: "new", w: "fix" });
+  expect(agent.statusOf("prod")).toMatchObject({
+    inSync: true,
+    endedHotfixes: [{ why: "merged" }],
+  });
+});
+
+test("a recreate waits for the end of the hot-fix", async () => {
+  const allowed = "{ lockstep.dev/recreate: allowed }";
+  const agent = await runWorkloadParent(
+    { [PATH]: configMapText("a", "1", allowed) },
+    { onFailure: {} },
+  );
+  const { cluster } = agent;
+  const uid = uidOf(agent.find("web/a"));
+  const apply = cluster.apply.bind(cluster);
+  cluster.apply = async (request) => {
+    const isChanged = textAt(request.body, "data", "x") === "2";
+    if (!isChanged || uidOf(agent.find("web/a")) !== uid) return apply(request);
+    throw new ClusterError("immutable", "x is immutable");
+  };
+  await agent.hotfix("web/a");
+  await agent.edit("web/a", { data: { z: "fix" } });
+  await agent.deploy({ [PATH]: configMapText("a", "2", allowed) });
+  expect([agent.deletes(), agent.find("web/a")["data"]]).toEqual([[], { x: "1", z: "fix" }]);
+  await agent.hotfix("web/a", "end");
+  expect([agent.deletes().length, agent.find("web/a")["data"]]).toEqual([1, { x: "2" }]);
+});
