@@ -1,5 +1,6 @@
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { activeSuspension, type StoredState } from "../../core/plan/inventory/state-config-map.ts";
+import { parseFailure } from "../../core/plan/inventory/stored-failure.ts";
 import type { Change, Notification } from "../../core/report/documents/notification.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
@@ -159,6 +160,7 @@ export class Notifier {
       status,
       suspension: activeSuspension(state.current?.content, nowMs),
       rollouts: rollouts.records,
+      hasFailed: parseFailure(state.current?.content.failure).failure !== undefined,
       isObserved: ["observe", "off"].includes(setup.config.parent?.modeMax ?? setup.config.mode),
       failingAbove: errorsAbove.map(({ service }) => service),
       nowMs,

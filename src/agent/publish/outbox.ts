@@ -10,6 +10,8 @@ const LINK_WAIT_MS = 10_000;
 /** How long a stack that stops waits for its receivers. */
 const SETTLE_MS = 1_500;
 const PENDING_MAX = 100;
+/** The events that link to the revert pull request if it is open. */
+const ABOUT_A_FAILURE: ReadonlySet<string> = new Set(["stalled", "blocked", "rollback"]);
 
 interface Parts extends Pick<PublisherContext, "setup" | "currentStatus"> {
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder" | "term">;
@@ -41,7 +43,12 @@ export class Outbox {
   }
 
   add(notifications: readonly Notification[]): void {
-    this.#unsent = [...this.#unsent, ...notifications].slice(-PENDING_MAX);
+    const all = [...this.#unsent, ...notifications].slice(-PENDING_MAX);
+    // That message is about to be sent with the same link.
+    const linked = all.findLast(({ event }) => ABOUT_A_FAILURE.has(event));
+    this.#unsent = all.map((each) =>
+      linked && each.event === "revert-proposed" ? { ...each, repeats: [linked.event] } : each,
+    );
     this.#sendDue(LINK_WAIT_MS);
   }
 
@@ -106,7 +113,7 @@ export class Outbox {
       const isExpected = hotfix !== undefined && root.reports.pullRequest !== undefined;
       return { isExpected, url: hotfix?.pullRequest?.url };
     }
-    if (!["stalled", "blocked", "rollback"].includes(event)) return { isExpected: false, url };
+    if (!ABOUT_A_FAILURE.has(event)) return { isExpected: false, url };
     // The pull request for a failure opens when `onFailure` acts, which is also when it rolls back.
     const { pullRequest, after = Infinity } = config.onFailure ?? {};
     const isDue = event === "stalled" ? after < LINK_WAIT_MS : rollback?.automatic === true;

@@ -13,6 +13,7 @@ export const NOTIFICATION_EVENTS = [
   "hotfix",
   "hotfix-ended",
   "rollback",
+  "revert-proposed",
 ] as const;
 
 export type NotificationEvent = (typeof NOTIFICATION_EVENTS)[number];

@@ -17,6 +17,7 @@ const SUMMARIES: Readonly<Record<Notification["event"], string>> = {
   hotfix: "have a hot-fix",
   "hotfix-ended": "no longer have a hot-fix",
   rollback: "are rolling back",
+  "revert-proposed": "have failed, and a pull request reverts them",
 };
 
 /** Splits a batch of children's notifications into those that can share a message. */

@@ -26,6 +26,8 @@ const notifiedSchema = z.object({
   outage: outageSchema.optional(),
   suspension: z.object({ since: z.string(), until: z.string() }).optional(),
   rollback: z.object({ since: z.string(), from: z.string() }).optional(),
+  /** The URL of the last revert pull request. */
+  revert: z.string().optional(),
   hotfixes: z
     .array(z.object({ id: z.string(), since: z.string() }))
     .readonly()

@@ -27,6 +27,8 @@ interface Settings {
 export interface StackView extends AssessedStack {
   /** The stack's own suspension, not an inherited one. */
   readonly suspension: SuspensionStatus | undefined;
+  /** Whether `onFailure` has acted on the stack itself, and not only on a child. */
+  readonly hasFailed?: boolean;
   /** Newest first. */
   readonly rollouts: readonly RolloutRecord[];
   readonly nowMs: number;
@@ -98,6 +100,7 @@ export class StateChanges {
       ...(isComplete ? findRollbackChange(before.rollback, status) : []),
       ...(isComplete ? findHotfixChanges(before.hotfixes, status) : []),
       ...this.nextOutage(view),
+      ...this.#findRevert(view),
     ];
     return [...changes, ...this.#findRollout(view, changes)];
   }
@@ -133,6 +136,16 @@ export class StateChanges {
     const findings = [...reported].filter((each) => present.has(each));
     this.#notified = { ...this.#notified, findings };
     return changes;
+  }
+
+  #findRevert({ status, hasFailed }: StackView): readonly Change[] {
+    const { url } = status.revertPullRequest ?? {};
+    if (hasFailed !== true || url === undefined || url === this.#notified.revert) return [];
+    this.#notified = { ...this.#notified, revert: url };
+    const summary = "has failed, and a pull request restores its last good files";
+    return [
+      { event: "revert-proposed", summary, details: [], url, next: "merge it, or push a fix" },
+    ];
   }
 
   #findRollout({ status, rollouts }: StackView, others: readonly Change[]): readonly Change[] {
