@@ -1,9 +1,11 @@
 import { expect, test } from "vitest";
 import { syncStack } from "../../../../src/agent/operations/sync.ts";
 import { pause } from "../../../../src/agent/runtime/timers.ts";
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import type { LeaseState } from "../../../../src/ports/lease-port.ts";
 import { fakeLease } from "../../../support/agent/fake-lease.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { stateText } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
@@ -92,4 +94,14 @@ test("a one-shot sync that times out while an agent holds the Lease returns that
     expiresAtMs: clock.now() + 15_000,
   }));
   expect(status).toMatchObject({ inSync: false, timedOut: true, revision });
+});
+
+test.each([false, true])("a sync records its rollout (one pass: %s)", async (isOnePass) => {
+  const fake = openFakeStack();
+  const commit = fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  await sync(fake, () => ({ kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER }), { isOnePass });
+  // A single pass does not wait to see the result of its writes.
+  expect(parseRollouts(stateText(fake.cluster, "shop", "rollouts"))).toMatchObject([
+    { commit, outcome: isOnePass ? "in-progress" : "succeeded" },
+  ]);
 });

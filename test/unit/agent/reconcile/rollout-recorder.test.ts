@@ -7,6 +7,7 @@ import { runParent } from "../../../support/agent/child-stacks.ts";
 import type { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { dataObject } from "../../../support/agent/flux-inputs.ts";
 import { argoHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
@@ -156,6 +157,21 @@ describe("a stack", () => {
     }
     expect(outcomes(stack.cluster)).toHaveLength(20);
     expect(outcomes(stack.cluster).slice(-2)).toEqual(["7 commit failed", "1 commit succeeded"]);
+  });
+
+  test("masks a secret in the versions and the cause", async () => {
+    const secret = "s3cr3t-t0ken-value";
+    const stack = new FakeHookStack(["substitute: { from: [{ kind: Secret, name: vars }] }"]);
+    stack.create(dataObject("Secret", "vars", { TOKEN: secret }));
+    stack.cluster.onRequest = (line) => {
+      if (line.startsWith("apply Job")) throw new ClusterError("invalid", `bad tag ${secret}`);
+    };
+    stack.commit(job("load", "1.0.0-${TOKEN}"));
+    await stack.sync(OUT_OF_SYNC);
+    expect(stored(stack.cluster)).toMatchObject([
+      { cause: expect.stringContaining("bad tag"), versions: [{ id: "Job.batch/shop/load" }] },
+    ]);
+    expect(JSON.stringify(stored(stack.cluster))).not.toContain(secret);
   });
 
   test("finds a baseline in the state of an earlier release", async () => {
