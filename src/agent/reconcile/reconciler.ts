@@ -172,7 +172,7 @@ export class Reconciler {
     this.#manualSync = new ManualSync({ ...parts, recorder: this.recorder });
     const trackers = { failures: this.failures, healthChecks: this.#healthChecks, hotfixes };
     this.#status = new StatusTracker(
-      { ...parts, ...publishers, ...trackers, planning },
+      { ...parts, ...publishers, ...trackers, planning, rollouts: this.rollouts },
       registry.children,
       overrides.summarizer,
     );

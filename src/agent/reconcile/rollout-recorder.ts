@@ -15,6 +15,7 @@ import {
   findChildRollouts,
   withChildProgress,
 } from "../../core/report/history/children.ts";
+import { findManualRepairs } from "../../core/report/history/manual-repairs.ts";
 import {
   assessProgress,
   findChanges,
@@ -96,6 +97,19 @@ export class RolloutRecorder {
     const begun = begins ? await this.#begin(records, origin) : records;
     const next = addChanges(begun, [...own, ...findChildChanges(children, begun)], this.#mask);
     return next === records ? undefined : this.#serialize(next);
+  }
+
+  /** Adds the manual repairs to a status, unless the active revision has succeeded before. */
+  withManualRepairs(status: StackStatus, previous: StackStatus, snapshot: Snapshot): StackStatus {
+    const { records } = this;
+    const { people } = snapshot.rules;
+    const manualRepairs = findManualRepairs(status, { previous, records, people });
+    if (manualRepairs.length === 0 || snapshot.isRollback === true) return status;
+    const origin = this.#origin(snapshot);
+    const isProven = records.some(
+      (each) => each.outcome === "succeeded" && hasSameContent(each, origin),
+    );
+    return isProven ? status : { ...status, manualRepairs, inSync: false };
   }
 
   /** Notes the outcome that a pass of the leader shows. @param status Without the children. */

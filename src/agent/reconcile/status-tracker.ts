@@ -27,6 +27,7 @@ import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { HealthChecks } from "./health-checks.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
+import type { RolloutRecorder } from "./rollout-recorder.ts";
 
 interface Parts {
   readonly setup: StackSetup;
@@ -38,6 +39,7 @@ interface Parts {
   readonly planning: Pick<PlannerState, "history" | "hasSlowObjects" | "otherAgent">;
   readonly hotfixes: Pick<HotfixTracker, "status">;
   readonly failures: Pick<FailureResponder, "status">;
+  readonly rollouts: Pick<RolloutRecorder, "withManualRepairs">;
   readonly promoter: Pick<Promoter, "status">;
   readonly pullRequests: Pick<PullRequestPublisher, "pullRequestState">;
 }
@@ -184,11 +186,7 @@ export class StatusTracker {
       writes: this.#current.writes + execution.writes,
       now: this.#lastSeenAt,
     });
-    const healthChecks = source.inputs.secrets.maskMessages(this.#parts.healthChecks.unmet);
-    const status = withHotfixes(
-      withHealthChecks(withoutIdleManual(summarized), healthChecks),
-      this.#parts.hotfixes.status,
-    );
+    const status = this.#withChecks(summarized, snapshot);
     const { objects, lints } = status;
     const refusals = status.refusals.map((each) => markTenant(each, setup.config.serviceAccount));
     const promotion = isPreview ? undefined : this.#parts.promoter.status;
@@ -221,6 +219,15 @@ export class StatusTracker {
       !planning.hasSlowObjects &&
       source.isCurrent(revision)
     );
+  }
+
+  /** Adds what keeps a stack from being in sync although its objects are settled. */
+  #withChecks(summarized: StackStatus, snapshot: Snapshot): StackStatus {
+    const { healthChecks, hotfixes, rollouts, source } = this.#parts;
+    const unmet = source.inputs.secrets.maskMessages(healthChecks.unmet);
+    const checked = withHealthChecks(withoutIdleManual(summarized), unmet);
+    const status = withHotfixes(checked, hotfixes.status);
+    return rollouts.withManualRepairs(status, this.#current, snapshot);
   }
 
   /** The restored fields stay until a revision has been chosen. */

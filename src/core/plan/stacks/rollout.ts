@@ -21,7 +21,7 @@ export function assessRollout(status: StackStatus): NonNullable<StackStatus["rol
   const hasErrors =
     status.refusals.some(({ id }) => id !== "") ||
     (status.problems.length > 0 && status.tip === status.revision);
-  if (hasErrors || status.healthChecks !== undefined) return "incomplete";
+  if (hasErrors || (status.healthChecks ?? status.manualRepairs) !== undefined) return "incomplete";
   if (!withoutReady(status.objects).every(isSettled)) return "incomplete";
   return status.orphans.every(({ action }) => action === "keep") ? "complete" : "pruning";
 }
@@ -63,6 +63,10 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   const rollout = status.revision === tip ? rolloutOf(status) : undefined;
   if (rollout === "complete" || rollout === "pruning") return undefined;
   if (rollout === undefined) return waitForStack(status.name, ...explainNotStarted(dependency));
+
+  if (status.manualRepairs !== undefined) {
+    return waitForStack(status.name, "Stalled", "it was changed by hand during its rollout");
+  }
 
   const ownKeys: ReadonlyMap<string, number> = graph.tiers;
   const reverseWaits = status.objects.flatMap(({ blockers }) =>

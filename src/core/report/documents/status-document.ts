@@ -479,6 +479,8 @@ export const stackSchema = z.object({
   /** Set while `lockstep suspend` stops all writes, or a manual stack has changes to apply. */
   suspended: suspension.exactOptional(),
   ...incidentFields,
+  /** The objects that were edited or skipped during a rollout, and so keep it from succeeding. Bounded. */
+  manualRepairs: z.array(z.string()).exactOptional(),
   /** Set while Flux or Argo CD may still reconcile the stack. It is then only observed. */
   otherAgent: otherAgent.exactOptional(),
   /** Only from `lockstep status`: how stale the other fields may be. */

@@ -7,6 +7,7 @@ import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { isSettled, withoutReady } from "../documents/status-predicates.ts";
 import { explainCause } from "../messages/blockers.ts";
+import { explainManualRepair } from "../messages/stack-state.ts";
 import type { StepResult } from "../status/summary.ts";
 
 /** What a rollout changes, as far as one plan or one child shows it. */
@@ -85,17 +86,20 @@ export function assessProgress(
   const unsettled = withoutReady(status.objects).filter(
     (each) => each.mode !== "observe" && !isSettled(each),
   );
-  const isDone =
+  const isHealthy =
     status.rollout !== undefined &&
     unsettled.length === 0 &&
     status.healthChecks === undefined &&
     !status.orphans.some(({ action }) => action === "prune");
   const [failedCheck] = status.healthChecks?.filter((each) => !each.isProgressing) ?? [];
+  const [repaired] = status.manualRepairs ?? [];
+  const repair = isHealthy && repaired ? explainManualRepair(repaired) : undefined;
   const cause =
+    repair ??
     unsettled.map((each) => explainFailure(each, results)).find((each) => each !== undefined) ??
     (failedCheck && `${failedCheck.target}: ${failedCheck.message}`);
   const held = unsettled.filter(({ blockers }) => blockers.length > 0).map(({ id }) => id);
-  return { isDone, cause, held };
+  return { isDone: isHealthy && repair === undefined, cause, held };
 }
 
 function explainFailure(

@@ -67,6 +67,7 @@ function judgeActiveCommit(stack: StackStatus): Verdict {
     refusals: stack.refusals.filter(({ id }) => id !== ""),
   };
   const { text, tone } = describeState(revisionStatus);
+  if (stack.manualRepairs !== undefined) return { state: "failure", text };
   // A hold concerns what comes after this commit.
   const held = { ...revisionStatus, ...(stack.window && { window: stack.window }) };
   const own: Verdict =

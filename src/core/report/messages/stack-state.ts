@@ -25,7 +25,8 @@ export function describeState(stack: StackStatus): StateSummary {
     findRejectedTip(stack) ??
     findStall(stack) ??
     findErrors(stack) ??
-    findUnmetCheck(stack);
+    findUnmetCheck(stack) ??
+    findManualRepair(stack);
   const { hotfixes = [], rollback, suspended, window } = stack;
   const { text, tone } = state ?? withMode(summarizeProgress(stack), stack);
   const parts = [
@@ -37,6 +38,19 @@ export function describeState(stack: StackStatus): StateSummary {
     suspended?.manual === true ? suspended.reason : undefined,
   ];
   return { text: parts.filter((part) => part !== undefined).join("; "), tone };
+}
+
+export function explainManualRepair(name: string): string {
+  return `${name} was changed by hand during the rollout; commit the fix, or roll back`;
+}
+
+function findManualRepair(stack: StackStatus): StateSummary | undefined {
+  const [first] = stack.manualRepairs ?? [];
+  if (first === undefined || !withoutReady(stack.objects).every(isSettled)) return undefined;
+  return {
+    text: `${shortCommit(stack.revision)} has not succeeded: ${explainManualRepair(nameObjects(stack)(first))}`,
+    tone: findHold(stack) === undefined ? "bad" : "wait",
+  };
 }
 
 function findUnmetCheck({ healthChecks = [], revision }: StackStatus): StateSummary | undefined {

@@ -1,0 +1,60 @@
+import { isHotfixDrift } from "../../drift/drift.ts";
+import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
+import type { StackRules } from "../../plan/model/snapshot.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
+import { withoutReady } from "../documents/status-predicates.ts";
+
+const LISTED_MAX = 20;
+
+interface Context {
+  readonly previous: StackStatus;
+  /** Newest first. */
+  readonly records: readonly RolloutRecord[];
+  readonly people: StackRules["people"];
+}
+
+/**
+ * The objects that people have edited or skipped during the rollouts since the last good one. The
+ * stack may owe its health to that, and then its health says nothing about the commit.
+ */
+export function findManualRepairs(
+  status: StackStatus,
+  { previous, records, people = [] }: Context,
+): readonly string[] {
+  const goodIndex = records.findIndex(({ outcome }) => outcome === "succeeded");
+  const open = goodIndex === -1 ? records : records.slice(0, goodIndex);
+  const start = open.at(-1)?.start;
+  if (start === undefined) return [];
+  const hasFailed = open.some(({ outcome }) => outcome === "failed");
+  // Edits without a hot-fix may stay for ever, so they count only after a failure.
+  const edits = status.drift.filter(
+    (each) =>
+      isLiveEdit(each) &&
+      (each.seenAt ?? start) >= start &&
+      (isHotfixDrift(each) || (hasFailed && isPersonLike(each.manager, people))),
+  );
+  const ids = [...edits.map(({ id }) => id), ...findSkippedUnready(status, previous)];
+  return [...new Set(ids)].toSorted().slice(0, LISTED_MAX);
+}
+
+/** An object's own labels and annotations rarely decide its health, and include the skip label. */
+function isLiveEdit({ action, class: kind, mode, path }: DriftStatus): boolean {
+  return (
+    ["changed", "added", "removed"].includes(kind) &&
+    !["reverted", "ignored"].includes(action) &&
+    mode === undefined &&
+    !path.startsWith("/metadata/")
+  );
+}
+
+/** A skipped object shows no health, so only the status before the skip tells. */
+function findSkippedUnready({ objects }: StackStatus, previous: StackStatus): readonly string[] {
+  const skipped = withoutReady(objects).filter(({ skip }) => skip !== undefined);
+  if (skipped.length === 0) return [];
+  const unready = withoutReady(previous.objects).filter(({ phase }) =>
+    ["Stalled", "ApplyingChanges"].includes(phase),
+  );
+  const known = new Set([...unready.map(({ id }) => id), ...(previous.manualRepairs ?? [])]);
+  return skipped.map(({ id }) => id).filter((id) => known.has(id));
+}

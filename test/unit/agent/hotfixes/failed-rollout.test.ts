@@ -1,0 +1,151 @@
+import { describe, expect, test } from "vitest";
+import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { describeCommits } from "../../../../src/core/report/messages/commit-status.ts";
+import { emptyStatus } from "../../../../src/core/report/status/empty-status.ts";
+import { stackDocument } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { requestRollback } from "../../../support/agent/pins.ts";
+import { runWorkloadParent, workload } from "../../../support/agent/workload-parent.ts";
+
+const WEB = "apps/web/web.yaml";
+const SKIP = "lockstep.dev/skip-reconciliation";
+const PULL_REQUEST_ONLY = { onFailure: { pullRequest: true } };
+
+/** The stack `later` depends on `web`. */
+async function runShop(settings = {}) {
+  const later = stackDocument("later", { source: { path: "later" }, dependsOn: ["web"] });
+  const agent = await runWorkloadParent(
+    {
+      [WEB]: workload("web", "1.0.0"),
+      "apps/web/a.yaml": configMapText("a", "1"),
+      "clusters/prod/later.yaml": later,
+      "later/b.yaml": configMapText("b", "1"),
+    },
+    { ...PULL_REQUEST_ONLY, ...settings },
+  );
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
+  agent.notifications.length = 0;
+  const later2 = { "later/b.yaml": configMapText("b", "2") };
+  function recordsOf(name: string) {
+    return agent.stackOf(name)?.rollouts.records ?? [];
+  }
+  return {
+    ...agent,
+    recordsOf,
+    breakWeb: async () => agent.deploy({ [WEB]: workload("web", "1.0.9"), ...later2 }),
+    /** Everything that follows from a success. */
+    verdicts: () => ({
+      outcomes: ["web", "prod"].map((name) => recordsOf(name)[0]?.outcome),
+      lastGood: ["web", "prod"].map((name) => findLastGood(recordsOf(name))?.commit),
+      commitStates: ["web", "prod"].map(
+        (name) => describeCommits(agent.statusOf(name) ?? emptyStatus(name), 140)[0]?.state,
+      ),
+      rolledOut: agent.notifications.filter(({ event }) => event === "rolled-out").length,
+      revert: agent.pulls().find(({ title }) => title.startsWith("Revert"))?.state,
+      dependent: agent.valueOf("shop/b"),
+    }),
+  };
+}
+type Shop = Awaited<ReturnType<typeof runShop>>;
+
+describe("a failed rollout that is repaired by hand stays failed until Git has the repair", () => {
+  test.each([
+    ["under a hot-fix", {}, async (shop: Shop) => shop.hotfix("web/web")],
+    [
+      "under the skip label",
+      {},
+      async (shop: Shop) => shop.edit("web/web", { metadata: { labels: { [SKIP]: "true" } } }),
+    ],
+    ["with selfHeal: false", { apply: { selfHeal: false } }, async () => undefined],
+  ])("%s", async (_, settings, protect) => {
+    const shop = await runShop(settings);
+    await shop.breakWeb();
+    const failed = {
+      outcomes: ["failed", "failed"],
+      lastGood: [shop.firstCommit, shop.firstCommit],
+      commitStates: ["failure", "failure"],
+      rolledOut: 0,
+      revert: "open",
+      dependent: "1",
+    };
+    expect(shop.verdicts()).toEqual(failed);
+    await protect(shop);
+    await shop.setTag("web/web", "1.0.0");
+    expect(shop.tagOf("web/web")).toBe("1.0.0");
+    expect(shop.verdicts()).toEqual(failed);
+
+    await shop.restart();
+    await shop.deploy({ "apps/web/a.yaml": configMapText("a", "2") });
+    expect(shop.valueOf("web/a")).toBe("2");
+    expect(shop.verdicts()).toEqual(failed);
+    expect(shop.recordsOf("web")[0]?.cause).toMatch(/web\/web was changed by hand/);
+
+    const fix = await shop.deploy({ [WEB]: workload("web", "1.0.1") });
+    await shop.edit("web/web", { metadata: { labels: { [SKIP]: null } } });
+    expect(shop.verdicts()).toEqual({
+      outcomes: ["succeeded", "succeeded"],
+      lastGood: [fix, fix],
+      commitStates: ["success", "success"],
+      rolledOut: 1,
+      revert: "closed",
+      dependent: "2",
+    });
+  });
+});
+
+test("a hot-fix before the stall fails the rollout, and its expiry lets onFailure roll back", async () => {
+  const shop = await runShop({ onFailure: { rollback: true } });
+  await shop.hotfix("web/web", "3m");
+  await shop.push({ [WEB]: workload("web", "1.0.9") });
+  await shop.setTag("web/web", "1.0.0");
+  expect(shop.recordsOf("web")[0]?.outcome).toBe("failed");
+  await shop.wait(240_000);
+  expect(shop.statusOf("web")?.rollback).toMatchObject({ to: shop.firstCommit, automatic: true });
+});
+
+test("an edit from before the rollout does not keep it from succeeding", async () => {
+  const shop = await runShop();
+  await shop.hotfix("web/a");
+  await shop.edit("web/a", { data: { x: "fix" } });
+  await shop.deploy({ [WEB]: workload("web", "1.0.1"), "later/b.yaml": configMapText("b", "2") });
+  expect(shop.verdicts()).toMatchObject({ outcomes: ["succeeded", "succeeded"], dependent: "2" });
+});
+
+test.each([
+  ["a rollback", (shop: Shop) => requestRollback(shop.cluster, "web", shop.clock.now())],
+  ["a revert", (shop: Shop) => shop.commit({ [WEB]: workload("web", "1.0.0") })],
+])("%s succeeds although an edit of the incident is live", async (_, goBack) => {
+  const shop = await runShop();
+  await shop.breakWeb();
+  await shop.hotfix("web/a");
+  await shop.edit("web/a", { data: { x: "fix" } });
+  goBack(shop);
+  await shop.wait();
+  expect(shop.recordsOf("web").map(({ outcome }) => outcome)).toEqual([
+    "succeeded",
+    "failed",
+    "succeeded",
+  ]);
+  expect(shop.valueOf("web/a")).toBe("fix");
+});
+
+test("one message links to the revert pull request, also without a rollback", async () => {
+  const shop = await runShop();
+  await shop.breakWeb();
+  await shop.restart();
+  await shop.wait(60_000);
+  const linked = shop.notifications.filter(({ url }) => url !== undefined);
+  expect(linked.filter(({ event }) => event === "revert-proposed")).toMatchObject([
+    { stack: "web", url: shop.statusOf("web")?.revertPullRequest?.url },
+  ]);
+  expect(linked.find(({ event }) => event === "revert-proposed")?.repeats).toBeUndefined();
+});
+
+test("the link in the message of a rollback is not sent again", async () => {
+  const shop = await runShop({ onFailure: { pullRequest: true, rollback: true } });
+  await shop.breakWeb();
+  expect(shop.notifications.filter(({ url }) => url !== undefined)).toMatchObject([
+    { event: "rollback" },
+    { event: "revert-proposed", repeats: ["rollback"] },
+  ]);
+});
