@@ -3,6 +3,7 @@ import { chooseRollback, type RollbackRequest } from "../../core/plan/inventory/
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
+import type { RollbackDocument } from "../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isAtRest } from "../../core/report/status/at-rest.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
@@ -39,18 +40,7 @@ export async function endRollback({ state }: Reconciler): Promise<void> {
   await state.write(() => ({ rollback: "" }));
 }
 
-/**
- * - `ended`: a commit, `resume` or another rollback replaced it.
- * - `no-agent`, `suspended`: it is stored, and begins later.
- * - `failed`: the stack makes no more progress by itself.
- */
-export type RollbackOutcome =
-  | "rolled-back"
-  | "failed"
-  | "ended"
-  | "no-agent"
-  | "suspended"
-  | "in-progress";
+type RollbackOutcome = Exclude<RollbackDocument["outcome"], "planned">;
 
 export interface RollbackProgress {
   readonly outcome: RollbackOutcome;

@@ -18,6 +18,7 @@ import {
   parseRollback,
   type StoredRollback,
 } from "../../../core/plan/inventory/stored-rollback.ts";
+import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
 import type { CommandOf } from "../../arguments/command.ts";
@@ -30,7 +31,8 @@ import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
 import { startProgress } from "../../progress/display.ts";
-import { describeChoice, type RollbackDocument, renderOutcome, renderPreview } from "./output.ts";
+import { readReturningChildren } from "./children.ts";
+import { describeChoice, renderOutcome, renderPreview } from "./output.ts";
 
 /** How long the plan may take. A Git server that hangs must not delay a rollback any further. */
 const PLAN_TIMEOUT_MS = 30_000;
@@ -79,8 +81,10 @@ async function rollBack(
   }
   const { rollback } = choice;
   const needsPlan = choice.kind === "chosen" && config.installed === undefined;
+  const described = describeChoice(name, choice);
   const preview: RollbackDocument = {
-    ...describeChoice(name, choice),
+    ...described,
+    ...(await readReturningChildren(stack.setup.config, described, config, context)),
     ...(needsPlan && (await planRollback(stack, rollback, context))),
   };
   if (command.isDryRun || command.output === "text") {

@@ -1,9 +1,7 @@
-import type { RollbackOutcome } from "../../../agent/operations/rollback.ts";
 import { shortCommit } from "../../../core/model/base/text.ts";
 import type { RollbackChoice } from "../../../core/plan/inventory/rollback-target.ts";
-import type { RollbackStatus } from "../../../core/report/documents/incident-status.ts";
+import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { describeOutcome, describeVersionChange } from "../../../core/report/messages/rollouts.ts";
 import { renderPlan } from "../../status/plan.ts";
 import { renderStatus } from "../../status/report.ts";
@@ -11,23 +9,7 @@ import { findingLine } from "../../status/summary.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
 import type { View } from "../../terminal/palette.ts";
 
-/** The JSON output of `lockstep rollback`. */
-export interface RollbackDocument {
-  readonly name: string;
-  readonly rollback: RollbackStatus;
-  readonly outcome: RollbackOutcome | "planned";
-  /** Absent if the stack was under this rollback already. */
-  readonly target?: RolloutRecord;
-  /** The rollouts since the target, newest first. */
-  readonly undone: readonly RolloutRecord[];
-  /** The versions that change, according to the records. */
-  readonly versions: RolloutRecord["versions"];
-  readonly plan?: StackStatus;
-  /** Why there is no plan, although the configuration names the repository. */
-  readonly planError?: string;
-  /** The stack's last status. */
-  readonly stacks: readonly StackStatus[];
-}
+const CHILDREN_SHOWN_MAX = 50;
 
 export function describeChoice(
   name: string,
@@ -47,7 +29,7 @@ export function describeChoice(
 }
 
 /** From each object's version after the newest of these rollouts to that before the oldest. */
-function reverseVersions(undone: readonly RolloutRecord[]): RolloutRecord["versions"] {
+export function reverseVersions(undone: readonly RolloutRecord[]): RolloutRecord["versions"] {
   const byId = new Map<string, RolloutRecord["versions"][number]>();
   for (const { id, before, after } of undone.flatMap(({ versions }) => versions)) {
     const newer = byId.get(id);
@@ -71,7 +53,7 @@ export function renderPreview(document: RollbackDocument, view: View): string {
     ...undone.map((each): Line => [`  undoes ${describeRollout(each)}`]),
     ...(commits === "" ? [] : [findingLine("warning", warning, "wait")]),
     // The plan of a parent does not cover its children.
-    ...(plan === undefined || plan.children !== undefined ? listVersions(document) : []),
+    ...(plan === undefined || document.children !== undefined ? listVersions(document) : []),
   ];
   const planText = plan === undefined ? "" : renderPlan({ stacks: [plan] }, view);
   return paintLines(lines, view.palette) + planText;
@@ -83,15 +65,30 @@ function describeRollout(record: RolloutRecord): string {
   return `${shortCommit(commit)} ${subject} (${details.join(", ")})`;
 }
 
-function listVersions({ plan, planError, versions }: RollbackDocument): readonly Line[] {
+function listVersions({
+  children = [],
+  plan,
+  planError,
+  versions,
+}: RollbackDocument): readonly Line[] {
   const cause = planError ?? "that needs the configuration file and Git";
+  // A parent's records have some of its children's versions too.
+  const below = new Set(children.flatMap((child) => child.versions.map(({ id }) => id)));
+  const own = versions.filter(({ id }) => !below.has(id));
+  const hiddenCount = children.length - CHILDREN_SHOWN_MAX;
+  const summary = own.length + below.size === 0 ? "no version changes" : "these versions change:";
   return [
-    ...(plan === undefined ? [[`  no full plan: ${cause}`]] : []),
-    [
-      `  according to the history, ${versions.length === 0 ? "no version changes" : "these versions change:"}`,
-    ],
-    ...versions.map((each): Line => [`    ${each.id}  ${describeVersionChange(each)}`]),
-  ];
+    ...(plan === undefined ? [`  no full plan: ${cause}`] : []),
+    `  according to the history, ${summary}`,
+    ...own.map((each) => `    ${each.id}  ${describeVersionChange(each)}`),
+    ...children
+      .slice(0, CHILDREN_SHOWN_MAX)
+      .flatMap((child) => [
+        `    stack ${child.name} goes back too`,
+        ...child.versions.map((each) => `      ${each.id}  ${describeVersionChange(each)}`),
+      ]),
+    ...(hiddenCount > 0 ? [`    and ${hiddenCount} more; --output json lists all`] : []),
+  ].map((text) => [text]);
 }
 
 export function renderOutcome(document: RollbackDocument, view: View): string {

@@ -1,6 +1,7 @@
 import { quoted, shortCommit } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { findLastGood, type Revision } from "./rollout-history.ts";
 import type { StoredRollback } from "./stored-rollback.ts";
 
 export interface RollbackRequest {
@@ -41,11 +42,9 @@ export type RollbackChoice =
   | { readonly kind: "unchanged"; readonly rollback: StoredRollback }
   | Refusal;
 
-type Revision = Pick<RolloutRecord, "commit" | "inputs" | "content">;
-
 /** Chooses the rollout to return to, and builds the request that the leader obeys. */
 export function chooseRollback(request: RollbackRequest): RollbackChoice {
-  const { records, current, to, stack } = request;
+  const { records, current, to, stack, comparesContent } = request;
   if (current !== undefined && (to === undefined || current.to === to)) {
     return { kind: "unchanged", rollback: current };
   }
@@ -55,7 +54,16 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   }
   // A second rollback keeps the origin, because a commit ends it by differing from that.
   const from = current === undefined ? newest : revisionOf(current.from, current.fromInputs);
-  const target = to === undefined ? findLastGood(request, from) : findNamed(request, to, from);
+  const target =
+    to === undefined
+      ? findLastGood(records, { from, comparesContent })
+      : findNamed(request, to, from);
+  if (target === undefined) {
+    return refuse(
+      "no-earlier-commit",
+      `stack ${stack} has no good commit before ${shortCommit(from.commit)} in its history; fix or revert the commit in Git`,
+    );
+  }
   if ("kind" in target) return target;
   if (current !== undefined && isSame(target, revisionOf(current.to, current.toInputs))) {
     return { kind: "unchanged", rollback: current };
@@ -70,26 +78,6 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
     ...(from.inputs !== undefined && { fromInputs: from.inputs }),
   };
   return { kind: "chosen", rollback, target, undone: records.slice(0, records.indexOf(target)) };
-}
-
-/** The newest successful rollout that is neither the origin nor one that a later rollback left. */
-function findLastGood(
-  { records, stack, comparesContent }: RollbackRequest,
-  from: Revision,
-): RolloutRecord | Refusal {
-  const rejected = [from];
-  for (const [at, record] of records.entries()) {
-    if (records[at - 1]?.trigger === "rollback") rejected.push(record);
-    const content = comparesContent === true ? record.content : undefined;
-    const isRejected = rejected.some(
-      (each) => isSame(each, record) || (content !== undefined && each.content === content),
-    );
-    if (record.outcome === "succeeded" && !isRejected) return record;
-  }
-  return refuse(
-    "no-earlier-commit",
-    `stack ${stack} has no good commit before ${shortCommit(from.commit)} in its history; fix or revert the commit in Git`,
-  );
 }
 
 function findNamed(request: RollbackRequest, to: string, from: Revision): RolloutRecord | Refusal {

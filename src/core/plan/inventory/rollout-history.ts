@@ -46,20 +46,39 @@ export function countUnreported(records: readonly RolloutRecord[], mark = ""): n
   ).length;
 }
 
+export type Revision = Pick<RolloutRecord, "commit" | "inputs" | "content">;
+
+interface Exclusions {
+  /** The revision that a rollback is about to leave. */
+  readonly from?: Revision;
+  /** Set for a stack without children: rollouts with equal `content` are then the same. */
+  readonly comparesContent?: boolean | undefined;
+}
+
 /** The newest rollout that succeeded, and that no rollback has left since. */
-export function findLastGood(records: readonly RolloutRecord[]): RolloutRecord | undefined {
-  return listGood(records)[0];
+export function findLastGood(
+  records: readonly RolloutRecord[],
+  exclusions: Exclusions = {},
+): RolloutRecord | undefined {
+  return listGood(records, exclusions)[0];
 }
 
 /** One rollout for each good pair of commit and inputs, newest first. */
-function listGood(records: readonly RolloutRecord[]): readonly RolloutRecord[] {
-  const seen = new Set<string>();
-  return records.filter(({ commit, inputs, outcome }, index) => {
-    const key = `${commit} ${inputs}`;
-    if (records[index - 1]?.trigger === "rollback") seen.add(key);
-    if (outcome !== "succeeded" || seen.has(key)) return false;
-    seen.add(key);
-    return true;
+function listGood(
+  records: readonly RolloutRecord[],
+  { from, comparesContent }: Exclusions = {},
+): readonly RolloutRecord[] {
+  function keysOf({ commit, inputs, content }: Revision): readonly string[] {
+    return [`${commit} ${inputs}`, ...(comparesContent === true && content ? [content] : [])];
+  }
+  const seen = new Set(from && keysOf(from));
+  return records.filter((record, index) => {
+    const keys = keysOf(record);
+    const wasLeft = records[index - 1]?.trigger === "rollback";
+    const isGood =
+      record.outcome === "succeeded" && !wasLeft && !keys.some((each) => seen.has(each));
+    if (wasLeft || isGood) for (const key of keys) seen.add(key);
+    return isGood;
   });
 }
 

@@ -1,9 +1,14 @@
 import { expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { objectAt } from "../../../../src/core/model/object/json.ts";
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
+import { rollbackDocumentSchema } from "../../../../src/core/report/documents/rollback-document.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 /** A stack that has rolled out two commits, and whose agent has stopped. */
 async function open() {
@@ -28,6 +33,22 @@ test("a dry run shows the plan and writes nothing", async () => {
   const { code, stdout } = await run("rollback shop --dry-run");
   expect(stdout).toMatch(/what the rollback to \w+ would do[^]*would change ConfigMap\/shop\/a/);
   expect([code, writes()]).toEqual([0, []]);
+});
+
+test("a parent's plan lists the versions of its children, in the published schema", async () => {
+  const { fake, run } = await open();
+  const [bad] = parseRollouts((await fake.stack.state.read()).content.rollouts);
+  const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
+  const child = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
+  const versions = [{ id: "Deployment.apps/web/web", before: "1.0.0", after: "2.0.0" }];
+  const data = { ...objectAt(child, "data"), rollouts: JSON.stringify({ ...bad, versions }) };
+  fake.cluster.put(JSON.parse(JSON.stringify({ ...child, data }).replaceAll("prod", "shop")));
+  const children = 'children: { folders: ["/apps/*"] }';
+  const { stdout } = await run("rollback shop --dry-run", children);
+  expect(stdout).toMatch(/stack web.*\n +Deployment.apps\/web\/web +2.0.0 . 1.0.0/);
+  const json = JSON.parse((await run("rollback shop --dry-run -o json", children)).stdout);
+  expect(json.children).toMatchObject([{ name: "web", versions: [{ after: "1.0.0" }] }]);
+  expect(rollbackDocumentSchema.parse(json)).toEqual(json);
 });
 
 test("without Git or an agent, the request is stored, and the output says so", async () => {

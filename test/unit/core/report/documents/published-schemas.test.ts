@@ -8,6 +8,7 @@ import { disownDocumentSchema } from "../../../../../src/core/report/documents/d
 import { driftReportSchema } from "../../../../../src/core/report/documents/drift-report.ts";
 import { historyDocumentSchema } from "../../../../../src/core/report/documents/history-document.ts";
 import { releaseDocumentSchema } from "../../../../../src/core/report/documents/release-document.ts";
+import { rollbackDocumentSchema } from "../../../../../src/core/report/documents/rollback-document.ts";
 import { statusDocumentSchema } from "../../../../../src/core/report/documents/status-document.ts";
 import { renderReportJson } from "../../../../../src/core/report/json-report.ts";
 import { formatJson } from "../../../../support/documents/format-json.ts";
@@ -28,6 +29,7 @@ test.each([
   ["status-document", statusDocumentSchema, "Status of Lockstep: --output json, /status.json"],
   ["differences", differencesSchema, "What lockstep drift --output json prints"],
   ["history-document", historyDocumentSchema, "What lockstep history --output json prints"],
+  ["rollback-document", rollbackDocumentSchema, "What lockstep rollback --output json prints"],
   ["consumers", consumersSchema, "What lockstep consumers --output json prints"],
   ["disown-document", disownDocumentSchema, "What lockstep disown --output json prints"],
   ["adoption-document", adoptionDocumentSchema, "What lockstep adopt --output json prints"],

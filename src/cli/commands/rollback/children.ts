@@ -1,0 +1,34 @@
+import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { declaresChildren } from "../../../core/config/children/tree.ts";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
+import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
+import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
+import { findRecorded, listChildStates } from "../../context/children/recorded.ts";
+import type { CommandContext } from "../../context/command-context.ts";
+import { reverseVersions } from "./output.ts";
+
+/** The descendants that took part in the rollouts to undo. A failure to list them must not stop a rollback. */
+export async function readReturningChildren(
+  parent: StackConfig,
+  { target, undone }: RollbackDocument,
+  config: AgentConfig,
+  context: CommandContext,
+): Promise<Pick<RollbackDocument, "children">> {
+  if (!declaresChildren(parent)) return {};
+  const states = await listChildStates(config, context).catch((error: unknown) => {
+    if (!(error instanceof ClusterError)) throw error;
+    context.log.warn(`cannot list the child stacks: ${error.message}`, { code: error.code });
+    return undefined;
+  });
+  if (states === undefined || target === undefined) return { children: [] };
+  const commits = new Set(undone.map(({ commit }) => commit));
+  const children = findRecorded([parent], states, config.agent.namespace).flatMap(({ name }) => {
+    const { live = {} } = states.get(name) ?? {};
+    const records = parseRollouts(readStoredState(live).rollouts).filter(
+      ({ commit, start }) => commits.has(commit) && start > (target.end ?? target.start),
+    );
+    return records.length === 0 ? [] : [{ name, versions: reverseVersions(records) }];
+  });
+  return { children };
+}

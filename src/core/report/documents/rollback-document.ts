@@ -1,0 +1,42 @@
+import { z } from "zod";
+import { rollbackSchema } from "./incident-status.ts";
+import type { Published } from "./published-schemas.ts";
+import { rolloutRecordSchema } from "./rollout-record.ts";
+import { stackSchema } from "./status-document.ts";
+
+const { versions } = rolloutRecordSchema.shape;
+
+/** What `lockstep rollback --output json` prints. */
+export const rollbackDocumentSchema = z.object({
+  name: z.string(),
+  rollback: rollbackSchema,
+  /**
+   * - `planned`: a dry run.
+   * - `ended`: a commit, `resume` or another rollback replaced it.
+   * - `no-agent`, `suspended`: it is stored, and begins later.
+   * - `failed`: the stack makes no more progress by itself.
+   */
+  outcome: z.enum([
+    "planned",
+    "rolled-back",
+    "failed",
+    "ended",
+    "no-agent",
+    "suspended",
+    "in-progress",
+  ]),
+  /** Absent if the stack was under this rollback already. */
+  target: rolloutRecordSchema.exactOptional(),
+  /** The rollouts since the target, newest first. */
+  undone: z.array(rolloutRecordSchema),
+  /** The versions that change, according to the records. */
+  versions,
+  /** The descendants that go back too, according to their records. `plan` does not cover them. */
+  children: z.array(z.object({ name: z.string(), versions })).exactOptional(),
+  plan: stackSchema.exactOptional(),
+  /** Why there is no plan, although the configuration names the repository. */
+  planError: z.string().exactOptional(),
+  /** The stack's last status. */
+  stacks: z.array(stackSchema),
+});
+export type RollbackDocument = Published<typeof rollbackDocumentSchema>;
