@@ -10,6 +10,7 @@ import { type PlanContext, requestQueries } from "../context/plan-context.ts";
 import type { CandidateWrite, DesiredObject } from "../desired/desired-object.ts";
 import { isDesiredApplied } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
+import { decideSpared } from "../desired/rollback.ts";
 import { type DriftDecision, decideDrift, NO_DRIFT } from "../drift/detection.ts";
 import { decideFights } from "../drift/fights.ts";
 import { decideHotfix, withKeptEdits } from "../drift/hotfix.ts";
@@ -38,6 +39,10 @@ import { decideGates, type GateDecision } from "./gates.ts";
  * state. A closed gate holds the whole pending change, but not the revert.
  */
 export function decideObject(item: ObjectState, context: PlanContext): ObjectPlan {
+  return decideSpared(item, (each) => decideState(each, context));
+}
+
+function decideState(item: ObjectState, context: PlanContext): ObjectPlan {
   if (item.jobOutcome !== undefined) return completePlan(item, context, NOTHING_DECIDED);
   const {
     holds: [hold],

@@ -101,6 +101,8 @@ export interface ObjectState {
   readonly isRecreated: boolean;
   /** It may hold data, so the current rollback does not recreate it. */
   readonly isSpared?: true;
+  /** The current rollback leaves it as it is, to protect its data. */
+  readonly isKeptByRollback?: true;
   /** The outcome of a deleted Job that ran this manifest. It is not run again. */
   readonly jobOutcome: JobEnd["outcome"] | undefined;
   readonly history: ObjectHistory;

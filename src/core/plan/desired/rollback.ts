@@ -1,7 +1,11 @@
+import type { JsonObject } from "../../model/object/json.ts";
+import { uidOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
+import type { ObjectPlan } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { isSparedByRollback } from "../policy/rollback.ts";
+import { findLossyScaleDown } from "../policy/scale-down.ts";
 import { asJobEnd, isPlainJob } from "./job-end.ts";
 import type { ObjectState } from "./object-state.ts";
 
@@ -11,18 +15,61 @@ import type { ObjectState } from "./object-state.ts";
  */
 export function withoutRollbackChange(item: ObjectState, snapshot: Snapshot): ObjectState {
   if (!item.isPending || snapshot.isRollback !== true || item.isOwnedByOther) return item;
-  const { manifest, live, observation, mode, history, wanted } = item;
+  const { manifest, live, observation, history, wanted } = item;
   if (isPlainJob(manifest) && (live !== undefined || observation?.kind === "absent")) {
     // The record keeps it from running when Git returns to the same manifest.
     const ended = asJobEnd(wanted, "complete");
     return { ...item, isPending: false, jobOutcome: "complete", history: { ...history, ended } };
   }
+  return live !== undefined && isSparedByRollback(live, snapshot) ? protectData(item, live) : item;
+}
+
+function protectData(item: ObjectState, live: JsonObject): ObjectState {
+  const { manifest, mode, history, wanted } = item;
   const isStorage = isProtectedKind(manifest.id) && kindKey(manifest.id) !== "Namespace";
-  if (live === undefined || !isSparedByRollback(live, snapshot)) return item;
-  if (!isStorage || mode.mode !== "enforce") return { ...item, isSpared: true };
+  const spared = { ...item, isSpared: true } as const;
+  if (mode.mode !== "enforce") return spared;
+  if (isStorage) return asKept(item, "an earlier spec may lose data");
+  if (history.immutableFor === describeChange(item)) return asKept(item, IMMUTABLE);
+  const applied = item.lastApplied.kind === "known" ? item.lastApplied.desired.body : undefined;
+  const field = findLossyScaleDown({ live, wanted: wanted.body, applied });
+  if (field === undefined) return spared;
+  return asKept(
+    item,
+    `scaling down may delete claims; to roll it back too, lower ${field} by hand`,
+  );
+}
+
+const IMMUTABLE = "an immutable field differs, and a rollback recreates nothing that may hold data";
+
+/**
+ * Keeps an object with data whose change was found to be impossible. Its dependents learn this from
+ * its history in the next pass.
+ */
+export function decideSpared(
+  item: ObjectState,
+  decide: (item: ObjectState) => ObjectPlan,
+): ObjectPlan {
+  const plan = decide(item);
+  if (item.isSpared !== true || plan.error?.code !== "immutable") return plan;
+  const kept = decide(asKept(item, IMMUTABLE));
+  const nextHistory = { ...kept.nextHistory, immutableFor: describeChange(item) };
+  return { ...kept, waitsForNextPass: true, nextHistory };
+}
+
+/** Identifies the live object and the manifest that it is to get. */
+function describeChange({ live = {}, manifest, wanted }: ObjectState): string {
+  return `${uidOf(live)} ${wanted.revision} ${manifest.digest}`;
+}
+
+/** It keeps its applied revision, so that no later revert of drift makes the change either. */
+function asKept(item: ObjectState, reason: string): ObjectState {
+  const what = `the rollback keeps it as it is, because ${reason}`;
   return {
     ...item,
     isPending: false,
+    isKeptByRollback: true,
     mode: { mode: "create-only", origin: "object", mark: "the rollback" },
+    warnings: [...item.warnings, { where: item.key, what }],
   };
 }

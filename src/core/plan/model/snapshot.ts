@@ -361,6 +361,8 @@ export interface ObjectHistory {
     | undefined;
   /** A rollback cannot apply its change, so its targets do not wait for it. */
   readonly isRollbackStuck?: true;
+  /** The change of a rollback that an immutable field has prevented. */
+  readonly immutableFor?: string;
   /** How a Job ended, and for which manifest. */
   readonly ended: JobEnd | undefined;
   /**

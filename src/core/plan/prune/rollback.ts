@@ -38,8 +38,13 @@ export function keepRollbackData(
       reasons.set(key, "a rollback deletes no Secret that may have the password of data");
     }
   }
-  if (holders.length > 0) addNeeded(reasons, orphans, context);
+  const kept = context.select(selectKept);
+  if (holders.length + kept.size > 0) addNeeded(reasons, orphans, context, [...kept.keys()]);
   return orphans.map((each) => ({ ...each, keepReason: each.keepReason ?? reasons.get(each.key) }));
+}
+
+function selectKept(key: ObjectKey, { states }: PlanContext): true | undefined {
+  return states.get(key)?.isKeptByRollback;
 }
 
 function selectDataNamespace(key: ObjectKey, { snapshot }: PlanContext): string | undefined {
@@ -49,22 +54,26 @@ function selectDataNamespace(key: ObjectKey, { snapshot }: PlanContext): string 
   return isData ? idOf(live).namespace : undefined;
 }
 
-/** Adds the targets of the kept orphans. Their prunes would otherwise wait for ever. */
+/** Adds the targets of the kept objects. Their prunes would otherwise wait for ever. */
 function addNeeded(
   reasons: Map<ObjectKey, string>,
   orphans: readonly Orphan[],
   context: PlanContext,
+  keptInGit: readonly ObjectKey[],
 ): void {
   const { byOrphan } = findLiveDependents(
     context,
     new Map(orphans.map((each) => [each.key, each])),
   );
   const targets = new Map(orphans.map((each) => [each.key, findGoverningService(each)]));
+  for (const key of keptInGit) targets.set(key, []);
   for (const [target, dependents] of byOrphan) {
     for (const { id } of dependents) targets.get(objectKey(id))?.push(target);
   }
-  for (const key of reasons.keys()) {
+  const needing = new Set([...reasons.keys(), ...keptInGit]);
+  for (const key of needing) {
     for (const target of targets.get(key) ?? []) {
+      needing.add(target);
       if (!reasons.has(target)) reasons.set(target, `${key} needs it, and a rollback keeps that`);
     }
   }

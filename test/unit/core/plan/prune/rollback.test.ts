@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
@@ -89,7 +90,50 @@ describe("a rollback", () => {
       rules: { isPreflighted: true },
     });
     const rejections = { "ask preflight StatefulSet.apps/shop/db": "immutable" };
-    const [plan] = decide({ ...snapshot, isRollback }, { rejections }).plan.objects;
-    expect(plan?.action).toBe(isRollback ? "hold" : "recreate");
+    const first = decide({ ...snapshot, isRollback }, { rejections }).plan;
+    expect(first.objects[0]?.step?.why).toBe(isRollback ? undefined : "recreate");
+    if (!isRollback) return;
+    const history = new Map(
+      first.objects.map((each) => [objectKey(each.ref.id), each.nextHistory]),
+    );
+    const next = decide({ ...snapshot, isRollback, history }, { rejections }).plan;
+    expect([first, next].map(({ objects }) => objects[0]?.error)).toEqual([undefined, undefined]);
+    expect(next.objects[0]?.action).toBe("keep");
+    expect(next.warnings).toMatchObject([{ what: expect.stringContaining("immutable") }]);
+  });
+
+  const DELETE = "persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}";
+  const ELASTIC = "Elasticsearch.elasticsearch.k8s.elastic.co";
+  test.each([
+    ["StatefulSet.apps", `replicas: 3, ${DELETE}`, "replicas: 2", "keep"],
+    ["StatefulSet.apps", "replicas: 3", `replicas: 2, ${DELETE}`, "keep"],
+    ["StatefulSet.apps", `replicas: 3, ${DELETE}`, DELETE, "keep"],
+    ["StatefulSet.apps", `replicas: 1, ${DELETE}`, `replicas: 1, ordinals: {start: 1}`, "keep"],
+    ["StatefulSet.apps", `replicas: 3, ${DELETE}`, `replicas: 4, ${DELETE}`, "apply"],
+    ["StatefulSet.apps", "replicas: 3", "replicas: 2", "apply"],
+    ["Cluster.postgresql.cnpg.io", "instances: 3", "instances: 2", "keep"],
+    ["Cluster.postgresql.cnpg.io", "instances: 3, a: 2", "instances: 3, a: 1", "apply"],
+    [ELASTIC, "nodeSets: [{name: b, count: 1}]", "nodeSets: [{name: a, count: 1}]", "keep"],
+  ])("of a %s from {%s} to {%s} is a %s", (kind, bad, good, action) => {
+    const [before, after] = [bad, good].map((spec) =>
+      manifest(`${kind}/shop/db`, { spec: `{${spec}}` }),
+    );
+    const snapshot = snapshotOf({ git: [after], before: [before], live: [appliedAt(before)] });
+    const { objects, warnings } = decide({ ...snapshot, isRollback: true }).plan;
+    expect(objects[0]?.action).toBe(action);
+    expect(warnings.some(({ what }) => what.includes("scaling down"))).toBe(action === "keep");
+  });
+
+  test("keeps what a kept object needs", () => {
+    const volumes = "template: {spec: {volumes: [{name: a, configMap: {name: unused}}]}}";
+    const before = [
+      manifest("StatefulSet.apps/shop/db", { spec: `{replicas: 2, ${DELETE}, ${volumes}}` }),
+      UNUSED,
+    ];
+    const git = [manifest("StatefulSet.apps/shop/db", { spec: "{replicas: 1}" })];
+    const snapshot = snapshotOf({ git, before, live: before.map((each) => appliedAt(each)) });
+    expect(decide({ ...snapshot, isRollback: true }).plan.orphans).toMatchObject([
+      { action: "keep" },
+    ]);
   });
 });
