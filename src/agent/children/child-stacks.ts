@@ -216,9 +216,13 @@ export class ChildStacks {
         this.#running(config.name) === stack
           ? this.#relays.get(config.parent?.name ?? "")?.pin
           : undefined,
-      compareChildren: async (before, after) =>
+      ancestorPins: () =>
+        this.#running(config.name) === stack
+          ? (config.parent?.lineage ?? []).map((name) => this.#relays.get(name)?.pin ?? {})
+          : undefined,
+      compareChildren: async (before, after, options) =>
         declaresChildren(config)
-          ? this.relayOf(config.name).compare(before, after, ports.source)
+          ? this.relayOf(config.name).compare(before, after, options, ports.source)
           : new Set(),
       findTip: async () => {
         const tip = await this.findTip(config, ports.source);

@@ -9,7 +9,7 @@ import { shortCommit } from "../../core/model/base/text.ts";
 import { receiverOf } from "../../core/plan/policy/keep.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
-import type { Difference } from "../source/comparer.ts";
+import type { CompareOptions, Difference } from "../source/comparer.ts";
 import type { PassedPin } from "../source/pins.ts";
 import { compareChildren } from "./comparison.ts";
 import type { RunningStack } from "./running-stack.ts";
@@ -93,10 +93,15 @@ export class CommitRelay {
   }
 
   /** The children whose content differs between two commits of the parent. @throws {SourceError} */
-  async compare(before: string, after: Checkout, source: SourcePort): Promise<Difference> {
+  async compare(
+    before: string,
+    after: Checkout,
+    options: CompareOptions,
+    source: SourcePort,
+  ): Promise<Difference> {
     const { running, sameCommitChildren } = this.#parts;
     const active = running(this.#name)?.source.active;
-    return compareChildren({ before, after, active }, sameCommitChildren(), {
+    return compareChildren({ ...options, before, after, active }, sameCommitChildren(), {
       ...this.#parts,
       source,
     });

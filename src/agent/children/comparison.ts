@@ -4,14 +4,14 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
-import type { Difference } from "../source/comparer.ts";
+import type { CompareOptions, Difference } from "../source/comparer.ts";
 import { declarationsByName, pathsIn } from "../source/revision-content.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /** How many children render at once. */
 const CONCURRENCY = 4;
 
-interface Commits {
+interface Commits extends CompareOptions {
   readonly before: string;
   readonly after: Checkout;
   /** The parent's active revision, which has declared the running children. */
@@ -31,7 +31,7 @@ interface Parts {
  * @throws {SourceError}
  */
 export async function compareChildren(
-  { before, after, active }: Commits,
+  { before, after, active, ...options }: Commits,
   children: readonly StackConfig[],
   { running, isInTransition, source }: Parts,
 ): Promise<Difference> {
@@ -63,7 +63,7 @@ export async function compareChildren(
     const isTouched =
       declaresChildren(config) || [changes, earlier].some((each) => each.touches(footprint));
     if (!isTouched) return new Set<string>();
-    const result = await child.pins.comparer.compareCommits(before, revision);
+    const result = await child.pins.comparer.compareCommits(before, revision, options);
     return typeof result === "string" || result.size === 0
       ? result
       : new Set([config.name, ...result]);

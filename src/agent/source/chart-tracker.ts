@@ -188,7 +188,7 @@ export class ChartTracker {
 }
 
 /** The digests of a tag have no order. */
-function isLower(version: string, other: string): boolean {
+export function isLower(version: string, other: string): boolean {
   return [version, other].every((each) => semver.valid(each) !== null) && semver.lt(version, other);
 }
 

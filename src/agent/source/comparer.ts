@@ -9,7 +9,7 @@ import { findRedeclared, haveSameContent } from "./revision-content.ts";
 /** How long a comparison that failed is not repeated. */
 export const RETRY_MS = 30_000;
 
-/** A rollback and a window each need up to three comparisons at a time. */
+/** A rollback and a window each need up to four comparisons at a time. */
 const RESULTS_MAX = 8;
 
 /** A commit, and the id of its inputs. */
@@ -24,8 +24,17 @@ export interface Point {
  */
 export type Difference = ReadonlySet<string> | "pending" | "unknown";
 
+export interface CompareOptions {
+  /** Whether the commit that `helm.versionSuffix` adds to a chart's version makes no difference. */
+  readonly ignoresSuffix?: boolean;
+}
+
 /** Compares the children that share the stack's commits. */
-export type CompareChildren = (before: string, after: Checkout) => Promise<Difference>;
+export type CompareChildren = (
+  before: string,
+  after: Checkout,
+  options: CompareOptions,
+) => Promise<Difference>;
 
 interface Parts {
   readonly inputs: Pick<StackInputs, "find" | "current">;
@@ -47,8 +56,14 @@ export class Comparer {
     this.#parts = parts;
   }
 
-  async compare(before: Point, after: Point): Promise<Difference> {
-    const key = [before.commit, before.inputs, after.commit, after.inputs].join();
+  async compare(before: Point, after: Point, options: CompareOptions = {}): Promise<Difference> {
+    const key = [
+      before.commit,
+      before.inputs,
+      after.commit,
+      after.inputs,
+      options.ignoresSuffix,
+    ].join();
     if (before.commit === after.commit && before.inputs === after.inputs) return NONE;
     const { clock } = this.#setup.ports;
     this.#results ??= new LRUCache({ max: RESULTS_MAX });
@@ -58,6 +73,7 @@ export class Comparer {
     const difference = await this.#compare(
       [before.commit, await inputs.find(before.inputs)],
       [after.commit, await inputs.find(after.inputs)],
+      options,
     );
     const untilMs = difference === "unknown" ? clock.now() + RETRY_MS : Infinity;
     if (difference !== "pending") this.#results.set(key, { difference, untilMs });
@@ -65,22 +81,29 @@ export class Comparer {
   }
 
   /** Compares two commits of a child's parent, with the child's current inputs. */
-  async compareCommits(before: string, after: string): Promise<Difference> {
+  async compareCommits(
+    before: string,
+    after: string,
+    options: CompareOptions,
+  ): Promise<Difference> {
     const { current } = this.#parts.inputs;
-    return this.#compare([before, current], [after, current]);
+    return this.#compare([before, current], [after, current], options);
   }
 
-  async #compare(first: Subject, second: Subject): Promise<Difference> {
+  async #compare(first: Subject, second: Subject, options: CompareOptions): Promise<Difference> {
     try {
       const after = await this.#render(second);
       // An invalid commit is never applied.
       if (after === "invalid") return NONE;
-      const before = await this.#render(first);
+      const before = await this.#render(
+        first,
+        options.ignoresSuffix === true ? second[0] : undefined,
+      );
       if (before === "unknown" || after === "unknown") return "unknown";
       const { name } = this.#setup.config;
       if (before === "invalid") return new Set([name]);
       const own = haveSameContent(before, after) ? [] : [name, ...findRedeclared(before, after)];
-      const below = await this.#parts.compareChildren(before.desired.revision, after);
+      const below = await this.#parts.compareChildren(before.desired.revision, after, options);
       if (typeof below !== "string") return new Set([...own, ...below]);
       return below === "unknown" && own.length > 0 ? new Set(own) : below;
     } catch (error) {
@@ -89,9 +112,15 @@ export class Comparer {
     }
   }
 
-  async #render([commit, inputs]: Subject): Promise<Checkout | "invalid" | "unknown"> {
+  async #render(
+    [commit, inputs]: Subject,
+    suffixCommit?: string,
+  ): Promise<Checkout | "invalid" | "unknown"> {
     if (inputs === undefined) return "unknown";
-    const result = await this.#parts.renderer.checkOutToCompare(commit, inputs);
+    const result = await this.#parts.renderer.checkOutToCompare(commit, {
+      ...inputs,
+      suffixCommit,
+    });
     if (result.ok) return result.value;
     return result.retryAtMs === undefined ? "invalid" : "unknown";
   }

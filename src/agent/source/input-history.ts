@@ -44,8 +44,8 @@ export interface Inputs {
 /** How many entries are kept although no rollout refers to them. */
 export const RECENT_ENTRIES_MAX = 10;
 
-/** The recent entries, one for each stored rollout, and the two of a rollback. */
-const ENTRIES_MAX = 32;
+/** The recent entries, one for each stored rollout, and the three of a rollback. */
+const ENTRIES_MAX = 33;
 
 const ID_LENGTH = 20;
 
@@ -167,7 +167,7 @@ export class InputHistory {
    * The entries that fit, in their order. After the newest, those that a rollback needs come first,
    * then the recent ones, then those of older rollouts.
    */
-  #retain(entries: readonly Inputs[]): readonly Inputs[] {
+  #retain(entries: readonly Inputs[], keptId?: string): readonly Inputs[] {
     const state = this.#currentState?.();
     const records = parseRollouts(state?.rollouts);
     const rollback = parseRollback(state?.rollback);
@@ -179,6 +179,7 @@ export class InputHistory {
     const ranked = new Set([
       ...entries.slice(0, 1),
       ...entriesOf([rollback?.toInputs, ...good.map(({ inputs }) => inputs), rollback?.fromInputs]),
+      ...entriesOf([keptId ?? rollback?.seen?.baseline?.inputs]),
       ...entries.slice(0, RECENT_ENTRIES_MAX),
       ...entriesOf(records.map(({ inputs }) => inputs)),
     ]);
@@ -210,6 +211,20 @@ export class InputHistory {
     // An entry that is too large to store still serves this process.
     this.#entries = retained.length > 0 ? retained : entries.slice(0, RECENT_ENTRIES_MAX);
     if (this.#accessError !== undefined) throw this.#accessError;
+    await this.#store(retained);
+  }
+
+  /** Adds inputs as the oldest entry, because they were not applied. */
+  async keep(inputs: Inputs): Promise<void> {
+    const entries = await this.read();
+    const id = this.#idOf(inputs);
+    // The first entry counts as applied.
+    if (entries.length === 0 || entries.some((each) => this.#idOf(each) === id)) return;
+    this.#entries = this.#retain(historySchema.parse([...entries, inputs]), id);
+    if (this.#accessError === undefined) await this.#store(this.#entries);
+  }
+
+  async #store(retained: readonly Inputs[]): Promise<void> {
     const history = Buffer.from(JSON.stringify(retained)).toString("base64");
     const data = { k1: this.#getOrCreateKey(), [HISTORY_KEY]: history };
     if (Object.entries(data).some(([key, value]) => textAt(this.#secret, "data", key) !== value)) {

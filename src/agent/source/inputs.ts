@@ -16,7 +16,7 @@ import {
   type InputsSetup,
   RECENT_ENTRIES_MAX,
 } from "./input-history.ts";
-import { InputSources } from "./input-sources.ts";
+import { InputSources, resolveOffline } from "./input-sources.ts";
 import { LookupReader } from "./release/lookup-reader.ts";
 import { type ReleaseRevision, releaseIdOf, toStoredRelease } from "./release/release.ts";
 import { Revisions } from "./release/revisions.ts";
@@ -36,6 +36,7 @@ export type InputOptions = Pick<
   | "secrets"
   | "onSecrets"
   | "release"
+  | "suffixCommit"
 >;
 
 /** A valid checkout, and what it was rendered with. */
@@ -143,6 +144,27 @@ export class StackInputs {
   async idOf(options: InputOptions): Promise<string> {
     const { capabilities: _, release: __, variables, ...settings } = options;
     return this.#history.identify({ ...settings, variables: valueOf(variables) });
+  }
+
+  /** Identifies the inputs that Git and the configuration declare, whatever the cluster holds. */
+  async identifyDeclared(): Promise<string> {
+    const { config, ports } = this.#setup;
+    const { kustomize, commonMetadata } = config;
+    const id = await this.idOf({
+      ...this.#current,
+      ...resolveOffline(config),
+      kustomize,
+      commonMetadata,
+    });
+    return ports
+      .digest(JSON.stringify([id, config.helm.valuesFrom, config.substitute?.from]))
+      .slice(-id.length);
+  }
+
+  /** Stores inputs that were not applied, so that `find` returns them after a restart. */
+  async keep(options: InputOptions): Promise<void> {
+    const { capabilities: _, release: __, variables, ...settings } = options;
+    await this.#history.keep({ ...settings, variables: valueOf(variables) });
   }
 
   /** The inputs with this id, for the cluster as it is now. `undefined` if they are not stored. */

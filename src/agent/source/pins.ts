@@ -1,3 +1,4 @@
+import { declaresChildren } from "../../core/config/children/tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
@@ -17,7 +18,7 @@ import { type CompareChildren, Comparer, type Point, RETRY_MS } from "./comparer
 import type { InputOptions, RenderedInputs, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer, Rendered } from "./release-renderer.ts";
 import { digestContent } from "./revision-content.ts";
-import { explainUncompared, isRollbackOver } from "./rollback-review.ts";
+import { type Origin, originOf, RollbackReview } from "./rollback-review.ts";
 import { decideWindow, type WindowDecision } from "./window-hold.ts";
 
 /** How long a pinned revision that cannot be rendered is not tried again. */
@@ -39,16 +40,19 @@ export interface PassedPin {
   /** Set while a window holds changes of these stacks. */
   readonly window?: { readonly status: WindowHoldStatus; readonly stacks: ReadonlySet<string> };
   readonly overrodeWindow?: boolean;
+  readonly origin?: Origin | undefined;
 }
 
 export interface PinParts {
   readonly state: Pick<
     InheritingStateStore,
-    "ancestorRollouts" | "current" | "read" | "readStatus" | "write"
+    "ancestorRollouts" | "current" | "read" | "readStatus" | "suspension" | "write"
   >;
   readonly errors: StackErrors;
   /** The pin that came with the stack's commit and declaration. */
   readonly parentPin: () => PassedPin | undefined;
+  /** The pins of all ancestors. `undefined` if the stack's declaration is outdated. */
+  readonly ancestorPins: () => readonly PassedPin[] | undefined;
   readonly compareChildren: CompareChildren;
 }
 
@@ -86,7 +90,7 @@ export class Pins {
   #previewed: StoredRollback | undefined;
   #stored: { readonly text: string; readonly rollback?: StoredRollback | undefined } = { text: "" };
   #failure: { readonly key: string; readonly untilMs: number } | undefined;
-  #isUncompared = false;
+  readonly #review: RollbackReview;
   readonly #digestContent = memoize(digestContent);
 
   constructor(setup: StackSetup, parts: PinParts, loader: Loader) {
@@ -94,6 +98,7 @@ export class Pins {
     this.#parts = parts;
     this.#loader = loader;
     this.comparer = new Comparer(setup, { ...loader, compareChildren: parts.compareChildren });
+    this.#review = new RollbackReview(setup, { ...parts, ...loader, comparer: this.comparer });
   }
 
   /** Whether the stack itself has chosen another revision than its tip, or none. */
@@ -160,15 +165,14 @@ export class Pins {
 
   get warnings(): Checkout["warnings"] {
     const { rollback } = this.#choice;
-    if (rollback === undefined || !this.#isUncompared) return [];
-    return [{ where: "rollback", what: explainUncompared(rollback, this.#name) }];
+    return rollback === undefined ? [] : this.#review.warningsOf(rollback);
   }
 
   /** When the choice may change without an event. */
   get retryAtMs(): number | undefined {
     const { window, rollback } = this.#choice;
     const laterMs = this.#setup.ports.clock.now() + RETRY_MS;
-    if (window?.kind !== "held") return rollback && this.#isUncompared ? laterMs : undefined;
+    if (window?.kind !== "held") return rollback && this.#review.isUncompared ? laterMs : undefined;
     const opensAtMs = Date.parse(window.status.opensAt) || undefined;
     return typeof window.difference === "string"
       ? Math.min(laterMs, opensAtMs ?? laterMs)
@@ -218,6 +222,10 @@ export class Pins {
       ...(own ?? inherited),
       ...(hold && { window: hold }),
       overrodeWindow: window?.kind === "overridden",
+      origin:
+        active && declaresChildren(this.#setup.config)
+          ? originOf(active, this.#setup.config)
+          : undefined,
     };
   }
 
@@ -231,36 +239,19 @@ export class Pins {
     rendered: LoadedRevision | undefined,
     isLeader: () => boolean,
   ): Promise<boolean> {
-    const { comparer } = this;
-    const { state } = this.#parts;
     const rollback = this.#wanted;
     if (rollback === undefined || this.isOutdated) return false;
-    async function replace(text: string): Promise<boolean> {
-      return state.write((newest) =>
-        isLeader() && keyOf(parseRollback(newest.rollback)) === keyOf(rollback)
-          ? { rollback: text }
-          : {},
-      );
-    }
-    if (rollback.seen === undefined) {
-      const { inputs } = this.#loader;
-      const id = rendered ? rendered.inputsId : await inputs.idOf(inputs.current);
-      const seen = { commit: tip || rollback.from, inputs: id };
-      await replace(JSON.stringify({ ...rollback, seen }));
-    }
-    if (rendered === undefined) return false;
-    const point = { commit: rendered.commit, inputs: rendered.inputsId };
-    const from = { commit: rollback.from, inputs: rollback.fromInputs };
-    this.#isUncompared = (await comparer.compare(from, point)) === "unknown";
-    const isOver = await isRollbackOver(this.#wanted ?? rollback, point, {
-      setup: this.#setup,
-      state,
-      comparer,
-    });
-    if (!isOver || !(await replace(""))) return false;
-    this.#setup.ports.log.info(`commit ${shortCommit(point.commit)} ends the rollback`, {
+    const next = await this.#review.assess(rollback, tip, rendered);
+    if (next === rollback) return false;
+    const isWritten = await this.#parts.state.write((newest) =>
+      isLeader() && keyOf(parseRollback(newest.rollback)) === keyOf(rollback)
+        ? { rollback: next === undefined ? "" : JSON.stringify(next) }
+        : {},
+    );
+    if (next !== undefined || !isWritten) return false;
+    this.#setup.ports.log.info(`commit ${shortCommit(tip)} ends the rollback`, {
       stack: this.#name,
-      commit: point.commit,
+      commit: tip,
     });
     return true;
   }

@@ -1,59 +1,181 @@
+import { dequal } from "dequal";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { Warning } from "../../core/manifests/manifest.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import type { StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import type { InputsBaseline, StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
-import { type Comparer, isChange, isSame, type Point } from "./comparer.ts";
+import { isLower } from "./chart-tracker.ts";
+import { type Comparer, type Difference, isChange, isSame, type Point } from "./comparer.ts";
+import type { RenderedInputs, StackInputs } from "./inputs.ts";
+
+/** What a parent's declarations were rendered from. */
+export interface Origin {
+  /** What changes only with a commit, a new chart or the agent's configuration. */
+  readonly declared: readonly unknown[];
+  readonly inputs: string | undefined;
+}
+
+type Revision = RenderedInputs & { readonly commit: string };
+type Seen = NonNullable<StoredRollback["seen"]> & { readonly baseline: InputsBaseline };
 
 interface Parts {
-  readonly setup: Pick<StackSetup, "config" | "ports">;
   readonly state: Pick<StateStore, "read">;
+  readonly inputs: Pick<StackInputs, "current" | "idOf" | "identifyDeclared" | "keep">;
   readonly comparer: Comparer;
+  readonly ancestorPins: () => readonly { readonly origin?: Origin | undefined }[] | undefined;
+}
+
+export function originOf({ commit, inputs, inputsId }: Revision, config: StackConfig): Origin {
+  const { helm, kustomize, commonMetadata, substitute, children, parent } = config;
+  // A child's settings follow from the origins of its ancestors.
+  const settings =
+    parent === undefined ? [helm, kustomize, commonMetadata, substitute, children] : [];
+  return { declared: [commit, inputs.helm.chart, ...settings], inputs: inputsId };
 }
 
 /**
- * Whether a valid tip ends a rollback: it changes the stack since the rollback was requested, or it
- * has the content that the stack has returned to. In doubt the rollback stays.
- *
- * @throws {ClusterError}
+ * Decides when a rollback ends: once a commit, a declared input or a newer chart changes what the
+ * stack renders. A change in the cluster never ends it, and in doubt it stays. Async methods throw
+ * `ClusterError`.
  */
-export async function isRollbackOver(
-  rollback: StoredRollback,
-  tip: Point,
-  { setup, state, comparer }: Parts,
-): Promise<boolean> {
-  const from = { commit: rollback.from, inputs: rollback.fromInputs };
-  const sinceFrom = await comparer.compare(from, tip);
-  if (isSame(sinceFrom) || sinceFrom === "pending") return false;
-  if (await mayLag(setup, tip.commit, from.commit)) return false;
-  const { seen = from } = rollback;
-  if (isChange(sinceFrom)) {
-    const sinceSeen = await comparer.compare(seen, tip);
-    // Inputs that were never applied are not stored.
-    if (isChange(sinceSeen) || (sinceSeen === "unknown" && seen.inputs !== tip.inputs)) return true;
+export class RollbackReview {
+  readonly #setup: Pick<StackSetup, "config" | "ports">;
+  readonly #parts: Parts;
+  #isUncompared = false;
+  #hasNewInputs = false;
+
+  constructor(setup: Pick<StackSetup, "config" | "ports">, parts: Parts) {
+    this.#setup = setup;
+    this.#parts = parts;
   }
-  // Until the rollback has begun, a window would keep the stack at the rollout that it is leaving.
-  const [newest] = parseRollouts((await state.read()).content.rollouts);
-  if (newest !== undefined && newest.trigger !== "rollback") return false;
-  return isSame(await comparer.compare({ commit: rollback.to, inputs: rollback.toInputs }, tip));
+
+  get isUncompared(): boolean {
+    return this.#isUncompared;
+  }
+
+  warningsOf({ from }: StoredRollback): readonly Warning[] {
+    const resume = `run: lockstep resume ${this.#setup.config.name}`;
+    const texts = [
+      this.#isUncompared &&
+        `the newest commit cannot be compared with ${shortCommit(from)}, which was rolled back, so it does not end the rollback; to apply it, ${resume}`,
+      this.#hasNewInputs &&
+        `variables or values have changed since the rollback, which keeps the earlier ones; to apply them, fix Git or ${resume}`,
+    ];
+    return texts.flatMap((what) => (what === false ? [] : [{ where: "rollback", what }]));
+  }
+
+  /**
+   * The rollback to store: the same object if nothing has changed, and `undefined` if it is over.
+   * @param rendered The tip's checkout, if it is valid.
+   */
+  async assess(
+    rollback: StoredRollback,
+    tip: string,
+    rendered: Revision | undefined,
+  ): Promise<StoredRollback | undefined> {
+    const { inputs } = this.#parts;
+    if (rendered === undefined && rollback.seen !== undefined) return rollback;
+    const current = rendered?.inputs ?? inputs.current;
+    const now = await this.#readBaseline(current);
+    if (now === undefined) return rollback;
+    const first = { commit: tip || rollback.from, inputs: now.inputs };
+    const seen: Seen = { ...first, baseline: now, ...rollback.seen };
+    const verdict = rendered && (await this.#judge(rollback, seen, { ...first, baseline: now }));
+    if (verdict === "over") return undefined;
+    const baseline = verdict === "stays" ? advance(seen.baseline, now) : seen.baseline;
+    this.#hasNewInputs = rendered?.inputsId !== undefined && now.inputs !== seen.inputs;
+    if (dequal(rollback.seen, { ...seen, baseline })) return rollback;
+    if (rendered !== undefined && baseline.inputs === now.inputs) await inputs.keep(current);
+    return { ...rollback, seen: { ...seen, baseline } };
+  }
+
+  /** `undefined` for a child that is about to restart with another declaration. */
+  async #readBaseline(current: Revision["inputs"]): Promise<InputsBaseline | undefined> {
+    const { ancestorPins, inputs } = this.#parts;
+    const { config, ports } = this.#setup;
+    const ids = { inputs: await inputs.idOf(current), declared: await inputs.identifyDeclared() };
+    const origins = config.parent && ancestorPins()?.map(({ origin }) => origin);
+    if (config.parent !== undefined && origins === undefined) return undefined;
+    function digestOf(key: keyof Origin): string {
+      return ports.digest(JSON.stringify(origins?.map((each) => each?.[key]))).slice(-20);
+    }
+    const isKnown = origins?.every((each) => each !== undefined) === true;
+    return {
+      ...ids,
+      ...(current.helm.chart && { chart: current.helm.chart.version }),
+      ...(isKnown && { above: { declared: digestOf("declared"), inputs: digestOf("inputs") } }),
+    };
+  }
+
+  async #judge(
+    rollback: StoredRollback,
+    seen: Seen,
+    tip: Seen,
+  ): Promise<"over" | "stays" | "open"> {
+    // With the tip's inputs on both sides, only the commits can make a difference.
+    const isDeclared = hasDeclaredChange(seen.baseline, tip.baseline);
+    const isAsSeen = tip.inputs === seen.inputs;
+    const from = {
+      commit: rollback.from,
+      inputs: isDeclared || isAsSeen ? rollback.fromInputs : tip.inputs,
+    };
+    const sinceFrom = await this.#compare(from, tip);
+    this.#isUncompared = sinceFrom === "unknown";
+    if (isSame(sinceFrom)) return "stays";
+    if (sinceFrom === "pending" || (await this.#mayLag(tip.commit, from.commit))) return "open";
+    const before = { commit: seen.commit, inputs: isDeclared ? seen.baseline.inputs : tip.inputs };
+    const sinceSeen = isChange(sinceFrom) ? await this.#compare(before, tip) : "pending";
+    // The inputs of a tip that was invalid are not stored.
+    if (isChange(sinceSeen) || (sinceSeen === "unknown" && isDeclared)) return "over";
+    if ((isDeclared || isAsSeen) && (await this.#isRestored(rollback, tip))) return "over";
+    return isSame(sinceSeen) ? "stays" : "open";
+  }
+
+  /** Whether the tip has the content that the stack has returned to. */
+  async #isRestored({ to, toInputs }: StoredRollback, tip: Point): Promise<boolean> {
+    // Until the rollback has begun, a window would keep the stack at the rollout that it is leaving.
+    const [newest] = parseRollouts((await this.#parts.state.read()).content.rollouts);
+    if (newest !== undefined && newest.trigger !== "rollback") return false;
+    return isSame(await this.#compare({ commit: to, inputs: toInputs }, tip));
+  }
+
+  async #compare(before: Point, after: Point): Promise<Difference> {
+    return this.#parts.comparer.compare(before, after, { ignoresSuffix: true });
+  }
+
+  /** Whether a mirror may have yet to receive the commit that was rolled back. */
+  async #mayLag(tip: string, from: string): Promise<boolean> {
+    const { config, ports } = this.#setup;
+    if (config.source.mirror !== true || tip === from) return false;
+    try {
+      return (await ports.source.relate(from, tip)) !== "ancestor";
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      return true;
+    }
+  }
 }
 
-export function explainUncompared({ from }: StoredRollback, stack: string): string {
-  return `the newest commit cannot be compared with ${shortCommit(from)}, which was rolled back, so it does not end the rollback; to apply it, run: lockstep resume ${stack}`;
+/** Whether Git, the configuration or a newer chart has changed the inputs. */
+function hasDeclaredChange(before: InputsBaseline, now: InputsBaseline): boolean {
+  if (before.declared === now.declared) {
+    return before.chart !== now.chart && !isOlderChart(before, now);
+  }
+  // An ancestor may have rendered a variable from the cluster into the declaration.
+  const [a, b] = [before.above, now.above];
+  return a === undefined || a.declared !== b?.declared || a.inputs === b.inputs;
 }
 
-/** Whether a mirror may have yet to receive the commit that was rolled back. */
-async function mayLag(
-  { config, ports }: Parts["setup"],
-  tip: string,
-  from: string,
-): Promise<boolean> {
-  if (config.source.mirror !== true || tip === from) return false;
-  try {
-    return (await ports.source.relate(from, tip)) !== "ancestor";
-  } catch (error) {
-    if (!(error instanceof SourceError)) throw error;
-    return true;
-  }
+/** The baseline for the next review, which must see only what changes from now on. */
+function advance(before: InputsBaseline, now: InputsBaseline): InputsBaseline {
+  const keepsChart = before.declared === now.declared && isOlderChart(before, now);
+  return { ...before, ...now, ...(keepsChart && { chart: before.chart }) };
+}
+
+/** A repository may withdraw the version that failed. */
+function isOlderChart(before: InputsBaseline, now: InputsBaseline): boolean {
+  return isLower(now.chart ?? "", before.chart ?? "");
 }

@@ -33,7 +33,8 @@ import { openSourceCache } from "./render/source-cache.ts";
 const FIRST_RENDER_MS = 10_000;
 
 /** How a stack's source is connected to its parent and its children. */
-export interface SourceLink extends Pick<PinParts, "parentPin" | "compareChildren"> {
+export interface SourceLink
+  extends Pick<PinParts, "parentPin" | "ancestorPins" | "compareChildren"> {
   readonly findTip: SourcePort["findTip"];
   /** Called after each activation, before the next one begins. */
   readonly onActivated: () => Promise<void>;

@@ -10,7 +10,10 @@ import type { StackInputs } from "./inputs.ts";
 
 interface Parts {
   readonly setup: Pick<StackSetup, "config" | "ports">;
-  readonly state: Pick<InheritingStateStore, "read" | "readStatus" | "ancestorRollouts">;
+  readonly state: Pick<
+    InheritingStateStore,
+    "read" | "readStatus" | "ancestorRollouts" | "suspension"
+  >;
   readonly inputs: Pick<StackInputs, "readNewest" | "idOf">;
   readonly comparer: Comparer;
 }
@@ -42,9 +45,9 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
   const [newest] = parseRollouts((await parts.state.read()).content.rollouts);
   // A trailer covers one rollout, and not later changes of the inputs at the same commit.
   const message = newest?.commit === candidate.commit ? "" : candidate.message;
-  const isBegunAbove =
-    candidate.isOverriddenAbove ||
-    parts.state.ancestorRollouts.some((each) => covers(each, newest, parts.setup.config));
+  const isCovered = parts.state.ancestorRollouts.some((each) => covers(each, newest, config));
+  const isLeftOut = await wasLeftOut(isCovered, parts.state);
+  const isBegunAbove = candidate.isOverriddenAbove || (isCovered && !isLeftOut);
   const windows = config.windows?.filter((each) => !isBegunAbove || !each.inheritedFrom);
   const verdict = assessWindows({ ...config, windows }, nowMs, message);
   if (verdict.kind !== "closed") {
@@ -59,9 +62,26 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
     ? await parts.comparer.compare(point, candidate)
     : new Set([config.name]);
   if (isSame(difference)) return { kind: "unchanged" };
-  const { opensAtMs, mayOverride } = verdict;
+  return { kind: "held", point, difference, status: statusOf(verdict, isLeftOut) };
+}
+
+function statusOf(
+  {
+    opensAtMs,
+    mayOverride,
+  }: { readonly opensAtMs: number | undefined; readonly mayOverride: boolean },
+  isLeftOut: boolean,
+): WindowHoldStatus {
   const opensAt = opensAtMs === undefined ? "" : new Date(opensAtMs).toISOString();
-  return { kind: "held", point, difference, status: { opensAt, mayOverride } };
+  return { opensAt, mayOverride, ...(isLeftOut && { wasSuspended: true }) };
+}
+
+/** Whether the stack has been suspended since its windows closed, so that a rollout went on without it. */
+async function wasLeftOut(isCovered: boolean, state: Parts["state"]): Promise<boolean> {
+  if (!isCovered) return false;
+  const { suspended, window } = (await state.readStatus()) ?? {};
+  const isSuspended = [state.suspension, suspended].some((each) => each && !("manual" in each));
+  return isSuspended || window?.wasSuspended === true;
 }
 
 /** Whether an ancestor's unfinished rollout has yet to reach the stack. */

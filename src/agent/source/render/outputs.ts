@@ -22,6 +22,8 @@ export interface RenderOptions
   readonly renderers: readonly Renderer[];
   readonly defaultNamespace: string;
   readonly now: () => number;
+  /** The commit for `helm.versionSuffix`, if it is not the one that is rendered. */
+  readonly suffixCommit?: string | undefined;
   /**
    * Chooses the revision of the Helm release. It is called only if the stack has charts.
    *
@@ -58,7 +60,7 @@ async function prepareJobs(
   const failureKeyPrefix = commit + JSON.stringify(helm);
   const context: RenderContext = {
     source,
-    commit,
+    commit: options.suffixCommit ?? commit,
     helm,
     namespace: options.defaultNamespace,
     entries: once(async () => source.readRepositoryTree(commit)),

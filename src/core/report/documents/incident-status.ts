@@ -25,6 +25,8 @@ export const windowHoldSchema = z.object({
   opensAt: z.string(),
   /** Whether a commit trailer would let it begin now. */
   mayOverride: z.boolean(),
+  /** Set for a child that was suspended, and so takes no part in its parent's unfinished rollout. */
+  wasSuspended: z.literal(true).exactOptional(),
   /** For a child whose change is held together with that of an ancestor, the ancestor's name. */
   inheritedFrom: z.string().exactOptional(),
 });

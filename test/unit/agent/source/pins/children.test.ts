@@ -10,6 +10,7 @@ import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback, setStateText } from "../../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
+import { runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
 
 function release(version: string) {
   const helm = { chart: { ...CHART, version }, releaseName: "db", values: { x: "{{version}}" } };
@@ -111,4 +112,17 @@ test("a chart's version goes back alone, until its declaration changes", async (
   expect(agent.stackOf("prod")?.hasFinished).toBe(true);
   await agent.push(release("2.0.1"));
   expect([agent.values()[0], agent.statusOf("prod")?.inSync]).toEqual(["2.0.1", true]);
+});
+
+test("a pull request's preview compares commits, also while the stacks are rolled back", async () => {
+  const agent = await runPreviewedParent();
+  await agent.advanceBase({ "apps/a/a.yaml": configMapText("a", "bad") });
+  requestRollback(agent.cluster, "prod", agent.clock.now());
+  await agent.clock.advance(20_000);
+  const comment = await agent.preview({ "apps/a/a.yaml": configMapText("a", "fixed") });
+  expect(comment).toMatch(/- +bad\n\+ +fixed/);
+  expect([liveValue(agent.cluster, "a/a"), agent.statusOf("prod")?.rollback?.to]).toEqual([
+    "old",
+    agent.firstCommit,
+  ]);
 });

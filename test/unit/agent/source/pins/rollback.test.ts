@@ -125,6 +125,37 @@ describe("a later commit", () => {
   });
 });
 
+test("a mirror ends it only with a descendant of the commit that was rolled back", async () => {
+  const shop = await runShop({ source: { url: "https://git.example/team/shop", mirror: true } });
+  await shop.rollBack();
+  shop.source.relation = "descendant";
+  await shop.push("older");
+  expect([shop.value(), shop.status()?.rollback?.to]).toEqual(["good", shop.good]);
+  shop.source.relation = "ancestor";
+  await shop.push("fixed");
+  expect(shop.value()).toBe("fixed");
+});
+
+test("a new leader keeps the rollback, and only the leader ends it", async () => {
+  const shop = await runShop();
+  const standby = runFakeManager(shop.world);
+  standby.foreignLeases.add("lockstep-shop");
+  await standby.install({ shop: {} });
+  await shop.rollBack();
+  await shop.stop();
+  shop.cluster.remove("ConfigMap/shop/a");
+  standby.foreignLeases.clear();
+  await shop.clock.advance(30_000);
+  expect([shop.value(), standby.statusOf("shop")?.rollback?.to]).toEqual(["good", shop.good]);
+  standby.foreignLeases.add("lockstep-shop");
+  await shop.clock.advance(30_000);
+  await shop.push("fixed");
+  expect(stateText(shop.cluster, "shop", "rollback")).not.toBe("");
+  standby.foreignLeases.clear();
+  await shop.clock.advance(30_000);
+  expect([shop.value(), standby.statusOf("shop")?.inSync]).toEqual(["fixed", true]);
+});
+
 test("works while the tip cannot be fetched, also after a restart", async () => {
   const shop = await runShop();
   shop.source.findTip = async () => Promise.reject(new SourceError("unreachable", "down"));

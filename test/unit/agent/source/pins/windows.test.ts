@@ -1,10 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { suspendStack } from "../../../../../src/agent/operations/controls.ts";
+import { syncStack } from "../../../../../src/agent/operations/sync.ts";
+import { type WaitProgress, waitForCommit } from "../../../../../src/agent/operations/wait.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
 import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
-import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback, stateText } from "../../../../support/agent/pins.ts";
 
 /** The fake clock starts at 00:16:40. */
@@ -110,6 +112,73 @@ test("a rollback proceeds, and the commit that ends it waits", async () => {
   expect([shop.value(), shop.stackOf("shop")?.source.pins.isRollback]).toEqual(["fixed", false]);
 });
 
+async function runHeld() {
+  const shop = await runShop();
+  await shop.until(CLOSES_AT_MS);
+  const commit = await shop.push("2");
+  const stack = shop.stackOf("shop");
+  if (stack === undefined) throw new Error("not running");
+  return { ...shop, commit, stack, signal: new AbortController().signal };
+}
+
+describe("during a freeze", () => {
+  test.each([
+    [60_000, { isRolledOut: false, isHeld: true }],
+    [600_000, { isRolledOut: true }],
+  ])("a wait of %i ms ends with %j", async (timeoutMs, expected) => {
+    const { stack, commit, signal, until } = await runHeld();
+    const seen: WaitProgress[] = [];
+    const wait = waitForCommit(stack.setup, {
+      commit,
+      timeoutMs,
+      signal,
+      onProgress: (each) => seen.push(each),
+    });
+    await until(OPENS_AT_MS + 10_000);
+    await wait;
+    expect(seen.at(-1)).toMatchObject(expected);
+  });
+
+  test.each([true, false])(
+    "sync ends at once and applies nothing (agent: %s)",
+    async (hasAgent) => {
+      const shop = await runHeld();
+      const { clock, signal } = shop;
+      if (!hasAgent) await shop.stop();
+      const { stack } = openFakeStack({
+        reuseFrom: shop.world.ports,
+        managed: {
+          config: shop.stack.setup.config,
+          stacks: shop.stack.setup.stacks,
+          sourceOf: () => shop.repository("shop"),
+        },
+      });
+      const lease = hasAgent
+        ? {
+            ...shop.lease,
+            hold: async () =>
+              ({ kind: "not-held", holder: "agent", expiresAtMs: clock.now() + 13_000 }) as const,
+          }
+        : shop.lease;
+      const options = {
+        signal,
+        lease,
+        isOnePass: false,
+        timeoutMs: 20_000,
+        hasConfirmedPrune: false,
+      };
+      const sync = syncStack(stack, {
+        ...options,
+        schedule: { repeat: () => () => undefined },
+        onStatus: () => undefined,
+      });
+      await clock.advance(30_000);
+      expect(await sync).toMatchObject({ inSync: false, window: WINDOW });
+      expect([(await sync).timedOut, shop.value()]).toEqual([undefined, "1"]);
+    },
+  );
+});
+
 async function runWithOther(other: JsonObject) {
   const shop = await runShop();
   const files = {
@@ -180,6 +249,38 @@ describe("children", () => {
       true,
     ]);
   });
+
+  test.each(["before", "after"])(
+    "that were suspended %s the freeze began do not begin",
+    async (when) => {
+      const agent = await runParent(FILES, { windows: [FREEZE] });
+      async function suspendWeb(isSuspended: boolean): Promise<void> {
+        const web = agent.stackOf("web");
+        if (web === undefined) throw new Error("not running");
+        await suspendStack(web, isSuspended ? { reason: "", until: "" } : undefined);
+        await agent.clock.advance(10_000);
+      }
+      const gate = { "config.kubernetes.io/depends-on": "/namespaces/db/ConfigMap/gate" };
+      await suspendWeb(when === "before");
+      await agent.push({
+        ...change("2"),
+        "apps/db/b.yaml": configMapText("b", "2", JSON.stringify(gate)),
+      });
+      await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
+      if (when === "after") await suspendWeb(true);
+      await suspendWeb(false);
+      await agent.restart();
+      const metadata = { name: "gate", namespace: "db", uid: "gate", resourceVersion: "1" };
+      agent.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });
+      await agent.clock.advance(30_000);
+      expect(["db/b", "web/a"].map((id) => liveValue(agent.cluster, id))).toEqual(["2", "1"]);
+      await agent.clock.advance(300_000);
+      expect([liveValue(agent.cluster, "web/a"), agent.statusOf("prod")?.inSync]).toEqual([
+        "2",
+        true,
+      ]);
+    },
+  );
 
   test("finish their parent's begun rollout, although a newer commit is held", async () => {
     const agent = await runParent(FILES, { windows: [FREEZE] });

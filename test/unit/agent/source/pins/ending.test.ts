@@ -1,0 +1,191 @@
+import { describe, expect, test } from "vitest";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import type { Renderer } from "../../../../../src/ports/renderer.ts";
+import {
+  CHART,
+  CHART_RENDERER,
+  SOURCE_WITH_CHARTS,
+} from "../../../../support/agent/chart-renderer.ts";
+import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { liveValue, requestRollback } from "../../../../support/agent/pins.ts";
+import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
+
+const VARS = { kind: "Secret", name: "vars" };
+
+/** Runs `prod` with a Secret in the cluster, and a chart that obeys `helm.versionSuffix`. */
+async function runProd(files: Record<string, string>, settings: JsonObject = {}) {
+  const manager = runFakeManager();
+  const { clock, cluster } = manager;
+  const registry = { newest: "1.0.0" };
+  const renderer: Renderer = {
+    ...CHART_RENDERER,
+    resolveVersion: async () => registry.newest,
+    async prepare(file, context) {
+      const { helm, commit } = context;
+      if (helm.versionSuffix === undefined) return CHART_RENDERER.prepare(file, context);
+      const values = { x: `${helm.chart?.version}+${commit}` };
+      const job = await CHART_RENDERER.prepare(file, { ...context, helm: { ...helm, values } });
+      return { ...job, accessedPaths: new Set(["."]) };
+    },
+  };
+  manager.hooks.renderers = [renderer, ...PLAIN_RENDERERS];
+  let version = 0;
+  async function rotate(value: string): Promise<void> {
+    version += 1;
+    const metadata = {
+      name: "vars",
+      namespace: "shop",
+      uid: "v",
+      resourceVersion: `${9_000 + version}`,
+    };
+    cluster.put({ apiVersion: "v1", kind: "Secret", metadata, data: { X: btoa(value) } });
+    cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { X: value } });
+    await clock.advance(20_000);
+  }
+  await rotate("first");
+  const agent = await runParent(files, { source: SOURCE_WITH_CHARTS, ...settings }, manager);
+  return {
+    ...agent,
+    rotate,
+    value: (name: string) => liveValue(cluster, `shop/${name}`),
+    async publish(newest: string): Promise<void> {
+      registry.newest = newest;
+      await agent.restart();
+    },
+    async rollBack(stack: string): Promise<void> {
+      requestRollback(cluster, stack, clock.now());
+      await clock.advance(20_000);
+    },
+  };
+}
+
+function own(value: string) {
+  return { "clusters/prod/a.yaml": configMapText("a", value) };
+}
+
+function release(helm: JsonObject, version = "1.0.0") {
+  const settings = { chart: { ...CHART, version }, releaseName: "db", ...helm };
+  return { "clusters/prod/db.yaml": stackDocument("db", { helm: settings }) };
+}
+
+async function runRotated() {
+  const prod = await runProd(own("good ${X}"), { substitute: { from: [VARS] } });
+  await prod.push(own("bad ${X}"));
+  await prod.rollBack("prod");
+  await prod.rotate("second");
+  return prod;
+}
+
+describe("a rotated Secret", () => {
+  test("does not end a rollback, nor does a change without effect after it", async () => {
+    const prod = await runRotated();
+    expect(prod.value("a")).toBe("good first");
+    expect(prod.statusOf("prod")?.lints[0]?.what).toContain("keeps the earlier ones");
+    await prod.restart({ "README.md": "" });
+    await prod.uninstall();
+    await prod.install({
+      prod: { ...prod.prod, substitute: { from: [VARS], vars: { UNUSED: "1" } } },
+    });
+    expect(prod.value("a")).toBe("good first");
+    await prod.clock.advance(60_000);
+    expect(prod.cluster.requests).toEqual([]);
+    await prod.push(own("fixed ${X}"));
+    expect(prod.value("a")).toBe("fixed second");
+  });
+
+  test("does not hide an edit of the configuration", async () => {
+    const prod = await runRotated();
+    await prod.install({
+      prod: { ...prod.prod, substitute: { from: [VARS], vars: { X: "set" } } },
+    });
+    expect(prod.value("a")).toBe("bad set");
+  });
+
+  test("does not end a child's rollback through its declaration, but a commit does", async () => {
+    const prod = await runProd(release({ values: { x: "good ${X}" } }), {
+      substitute: { from: [{ ...VARS, kind: "ConfigMap" }] },
+    });
+    await prod.push(release({ values: { x: "bad ${X}" } }));
+    await prod.rollBack("db");
+    await prod.push({ "README.md": "" });
+    await prod.rotate("second");
+    await prod.restart({ "README.md": "again" });
+    expect(prod.value("db")).toBe("good first");
+    await prod.push(release({ values: { x: "fixed ${X}" } }));
+    expect(prod.value("db")).toBe("fixed second");
+  });
+
+  test("of valuesFrom does not end it, but the parent's ConfigMap does", async () => {
+    const valuesFrom = [
+      { ...VARS, valuesKey: "X", targetPath: "x" },
+      { kind: "ConfigMap", name: "a", valuesKey: "z", targetPath: "x", optional: true },
+    ];
+    const prod = await runProd({ ...own("1"), ...release({ valuesFrom }) });
+    await prod.rotate("bad");
+    await prod.rollBack("db");
+    await prod.rotate("worse");
+    expect(prod.value("db")).toBe("first");
+    await prod.push({ "clusters/prod/a.yaml": configMapText("a", "fixed").replace("x:", "z:") });
+    expect(prod.value("db")).toBe("fixed");
+  });
+});
+
+test("only a newer chart in a range than the failed one ends a rollback", async () => {
+  const prod = await runProd(release({ values: { x: "{{version}}" } }, "1.x"));
+  await prod.publish("1.2.0");
+  await prod.rollBack("db");
+  for (const version of ["1.2.0", "1.1.0", "1.2.0"]) {
+    await prod.publish(version);
+    expect([version, prod.value("db")]).toEqual([version, "1.0.0"]);
+  }
+  await prod.publish("1.2.1");
+  expect([prod.value("db"), prod.statusOf("db")?.inSync]).toEqual(["1.2.1", true]);
+});
+
+test.each(["db", "prod"])(
+  "with a version suffix, another commit leaves %s rolled back",
+  async (stack) => {
+    const helm = { versionSuffix: "commit" };
+    const prod = await runProd(release(helm));
+    await prod.push(release(helm, "2.0.0"));
+    await prod.rollBack(stack);
+    await prod.push({ "README.md": "" });
+    expect(prod.value("db")).toBe(`1.0.0+${prod.firstCommit}`);
+    const fix = await prod.push(release(helm, "2.0.1"));
+    expect(prod.value("db")).toBe(`2.0.1+${fix}`);
+  },
+);
+
+test("a child with its own repository stays at its commit, and goes back alone", async () => {
+  const url = "https://git.example/team/other";
+  const children = { from: ["lockstep"], allow: { repositories: [url] } };
+  const prod = await runProd(own("good"), { children });
+  const other = prod.repository("other");
+  async function pushOther(value: string, more = {}): Promise<void> {
+    other.commit({ "b.yaml": configMapText("b", value), ...more });
+    await prod.clock.advance(10_000);
+  }
+  function declare(X: string) {
+    const spec = { source: { url }, substitute: { vars: { X } } };
+    return { "clusters/prod/web.yaml": stackDocument("web", spec) };
+  }
+  await pushOther("1 ${X}");
+  await prod.push({ ...declare("good"), ...own("better") });
+  await prod.push({ ...declare("bad"), ...own("bad") });
+  await prod.rollBack("prod");
+  expect([prod.value("b"), prod.statusOf("web")?.rollback?.inheritedFrom]).toEqual([
+    "1 good",
+    "prod",
+  ]);
+  await pushOther("2 ${X}");
+  expect([prod.value("b"), prod.statusOf("web")?.rollback]).toEqual(["2 good", undefined]);
+  expect(prod.statusOf("prod")?.rollback).toBeDefined();
+  await prod.rollBack("web");
+  await pushOther("2 ${X}", { "README.md": "" });
+  await prod.restart();
+  expect(prod.value("b")).toBe("1 good");
+  await pushOther("3 ${X}");
+  expect(prod.value("b")).toBe("3 good");
+});
