@@ -160,6 +160,7 @@ export class Notifier {
       status,
       suspension: activeSuspension(state.current?.content, nowMs),
       rollouts: rollouts.records,
+      rollsBack: setup.config.onFailure?.rollback === true,
       hasFailed: parseFailure(state.current?.content.failure).failure !== undefined,
       isObserved: ["observe", "off"].includes(setup.config.parent?.modeMax ?? setup.config.mode),
       failingAbove: errorsAbove.map(({ service }) => service),

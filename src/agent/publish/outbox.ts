@@ -77,7 +77,7 @@ export class Outbox {
       const ageMs = setup.ports.clock.now() - Date.parse(notification.time ?? "");
       if (link.isExpected && link.url === undefined && ageMs >= 0 && ageMs < linkWaitMs) {
         return this.#timer.set(linkWaitMs - ageMs, () => {
-          if (elector.isLeader) this.#sendDue(0);
+          if (elector.isLeader) this.#sendDue(linkWaitMs);
         });
       }
       this.#unsent = this.#unsent.slice(1);

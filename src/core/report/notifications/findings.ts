@@ -1,6 +1,7 @@
 import { isHotfixDrift } from "../../drift/drift.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
 import type { Change } from "../documents/notification.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { explainEdit, explainFight } from "../messages/drift.ts";
@@ -13,6 +14,14 @@ import { describeStall } from "./obstacles.ts";
  * `listPresent` has the key.
  */
 type Claim = (key: string) => boolean;
+
+export interface Advised {
+  readonly status: StackStatus;
+  /** Newest first. */
+  readonly rollouts: readonly RolloutRecord[];
+  /** Whether `onFailure.rollback` is on. */
+  readonly rollsBack?: boolean;
+}
 
 /** The keys of the findings that a status has, and that are not reported again while they last. */
 export function listPresent(status: StackStatus, isStalledOnly = false): readonly string[] {
@@ -31,10 +40,11 @@ export function listPresent(status: StackStatus, isStalledOnly = false): readonl
 
 /** @param drift What this pass found, which includes the drift that earlier ones left in place. */
 export function findNew(
-  status: StackStatus,
+  view: Advised,
   drift: readonly DriftStatus[],
   claim: Claim,
 ): readonly Change[] {
+  const { status } = view;
   const { name, problems, tip, revision } = status;
   const isRejected = problems.length > 0 && claim(`tip ${tip}`);
   // Rejected declarations produce no stack that could report them.
@@ -71,13 +81,19 @@ export function findNew(
       event: "stalled",
       summary: `${countText(stalls.length, "object")} stalled at commit ${shortCommit(revision)}`,
       details: stalls.map(describeStall),
-      next:
-        status.rollback === undefined
-          ? `push a fix, or run lockstep rollback ${name}`
-          : `lockstep status ${name}`,
+      next: adviseOnStall(view),
     },
   ];
   return changes.filter(({ details }) => details.length > 0);
+}
+
+function adviseOnStall({ status: { name, rollback }, rollouts, rollsBack }: Advised): string {
+  if (rollback !== undefined) return `lockstep status ${name}`;
+  const [newest, ...earlier] = rollouts;
+  if (!earlier.some(({ outcome }) => outcome === "succeeded")) return "push a fix";
+  return rollsBack === true && newest?.outcome === "failed"
+    ? "push a fix; onFailure may roll it back first"
+    : `push a fix, or run lockstep rollback ${name}`;
 }
 
 /**

@@ -8,13 +8,13 @@ export type Interventions = Pick<Notified, "suspension" | "rollback" | "hotfixes
 
 /** @param suspension The stack's own. An inherited one is its ancestor's to report. */
 export function listInterventions(
-  { rollback, hotfixes = [] }: StackStatus,
+  { rollback, hotfixes = [], reconciling, tip }: StackStatus,
   suspension: SuspensionStatus | undefined,
 ): Interventions {
   const isOwn = rollback !== undefined && rollback.inheritedFrom === undefined;
   return {
     suspension: suspension && { since: suspension.since, until: suspension.until },
-    rollback: isOwn ? { since: rollback.since, from: rollback.from } : undefined,
+    rollback: isOwn ? { since: rollback.since, tip: reconciling ? rollback.from : tip } : undefined,
     hotfixes: hotfixes.length === 0 ? undefined : hotfixes.map(({ id, since }) => ({ id, since })),
   };
 }
@@ -42,7 +42,7 @@ export function findRollbackChange(
   if (rollback === undefined) {
     const summary = `is no longer rolled back, and continues with commit ${shortCommit(tip)}`;
     // A new commit that ends a rollback gets its own message when it has rolled out.
-    return before?.from === tip ? [{ event: "resumed", commit: tip, summary, details: [] }] : [];
+    return before?.tip === tip ? [{ event: "resumed", commit: tip, summary, details: [] }] : [];
   }
   const { automatic, from, inheritedFrom, reason, since, to } = rollback;
   if (inheritedFrom !== undefined || since === before?.since) return [];
@@ -53,7 +53,7 @@ export function findRollbackChange(
       commit: to,
       summary: `is rolling back${how} from commit ${shortCommit(from)} to ${shortCommit(to)}`,
       details: withoutEmpty(reason),
-      next: `push a fix; lockstep resume ${name} returns to the newest commit`,
+      next: `push a fix, which ends the rollback; without one, lockstep resume ${name} deploys what it left again`,
     },
   ];
 }

@@ -25,7 +25,8 @@ const notifiedSchema = z.object({
   findings: z.array(z.string()).readonly().optional(),
   outage: outageSchema.optional(),
   suspension: z.object({ since: z.string(), until: z.string() }).optional(),
-  rollback: z.object({ since: z.string(), from: z.string() }).optional(),
+  /** `tip` is the newest commit that has not ended it. */
+  rollback: z.object({ since: z.string(), tip: z.string() }).optional(),
   /** The URL of the last revert pull request. */
   revert: z.string().optional(),
   hotfixes: z

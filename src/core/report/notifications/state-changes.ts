@@ -4,7 +4,7 @@ import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus, SuspensionStatus } from "../documents/status-document.ts";
 import { isStackOff, withoutReady } from "../documents/status-predicates.ts";
-import { findNew, listPresent } from "./findings.ts";
+import { type Advised, findNew, listPresent } from "./findings.ts";
 import {
   findHotfixChanges,
   findRollbackChange,
@@ -24,13 +24,11 @@ interface Settings {
   readonly digest: Digest;
 }
 
-export interface StackView extends AssessedStack {
+export interface StackView extends AssessedStack, Advised {
   /** The stack's own suspension, not an inherited one. */
   readonly suspension: SuspensionStatus | undefined;
   /** Whether `onFailure` has acted on the stack itself, and not only on a child. */
   readonly hasFailed?: boolean;
-  /** Newest first. */
-  readonly rollouts: readonly RolloutRecord[];
   readonly nowMs: number;
 }
 
@@ -96,7 +94,7 @@ export class StateChanges {
     };
     const changes = [
       ...findSuspensionChange(before.suspension, suspension, { name: status.name, nowMs }),
-      ...this.#findNew(status, drift),
+      ...this.#findNew(view, drift),
       ...(isComplete ? findRollbackChange(before.rollback, status) : []),
       ...(isComplete ? findHotfixChanges(before.hotfixes, status) : []),
       ...this.nextOutage(view),
@@ -125,14 +123,14 @@ export class StateChanges {
     return changes;
   }
 
-  #findNew(status: StackStatus, drift: readonly DriftStatus[] | undefined): readonly Change[] {
+  #findNew(view: StackView, drift: readonly DriftStatus[] | undefined): readonly Change[] {
     const reported = new Set(this.#notified.findings);
-    const changes = findNew(status, drift ?? [], (key) => {
+    const changes = findNew(view, drift ?? [], (key) => {
       const digest = this.#digest(key);
       return !reported.has(digest) && reported.add(digest).has(digest);
     });
     const isPruned = drift !== undefined && reported.size > 0;
-    const present = isPruned ? new Set(listPresent(status).map(this.#digest)) : reported;
+    const present = isPruned ? new Set(listPresent(view.status).map(this.#digest)) : reported;
     const findings = [...reported].filter((each) => present.has(each));
     this.#notified = { ...this.#notified, findings };
     return changes;

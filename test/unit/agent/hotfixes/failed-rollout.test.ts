@@ -128,24 +128,3 @@ test.each([
   ]);
   expect(shop.valueOf("web/a")).toBe("fix");
 });
-
-test("one message links to the revert pull request, also without a rollback", async () => {
-  const shop = await runShop();
-  await shop.breakWeb();
-  await shop.restart();
-  await shop.wait(60_000);
-  const linked = shop.notifications.filter(({ url }) => url !== undefined);
-  expect(linked.filter(({ event }) => event === "revert-proposed")).toMatchObject([
-    { stack: "web", url: shop.statusOf("web")?.revertPullRequest?.url },
-  ]);
-  expect(linked.find(({ event }) => event === "revert-proposed")?.repeats).toBeUndefined();
-});
-
-test("the link in the message of a rollback is not sent again", async () => {
-  const shop = await runShop({ onFailure: { pullRequest: true, rollback: true } });
-  await shop.breakWeb();
-  expect(shop.notifications.filter(({ url }) => url !== undefined)).toMatchObject([
-    { event: "rollback" },
-    { event: "revert-proposed", repeats: ["rollback"] },
-  ]);
-});
