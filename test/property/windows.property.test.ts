@@ -1,8 +1,10 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { assessWindows } from "../../src/core/config/windows/calendar.ts";
+import { WindowCalendar } from "../../src/core/config/windows/calendar.ts";
 import type { DeploymentWindow } from "../../src/core/config/windows/window.ts";
 import { runs } from "../support/runner/property-runs.ts";
+
+const calendar = new WindowCalendar();
 
 /** All starts, durations and offsets are multiples of this, so the judge misses no change. */
 const TICK_MS = 15 * 60_000;
@@ -116,7 +118,7 @@ test("the calendar agrees with a judge that tries every quarter of an hour", () 
       const message = hasTrailer ? "Fix\n\nLockstep-Override-Window: shop" : "Fix";
       for (const tick of ticks) {
         const atMs = Date.parse(date) + tick * TICK_MS;
-        const verdict = assessWindows(stack, atMs + pastTickMs, message);
+        const verdict = calendar.assess(stack, atMs + pastTickMs, message);
         const { isOpen, mayOverride } = judge(drawn, zone, atMs);
         const closedKind = hasTrailer && mayOverride ? "overridden" : "closed";
         expect(verdict.kind).toBe(isOpen ? "open" : closedKind);

@@ -7,6 +7,7 @@ import {
   DEFAULT_AFTER_MS,
   type StallClock,
 } from "../../core/plan/failure/stall-clock.ts";
+import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import {
   type Failure,
   parseFailure,
@@ -16,9 +17,9 @@ import {
 } from "../../core/plan/inventory/stored-failure.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
-import type { RolloutRecorder } from "../reconcile/rollout-recorder.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
@@ -29,7 +30,11 @@ interface Parts extends RevertParts {
   readonly source: SourceTracker;
   readonly elector: Pick<LeaderElector, "isLeader" | "term">;
   readonly state: InheritingStateStore;
-  readonly rollouts: Pick<RolloutRecorder, "records" | "storedText">;
+  readonly rollouts: {
+    /** Newest first. */
+    readonly records: readonly RolloutRecord[];
+    storedText(stored: StoredState): string;
+  };
 }
 
 /** The stalls of one rollout that this leader has seen. */

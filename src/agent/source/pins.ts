@@ -1,4 +1,5 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
+import type { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
@@ -49,6 +50,7 @@ export interface PinParts {
     "ancestorRollouts" | "current" | "read" | "readStatus" | "suspension" | "write"
   >;
   readonly errors: StackErrors;
+  readonly calendar: WindowCalendar;
   /** The pin that came with the stack's commit and declaration. */
   readonly parentPin: () => PassedPin | undefined;
   /** The pins of all ancestors. `undefined` if the stack's declaration is outdated. */

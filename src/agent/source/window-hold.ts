@@ -1,5 +1,5 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
-import { assessWindows } from "../../core/config/windows/calendar.ts";
+import type { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { WindowHoldStatus } from "../../core/report/documents/incident-status.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
@@ -16,6 +16,7 @@ interface Parts {
   >;
   readonly inputs: Pick<StackInputs, "readNewest" | "idOf">;
   readonly comparer: Comparer;
+  readonly calendar: WindowCalendar;
 }
 
 /** The newest valid revision. */
@@ -41,7 +42,8 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
   const { config, ports } = parts.setup;
   const nowMs = ports.clock.now();
   const isWriting = !["observe", "off"].includes(config.mode);
-  if (!isWriting || assessWindows(config, nowMs, "").kind === "open") return { kind: "open" };
+  if (!isWriting || parts.calendar.assess(config, nowMs, "").kind === "open")
+    return { kind: "open" };
   const [newest] = parseRollouts((await parts.state.read()).content.rollouts);
   // A trailer covers one rollout, and not later changes of the inputs at the same commit.
   const message = newest?.commit === candidate.commit ? "" : candidate.message;
@@ -49,7 +51,7 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
   const isLeftOut = await wasLeftOut(isCovered, parts.state);
   const isBegunAbove = candidate.isOverriddenAbove || (isCovered && !isLeftOut);
   const windows = config.windows?.filter((each) => !isBegunAbove || !each.inheritedFrom);
-  const verdict = assessWindows({ ...config, windows }, nowMs, message);
+  const verdict = parts.calendar.assess({ ...config, windows }, nowMs, message);
   if (verdict.kind !== "closed") {
     return candidate.isOverriddenAbove ? { kind: "overridden" } : verdict;
   }

@@ -1,4 +1,5 @@
 import type { ToolName } from "../../core/config/tools/tool.ts";
+import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { OtherStack } from "../../core/plan/model/snapshot.ts";
@@ -76,6 +77,7 @@ export class StackRegistry {
   /** Caches values that every stack needs about the others, such as their object keys. */
   readonly memos = new Memos();
   readonly secrets = new SecretCollector();
+  readonly calendar = new WindowCalendar();
   readonly reaches = new ReachReader();
   readonly agentActivities = new Map<ToolName, AgentActivity>();
   readonly children = new ChildStacks(

@@ -5,7 +5,7 @@ import { runFailingParent } from "./failing-parent.ts";
 import type { FakeCluster } from "./fake-cluster.ts";
 import { editObject, withStatus } from "./server-side-apply.ts";
 
-export function podTemplate(name: string, tag: string): JsonObject {
+function podTemplate(name: string, tag: string): JsonObject {
   const containers = [{ name: "main", image: `example/${name}:${tag}` }];
   return { metadata: { labels: { app: name } }, spec: { containers } };
 }

@@ -23,7 +23,7 @@ import { isInRange } from "./version-range.ts";
 import { chartFileOf, withVersionSuffix } from "./version-suffix.ts";
 
 /** Opens downloads that may use this repository's host, besides those of `source.allowHosts`. */
-export type DownloadsFrom = (repository: string) => Downloads;
+type DownloadsFrom = (repository: string) => Downloads;
 
 /**
  * Allows the host of a published chart, which the administrator wrote. Only that chart's downloads

@@ -1,7 +1,8 @@
 import { groupBy } from "../../model/base/group-by.ts";
 import { memoizeByString } from "../../model/base/memoize.ts";
 import { hasTrailer } from "../../model/base/trailer.ts";
-import { type DeploymentWindow, stateAt, type WindowState } from "./window.ts";
+import { TimeZones } from "../values/time-zone.ts";
+import { compileWindow, type DeploymentWindow, stateAt, type WindowState } from "./window.ts";
 
 /** The commit trailer that lets a rollout begin in a closed window: `Lockstep-Override-Window: shop`. */
 export const WINDOW_TRAILER = "Lockstep-Override-Window";
@@ -34,56 +35,72 @@ interface WindowedStack {
 
 type Tracked = WindowState & { readonly window: DeploymentWindow };
 
-/**
- * Whether a rollout may begin. No deny window may be active, and each stack of the lineage that sets
- * allow windows must have an active one. The trailer may name the stack or an ancestor.
- */
-export function assessWindows(
-  { name, windows = [], parent }: WindowedStack,
-  nowMs: number,
-  commitMessage: string,
-): WindowVerdict {
-  const states = windows.map((window) => track(window, nowMs));
-  if (closedUntil(states, false) === undefined) return { kind: "open" };
-  const mayOverride = closedUntil(states, true) === undefined;
-  const overrides = [name, ...(parent?.lineage ?? [])].some((each) =>
-    hasTrailer(commitMessage, WINDOW_TRAILER, each),
+/** Evaluates windows. All stacks share one calendar, because children repeat their parent's windows. */
+export class WindowCalendar {
+  readonly #zones = new TimeZones();
+
+  readonly #compile = memoizeByString(
+    (key) => {
+      const [duration, schedule = ""] = key.split("|");
+      return compileWindow(schedule, Number(duration));
+    },
+    { countMax: 5000, lengthMax: 1000 },
   );
-  if (overrides && mayOverride) return { kind: "overridden" };
-  const search = searchOf(JSON.stringify([windows, overrides]));
-  if (nowMs < search.fromMs || nowMs >= (search.opensAtMs ?? search.fromMs + NO_OPENING_REUSE_MS)) {
-    search.fromMs = nowMs;
-    search.opensAtMs = findOpening(states, nowMs, overrides);
+
+  /** The last search for the opening of a list of windows. */
+  readonly #searchOf = memoizeByString(
+    (): { fromMs: number; opensAtMs: number | undefined } => ({
+      fromMs: Number.POSITIVE_INFINITY,
+      opensAtMs: undefined,
+    }),
+    { countMax: 5000, lengthMax: 100_000 },
+  );
+
+  /**
+   * Whether a rollout may begin. No deny window may be active, and each stack of the lineage that sets
+   * allow windows must have an active one. The trailer may name the stack or an ancestor.
+   */
+  assess(
+    { name, windows = [], parent }: WindowedStack,
+    nowMs: number,
+    commitMessage: string,
+  ): WindowVerdict {
+    const states = windows.map((window) => this.#track(window, nowMs));
+    if (closedUntil(states, false) === undefined) return { kind: "open" };
+    const mayOverride = closedUntil(states, true) === undefined;
+    const overrides = [name, ...(parent?.lineage ?? [])].some((each) =>
+      hasTrailer(commitMessage, WINDOW_TRAILER, each),
+    );
+    if (overrides && mayOverride) return { kind: "overridden" };
+    const search = this.#searchOf(JSON.stringify([windows, overrides]));
+    if (
+      nowMs < search.fromMs ||
+      nowMs >= (search.opensAtMs ?? search.fromMs + NO_OPENING_REUSE_MS)
+    ) {
+      search.fromMs = nowMs;
+      search.opensAtMs = this.#findOpening(states, nowMs, overrides);
+    }
+    return { kind: "closed", opensAtMs: search.opensAtMs, mayOverride };
   }
-  return { kind: "closed", opensAtMs: search.opensAtMs, mayOverride };
-}
 
-/** The last search for a list of windows. The children of a stack share it. */
-const searchOf = memoizeByString(
-  (): { fromMs: number; opensAtMs: number | undefined } => ({
-    fromMs: Number.POSITIVE_INFINITY,
-    opensAtMs: undefined,
-  }),
-  { countMax: 5000, lengthMax: 100_000 },
-);
-
-function track(window: DeploymentWindow, atMs: number): Tracked {
-  return { window, ...stateAt(window, atMs) };
-}
-
-function findOpening(
-  current: readonly Tracked[],
-  nowMs: number,
-  overrides: boolean,
-): number | undefined {
-  let [states, atMs] = [current, nowMs];
-  for (let step = 0; step < STEPS_MAX && atMs <= nowMs + HORIZON_MS; step += 1) {
-    const nextMs = closedUntil(states, overrides);
-    if (nextMs === undefined) return atMs;
-    states = states.map((each) => (each.untilMs > nextMs ? each : track(each.window, nextMs)));
-    atMs = nextMs;
+  #track(window: DeploymentWindow, atMs: number): Tracked {
+    const compiled = this.#compile(`${window.durationMs}|${window.schedule}`);
+    const offset = this.#zones.offsetAt(window.timeZone ?? "UTC", atMs);
+    return { window, ...stateAt(compiled, offset, atMs) };
   }
-  return undefined;
+
+  #findOpening(current: readonly Tracked[], nowMs: number, overrides: boolean): number | undefined {
+    let [states, atMs] = [current, nowMs];
+    for (let step = 0; step < STEPS_MAX && atMs <= nowMs + HORIZON_MS; step += 1) {
+      const nextMs = closedUntil(states, overrides);
+      if (nextMs === undefined) return atMs;
+      states = states.map((each) =>
+        each.untilMs > nextMs ? each : this.#track(each.window, nextMs),
+      );
+      atMs = nextMs;
+    }
+    return undefined;
+  }
 }
 
 /** A time before which no rollout may begin, or `undefined` if one may begin now. */

@@ -1,7 +1,6 @@
 import { invariant } from "../../model/base/invariant.ts";
-import { memoizeByString } from "../../model/base/memoize.ts";
 import { parseWindowSchedule } from "../values/schedule.ts";
-import { offsetAt } from "../values/time-zone.ts";
+import type { Offset } from "../values/time-zone.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -28,11 +27,13 @@ export interface WindowState {
  * start up to that start plus the duration. So a daylight-saving change moves neither end, and opens no
  * gap between adjacent windows.
  */
-export function stateAt(window: DeploymentWindow, atMs: number): WindowState {
-  const { offsetMs, untilMs } = offsetAt(window.timeZone ?? "UTC", atMs);
+export function stateAt(
+  { durationMs, startsOn, spans }: CompiledWindow,
+  { offsetMs, untilMs }: Offset,
+  atMs: number,
+): WindowState {
   const [localMs, localLimitMs] = [atMs + offsetMs, untilMs + offsetMs];
-  const { startsOn, spans } = compile(`${window.durationMs}|${window.schedule}`);
-  const firstDayMs = Math.floor((localMs - window.durationMs) / DAY_MS) * DAY_MS;
+  const firstDayMs = Math.floor((localMs - durationMs) / DAY_MS) * DAY_MS;
   for (let dayMs = firstDayMs; dayMs < localLimitMs; dayMs += DAY_MS) {
     if (!startsOn(new Date(dayMs))) continue;
     const span = spans.find(({ endMs }) => dayMs + endMs > localMs);
@@ -44,21 +45,23 @@ export function stateAt(window: DeploymentWindow, atMs: number): WindowState {
   return { isActive: false, untilMs };
 }
 
-/** The spans that the starts of one day cover, from its midnight. Those that touch are merged. */
-const compile = memoizeByString(
-  (key) => {
-    const [duration, text = ""] = key.split("|");
-    const schedule = parseWindowSchedule(text);
-    invariant(schedule.ok, "an invalid schedule is a validation error");
-    const spans: { readonly startMs: number; endMs: number }[] = [];
-    for (const minute of schedule.value.minutes) {
-      const startMs = minute * 60_000;
-      const endMs = startMs + Number(duration);
-      const last = spans.at(-1);
-      if (last !== undefined && startMs <= last.endMs) last.endMs = endMs;
-      else spans.push({ startMs, endMs });
-    }
-    return { startsOn: schedule.value.startsOn, spans };
-  },
-  { countMax: 5000, lengthMax: 1000 },
-);
+interface CompiledWindow {
+  readonly durationMs: number;
+  readonly startsOn: (day: Date) => boolean;
+  /** The spans that the starts of one day cover, from its midnight. Those that touch are merged. */
+  readonly spans: readonly { readonly startMs: number; readonly endMs: number }[];
+}
+
+export function compileWindow(scheduleText: string, durationMs: number): CompiledWindow {
+  const schedule = parseWindowSchedule(scheduleText);
+  invariant(schedule.ok, "an invalid schedule is a validation error");
+  const spans: { readonly startMs: number; endMs: number }[] = [];
+  for (const minute of schedule.value.minutes) {
+    const startMs = minute * 60_000;
+    const endMs = startMs + durationMs;
+    const last = spans.at(-1);
+    if (last !== undefined && startMs <= last.endMs) last.endMs = endMs;
+    else spans.push({ startMs, endMs });
+  }
+  return { durationMs, startsOn: schedule.value.startsOn, spans };
+}

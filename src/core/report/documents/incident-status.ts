@@ -20,7 +20,7 @@ export const rollbackSchema = z.object({
 export type RollbackStatus = Published<typeof rollbackSchema>;
 
 /** A change that waits for a deployment window. */
-export const windowHoldSchema = z.object({
+const windowHoldSchema = z.object({
   /** RFC 3339: when the change may begin. Empty if no window opens within a year. */
   opensAt: z.string(),
   /** Whether a commit trailer would let it begin now. */
@@ -33,7 +33,7 @@ export const windowHoldSchema = z.object({
 export type WindowHoldStatus = Published<typeof windowHoldSchema>;
 
 /** An object whose manual edits stay live for a limited time. */
-export const hotfixSchema = z.object({
+const hotfixSchema = z.object({
   id: z.string(),
   reason: z.string(),
   /** RFC 3339. */

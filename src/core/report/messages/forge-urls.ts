@@ -1,6 +1,12 @@
 import { forgeOf, type StackConfig } from "../../config/agent-config.ts";
 import { type ForgeAddress, inferForge, isApiOfSource } from "../../config/values/forge-address.ts";
 
+/** The core is compiled without the types of Node.js. This global does no I/O. */
+declare const URL: {
+  new (text: string): { readonly origin: string; readonly pathname: string };
+  canParse(text: string): boolean;
+};
+
 /** The paths of a repository's pages on each forge. */
 const PATHS = {
   gitea: { commit: "commit", compare: "compare", pullRequest: "pulls" },

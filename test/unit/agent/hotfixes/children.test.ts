@@ -45,8 +45,9 @@ test.each([
 
   const values = new Set<string | undefined>();
   agent.cluster.onRequest = () => void values.add(agent.valueOf(id));
-  for (const branch of agent.forge.branches.values())
+  for (const branch of agent.forge.branches.values()) {
     branch.editPullRequest(1, { state: "merged" });
+  }
   await agent.deploy({ [path]: text("fix") });
   expect([...values]).toEqual(["fix"]);
   expect(agent.statusOf("prod")?.inSync).toBe(true);

@@ -21,27 +21,27 @@ function newestProposal({ forge }: Agent) {
   return { base: branchTip?.base, text: branchTip?.files.get(PATH), body: pulls?.[0]?.body };
 }
 
-describe("with version gates", () => {
-  function files(tag: string, gate: string): Record<string, string> {
-    const after = { "lockstep.dev/after": `StatefulSet.apps/web/db${gate}` };
-    return {
-      "apps/web/db.yaml": workload("db", tag),
-      "apps/web/api.yaml": workload("api", tag, after),
-    };
-  }
+function gatedFiles(tag: string, gate: string): Record<string, string> {
+  const after = { "lockstep.dev/after": `StatefulSet.apps/web/db${gate}` };
+  return {
+    "apps/web/db.yaml": workload("db", tag),
+    "apps/web/api.yaml": workload("api", tag, after),
+  };
+}
 
+describe("with version gates", () => {
   test.each(["", "@lockstep"])("an undone target holds its dependent (gate '%s')", async (gate) => {
-    const agent = await runWorkloadParent(files("1.0.0", gate), { onFailure: {} });
-    await agent.deploy(files("1.0.9", gate));
+    const agent = await runWorkloadParent(gatedFiles("1.0.0", gate), { onFailure: {} });
+    await agent.deploy(gatedFiles("1.0.9", gate));
     await agent.hotfix("web/db");
     await agent.setTag("web/db", "1.0.0");
     expect([agent.tagOf("web/db"), agent.tagOf("web/api")]).toEqual(["1.0.0", "1.0.0"]);
-    await agent.deploy(files("1.1.0", gate));
+    await agent.deploy(gatedFiles("1.1.0", gate));
     expect([agent.tagOf("web/db"), agent.tagOf("web/api")]).toEqual(["1.1.0", "1.1.0"]);
   });
 
   test("the end of a target's hot-fix does not take it below a hot-fixed dependent", async () => {
-    const agent = await runWorkloadParent(files("1.0.0", "@lockstep"), { onFailure: {} });
+    const agent = await runWorkloadParent(gatedFiles("1.0.0", "@lockstep"), { onFailure: {} });
     for (const id of ["web/db", "web/api"]) {
       await agent.hotfix(id);
       await agent.setTag(id, "1.1.0");
@@ -98,8 +98,9 @@ test("a merged hot-fix stays live until the window opens", async () => {
   expect(newestProposal(agent)).toMatchObject({ base: tip, body: expect.stringMatching(/window/) });
   expect(agent.proposed()).toEqual({ [path]: manifest("new", "fix") });
 
-  for (const branch of agent.forge.branches.values())
+  for (const branch of agent.forge.branches.values()) {
     branch.editPullRequest(1, { state: "merged" });
+  }
   await agent.deploy({ [path]: manifest("new", "fix") });
   await agent.clock.advance(180_000);
   expect(agent.find("shop/a")["data"]).toEqual({ x: "old", w: "fix" });

@@ -1,7 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { assessWindows } from "../../../../../src/core/config/windows/calendar.ts";
+import { WindowCalendar } from "../../../../../src/core/config/windows/calendar.ts";
 import type { DeploymentWindow } from "../../../../../src/core/config/windows/window.ts";
 import { configWithStackLines, summarizeConfig } from "../../../../support/cli/config-text.ts";
+
+const calendar = new WindowCalendar();
 
 function window(
   kind: "allow" | "deny",
@@ -15,7 +17,7 @@ function window(
 /** The verdict, or for a closed one the time at which it opens. Times are in UTC. */
 function verdictAt(windows: readonly DeploymentWindow[], time: string, message = "Fix"): string {
   const stack = { name: "shop", windows, parent: { lineage: ["prod"] } };
-  const verdict = assessWindows(stack, Date.parse(`${time}Z`), message);
+  const verdict = calendar.assess(stack, Date.parse(`${time}Z`), message);
   if (verdict.kind !== "closed") return verdict.kind;
   const { opensAtMs, mayOverride } = verdict;
   const opening =
