@@ -56,7 +56,7 @@ describeReal("child stacks", () => {
     await git(workspace.repository, ["update-ref", "refs/heads/topic", topic]);
     await workspace.commit({ [`apps/${app}/broken.yaml`]: "kind: [" });
     expect((await run("install --image registry.example/lockstep:1")).stderr).toMatch(
-      /no roles can be derived for stack \S+-app, .* --rbac cluster/,
+      /do not cover stack \S+-app, .*broken\.yaml/,
     );
     await workspace.reset(base);
 

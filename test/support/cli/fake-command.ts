@@ -72,7 +72,14 @@ export async function runFakeCommand(
       stack: openFakeStack({ reuseFrom: fake, config }).stack,
       lease: fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }),
     }),
-    openSource: () => source,
+    openSource(_config, _stack, preview) {
+      const commit = preview?.tip ?? preview?.ref;
+      if (typeof commit !== "string") return source;
+      return new Proxy(source, {
+        get: (target, key) =>
+          key === "findTip" ? async () => commit : Reflect.get(target, key).bind(target),
+      });
+    },
     openRenderers: () => PLAIN_RENDERERS,
     inspect: async () => ({
       cluster,
@@ -81,6 +88,8 @@ export async function runFakeCommand(
       listResources: async () => RESOURCES,
       isAllowed: async () => true,
     }),
+    temporaryFolder: async () => "/unused",
+    version: "0.0.0-test",
     sha256: sha256Base64Url,
     log: {
       debug: () => undefined,

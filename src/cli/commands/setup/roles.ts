@@ -13,13 +13,16 @@ import {
 } from "../../../core/config/install/rbac.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { listAt } from "../../../core/model/object/json.ts";
+import { describeValidationError } from "../../../core/report/messages/errors.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { withStacksByRef } from "./commits.ts";
 import {
   findResources,
   readRemovedChildren,
+  readRunningCommit,
   readStackContents,
+  readWithoutManifests,
   requireRefs,
 } from "./stack-content.ts";
 
@@ -47,17 +50,40 @@ export function clusterWideRoles({ agent, stacks }: AgentConfig): Roles {
   };
 }
 
-/** A child may render only once its parent has run, as when the parent creates its Secret. */
-function explainUnrendered(stacks: readonly StackConfig[]): readonly Problem[] {
-  return stacks.flatMap(({ name, parent }) =>
-    parent === undefined
-      ? []
-      : {
-          where: parent.file,
-          what: `no roles can be derived for stack ${name}, because it does not render`,
-          expected: "--rbac cluster if it needs an object that another stack has yet to create",
-        },
-  );
+interface Unrendered {
+  readonly stack: StackConfig;
+  readonly problems: readonly Problem[];
+}
+
+/**
+ * The errors that rule out any roles. A child that has never run has no rights to lose, so the others
+ * get theirs without it. It may even need them to run first, as when one creates its Secret.
+ * @throws {ClusterError}
+ */
+async function findFatalProblems(
+  unrendered: readonly Unrendered[],
+  config: AgentConfig,
+  context: CommandContext,
+): Promise<readonly Problem[]> {
+  const fatal: Problem[] = [];
+  for (const { stack, problems } of unrendered) {
+    const { name, parent } = stack;
+    if (parent === undefined) fatal.push(...problems);
+    else if ((await readRunningCommit(name, config, context)) !== "") {
+      fatal.push(...problems, {
+        where: parent.file,
+        what: `no roles are printed, because stack ${name} does not render and would lose its rights`,
+        expected:
+          "a fix of its error, or --ref with a branch or full commit SHA at which it renders",
+      });
+    }
+  }
+  return fatal;
+}
+
+function describeUncovered({ stack, problems: [first] }: Unrendered): string {
+  const cause = first === undefined ? "" : `: ${describeValidationError(first)}`;
+  return `The roles do not cover stack ${stack.name}, so run install again once it renders${cause}`;
 }
 
 /** The roles that the stacks need now, and at each of `refs`. @throws {AgentError} */
@@ -72,25 +98,35 @@ export async function deriveRoles(
     const reads = all.map(async (stack) => readStackContents(stack, refs, stacksByRef, context));
     return { stacks: all, results: await Promise.all(reads) };
   });
-  const problems = results.flatMap((each) => (each.ok ? [] : each.problems));
-  if (problems.length > 0) {
-    const failed = stacks.filter((_, index) => results[index]?.ok === false);
-    return { ok: false, problems: [...problems, ...explainUnrendered(failed)] };
-  }
+  const unrendered = stacks.flatMap((stack, index) => {
+    const result = results[index];
+    return result?.ok === false ? { stack, problems: result.problems } : [];
+  });
+  const problems = await findFatalProblems(unrendered, config, context);
+  if (problems.length > 0) return { ok: false, problems };
   const rendered = results.flatMap((each) => (each.ok ? each.value : []));
   requireRefs(refs, rendered);
-  const contents = [...rendered, ...(await readRemovedChildren(stacks, config, context))];
+  const contents = [
+    ...rendered,
+    ...(await readWithoutManifests(
+      unrendered.map(({ stack }) => stack),
+      config,
+      context,
+    )),
+    ...(await readRemovedChildren(stacks, config, context)),
+  ];
   const resources = await findResources(contents, inspector, context);
   const permissions = contents.flatMap(
     (each) => permissionsOf(each, config.agent, resources, contents).agent,
   );
   const rules = rulesByNamespace(permissions);
   const namespaces = [...rules.keys()].filter(Boolean);
-  const notes = permissions.some(({ verb }) => verb === "escalate" || verb === "bind")
-    ? [
-        "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",
-      ]
-    : [];
+  const notes = unrendered.map(describeUncovered);
+  if (permissions.some(({ verb }) => verb === "escalate" || verb === "bind")) {
+    notes.push(
+      "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",
+    );
+  }
   if (!(await isInstalledClusterWide(config, inspector.cluster))) {
     return { ok: true, value: { rules, namespaces, notes } };
   }

@@ -122,7 +122,7 @@ export function requireRefs(refs: readonly string[], contents: readonly CommitCo
 }
 
 /** The stack's last good commit; empty before its first sync. */
-async function readRunningCommit(
+export async function readRunningCommit(
   name: string,
   config: AgentConfig,
   context: CommandContext,
@@ -164,16 +164,29 @@ export async function readRemovedChildren(
   context: CommandContext,
 ): Promise<readonly StackContent[]> {
   if (!stacks.some(declaresChildren)) return [];
-  const { cluster } = await context.inspect(config);
-  const options = { agent: config.agent, cluster, sha256: context.sha256 };
   const states = await listChildStates(config, context).catch((error: unknown) => {
     // The check of the permissions reports it.
     if (error instanceof ClusterError && error.code === "forbidden") return new Map<never, never>();
     throw error;
   });
+  return readWithoutManifests(
+    findRecorded(stacks, states, config.agent.namespace),
+    config,
+    context,
+  );
+}
+
+/** What the stacks need for their state and their live objects alone. @throws {ClusterError} */
+export async function readWithoutManifests(
+  stacks: readonly StackConfig[],
+  config: AgentConfig,
+  context: CommandContext,
+): Promise<readonly StackContent[]> {
+  const { cluster } = await context.inspect(config);
+  const options = { agent: config.agent, cluster, sha256: context.sha256 };
   const desired = { manifests: [], graph: { edges: [] } };
   return Promise.all(
-    findRecorded(stacks, states, config.agent.namespace).map(async (stack) => ({
+    stacks.map(async (stack) => ({
       stack,
       desired,
       ...(await findOrphans(stack, desired, options)),

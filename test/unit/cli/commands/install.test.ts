@@ -1,0 +1,31 @@
+import { expect, test } from "vitest";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeCommand } from "../../../support/cli/fake-command.ts";
+import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
+
+const config = ['children: { folders: ["/apps/*"] }'];
+
+function openWithInvalidChild() {
+  const fake = openFakeStack();
+  const files = { "apps/web/a.yaml": configMapText("a", "1") };
+  const good = fake.source.commit({ ...files, "apps/db/b.yaml": configMapText("b", "1") });
+  fake.source.commit({ ...files, "apps/db/b.yaml": "kind: [" });
+  return { fake, good };
+}
+
+test("an invalid child that has never run leaves the others their roles", async () => {
+  const { fake } = openWithInvalidChild();
+  const { code, stdout, stderr } = await runFakeCommand(fake, "install", { config });
+  expect(code).toBe(0);
+  expect(stdout).toMatch(/kind: Role\n/);
+  expect(stderr).toMatch(/do not cover stack db.*apps\/db\/b.yaml/);
+});
+
+test("an invalid child that has run stops install, unless --ref covers it", async () => {
+  const { fake, good } = openWithInvalidChild();
+  fake.cluster.put(configMapManifest("lockstep-db", { revision: good }, { namespace: "agents" }));
+  const { code, stdout, stderr } = await runFakeCommand(fake, "install", { config });
+  expect([code, stdout]).toEqual([2, ""]);
+  expect(stderr).toMatch(/stack db .* would lose its rights; expected a fix .* --ref/);
+  expect((await runFakeCommand(fake, `install --ref ${good}`, { config })).code).toBe(0);
+});
