@@ -37,12 +37,47 @@ export async function showPlan(
   );
   const stacks = withSummaries(plans, loaded);
   const ref = command.ref && shellQuote(command.ref);
-  showDocument(command, { stacks }, context, (document, view) =>
-    command.isMarkdown === true
-      ? renderMarkdown(document, ref)
-      : renderPlan(document, { ...view, ref }, command.showsContent),
-  );
+  showDocument(command, { stacks }, context, (document, view) => {
+    const hasTool = command.from !== undefined;
+    const shown = {
+      stacks: document.stacks.map((each) => withoutConfigTerms(each, preview, hasTool)),
+    };
+    return command.isMarkdown === true
+      ? renderMarkdown(shown, ref)
+      : renderPlan(shown, { ...view, ref }, command.showsContent);
+  });
   return chooseExitCode({ stacks });
+}
+
+/**
+ * Rewords the plan of a stack without a configuration file. The revision of a folder is a digest,
+ * which looks like a commit.
+ *
+ * @param hasTool With `--from`, every host is allowed unless it would be sent a Secret.
+ */
+export function withoutConfigTerms(
+  plan: StackStatus,
+  preview: PreviewSource,
+  hasTool: boolean,
+): StackStatus {
+  const { adHoc } = preview.byStack?.get(plan.name) ?? preview;
+  const problems = plan.problems.map((each) => ({
+    ...each,
+    expected: each.expected
+      .replace(
+        /^(\S+) in the stack's source\.allowHosts$/,
+        "--allow-host $1, if it may get a Secret",
+      )
+      .replace(
+        /^its URL in children\.allow\.repositories.*/,
+        "--allow-host with its host, if that may get a Secret",
+      ),
+  }));
+  return {
+    ...plan,
+    ...(hasTool && { problems }),
+    ...(adHoc === "working-tree" && { revision: plan.revision && adHoc, tip: plan.tip && adHoc }),
+  };
 }
 
 /** Gives each parent the summary of its children's plans. Children follow their parent in `plans`. */

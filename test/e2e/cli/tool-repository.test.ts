@@ -175,7 +175,9 @@ describeReal("a Flux repository without a configuration file", () => {
 
   test("plan does not allow by itself a host that would get a Secret", async () => {
     const { run, host } = await openRepository({ secretRef: { name: "login" } });
-    expect((await run(`plan ${FROM_FLUX}`)).stdout).toMatch(/not allowed/);
+    const { stdout } = await run(`plan ${FROM_FLUX}`);
+    expect(stdout).toContain(`not allowed; expected --allow-host ${host}`);
+    expect(stdout).toContain("a sync of working-tree");
     expect((await run(`plan ${FROM_FLUX} --allow-host ${host}`)).stdout).toMatch(/Secret.*login/);
   });
 });

@@ -217,13 +217,15 @@ function findOwnLiveObject({ live, owner }: ObjectState): JsonObject | undefined
   return live === undefined || owner.kind !== "ours" || isTerminating(live) ? undefined : live;
 }
 
-/** The previous field managers of an object that this sync applies for the first time. */
+/** The previous field managers of an object that this sync applies for the first time, now or once its gates open. */
 function findPreviousManagers(
   item: ObjectState,
   decision: Decision,
   rules: StackRules,
 ): readonly string[] {
-  if (item.live === undefined || item.owner.kind === "ours" || decision.step === undefined) {
+  const { blockers, heldStep, step } = decision;
+  const isHeld = heldStep !== undefined && blockers.length > 0 && item.owner.kind !== "other";
+  if (item.live === undefined || item.owner.kind === "ours" || (step === undefined && !isHeld)) {
     return [];
   }
   const managers = readManagerEntries(item.live)
