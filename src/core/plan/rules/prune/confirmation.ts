@@ -12,14 +12,14 @@ export function checkConfirmation({
 }: PruneSubject): PruneCheck {
   const trailerRequest = inputs.limitError?.text ?? findUnconfirmed(key, inputs);
   if (trailerRequest === undefined) return PASS;
-  const { otherStacks, stackChecks, desired, family, rules } = context.snapshot;
+  const { otherStacks, stackChecks, desired, family, isRollback, rules } = context.snapshot;
   // A removed child cannot be synced by itself.
   const stack = family?.removal ? family.confirmingStack : (inputs.limitError?.stack ?? rules.name);
   const command = `lockstep sync --stack ${stack} --confirm-prune ${desired.revision.slice(0, 10)}`;
   // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
   const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);
   // No trailer confirms the prunes of a rollback.
-  const joint = context.snapshot.isRollback === true ? "; to confirm," : ", or";
+  const joint = isRollback === true ? "; to confirm," : " (it lapses with the next commit), or";
   return holdWith(
     {
       reason: `${trailerRequest}${joint} run: ${command}`,

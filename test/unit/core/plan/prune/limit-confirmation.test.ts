@@ -28,7 +28,7 @@ describe("the prune limit", () => {
     manifest(`ConfigMap/shop/r${index + 10}`),
   );
   const limitExceeded =
-    /^hold orphan .*: prune limit exceeded \(11 objects of \d+\): to confirm pruning, add the commit trailer "Lockstep-Confirm-Prune: shop", or run: lockstep sync --stack shop --confirm-prune 2222222222$/;
+    /^hold orphan .*: prune limit exceeded \(11 objects of \d+\): to confirm pruning, add the commit trailer "Lockstep-Confirm-Prune: shop" \(it lapses with the next commit\), or run: lockstep sync --stack shop --confirm-prune 2222222222$/;
 
   test.each([
     { title: "both limits are exceeded", keptCount: 5, removedCount: 11, isHeld: true },
