@@ -188,6 +188,7 @@ export class StatusTracker {
     });
     const status = this.#withChecks(summarized, snapshot);
     const { objects, lints } = status;
+    const { suspendedInGit } = snapshot.rules;
     const refusals = status.refusals.map((each) => markTenant(each, setup.config.serviceAccount));
     const promotion = isPreview ? undefined : this.#parts.promoter.status;
     const rollout = assessRollout(status);
@@ -201,6 +202,7 @@ export class StatusTracker {
       objects: source.inputs.secrets.maskEach(objects),
       ...this.#progress(rollout, isFullyObserved),
       ...this.#otherAgent,
+      ...(suspendedInGit !== undefined && { suspendedInGit }),
       ...source.pins.status,
       ...this.#parts.failures.status,
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),

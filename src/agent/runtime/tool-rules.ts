@@ -1,6 +1,7 @@
 import { AGENTS, HELM_RELEASE } from "../../core/catalogue/delivery/agents.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { belongsToTool, toolsOf } from "../../core/config/children/tools.ts";
+import { describeToolObject, NO_PRUNE } from "../../core/config/tools/tool.ts";
 import type { AllowRule } from "../../core/drift/ownership/rules/allow-rules.ts";
 import { textAt } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
@@ -21,12 +22,16 @@ export function allowInstallers(stack: StackConfig): readonly AllowRule[] {
 }
 
 /** The rules that keep the way back to Flux or Argo CD open. Empty for a stack that reads neither. */
-export function compileToolRules(stack: StackConfig): Pick<StackRules, "tools"> {
+export function compileToolRules(
+  stack: StackConfig,
+): Pick<StackRules, "tools" | "suspendedInGit" | "pruneBan"> {
   const tools = toolsOf(stack);
   if (tools.length === 0) return {};
   const origin = stack.parent?.tool?.id;
   const isHelmRelease = origin !== undefined && kindKey(origin) === HELM_RELEASE;
   return {
+    suspendedInGit: stack.parent?.suspendedInGit,
+    pruneBan: explainPruneBan(stack),
     tools: {
       names: tools.map(({ name }) => name),
       marks: tools.flatMap(({ name }) => AGENTS[name].marks),
@@ -45,4 +50,12 @@ export function compileToolRules(stack: StackConfig): Pick<StackRules, "tools"> 
         ),
     },
   };
+}
+
+/** Why a child does not prune, unless the cause is `prune.enabled` of an ancestor. */
+function explainPruneBan({ parent, prune }: StackConfig): string | undefined {
+  if (prune.isEnabled || parent?.tool === undefined) return undefined;
+  if (parent.invalid !== undefined || parent.defaults?.prune.isEnabled === false) return undefined;
+  const { id, name, keptBecause = "is still in Git, or its parent does not prune" } = parent.tool;
+  return `${describeToolObject(id)} ${parent.isRemoved === true ? keptBecause : NO_PRUNE[name]}`;
 }

@@ -29,7 +29,7 @@ export class OtherAgent {
     | undefined;
   #status: OtherAgentStatus | undefined;
   #rules: StackRules;
-  readonly #withOwnLimits = memoize(withOwnLimits);
+  readonly #limitRules = memoize(limitRules);
 
   constructor(setup: StackSetup, queue: Pick<WorkQueue, "requestPass">, shared: Shared) {
     this.#setup = setup;
@@ -60,8 +60,8 @@ export class OtherAgent {
       this.#rules = status === undefined ? rules : observingRules(rules, status);
     }
     const { leftOut = [] } = this.#shared.children.tree.children.get(config.name) ?? {};
-    const { isSuspended = false, prunes = true } = leftOut.find(({ own }) => own)?.own ?? {};
-    return this.#withOwnLimits(this.#rules, isSuspended, prunes);
+    const { pruneBan, suspension } = leftOut.find(({ own }) => own)?.own ?? {};
+    return this.#limitRules(this.#rules, suspension, pruneBan);
   }
 
   close(): void {
@@ -90,8 +90,15 @@ export class OtherAgent {
   }
 }
 
-function withOwnLimits(rules: StackRules, isSuspended: boolean, prunes: boolean): StackRules {
-  const limited = prunes ? rules : { ...rules, prune: { ...rules.prune, isEnabled: false } };
-  const message = "the object that declares its folder is suspended in Git";
-  return isSuspended ? observingRules(limited, { message }) : limited;
+function limitRules(
+  rules: StackRules,
+  suspension: string | undefined,
+  pruneBan: string | undefined,
+): StackRules {
+  const limited =
+    pruneBan === undefined || !rules.prune.isEnabled
+      ? rules
+      : { ...rules, pruneBan, prune: { ...rules.prune, isEnabled: false } };
+  if (suspension === undefined) return limited;
+  return { ...observingRules(limited, { message: suspension }), suspendedInGit: suspension };
 }

@@ -72,14 +72,14 @@ function lineProgress(screen: Screen, now: () => number): Progress {
   }
 
   return {
-    show(status, holder) {
+    show(status, holder, steps) {
       if (holder !== undefined) {
         showStandby(status, holder);
         return;
       }
       printedHolders.delete(status.name);
       const { previous, times } = history.record(status);
-      for (const line of progressLines(previous, status, times)) screen.write(`${line}\n`);
+      for (const line of progressLines(previous, status, times, steps)) screen.write(`${line}\n`);
     },
     remove(stack) {
       printedHolders.delete(stack);

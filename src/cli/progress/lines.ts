@@ -1,3 +1,4 @@
+import type { PassStep } from "../../agent/apply/executor.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { findHold } from "../../core/report/documents/holds.ts";
@@ -50,6 +51,7 @@ export function progressLines(
   previous: StackStatus | undefined,
   next: StackStatus,
   times: ProgressTimes,
+  steps: readonly PassStep[] = [],
 ): readonly string[] {
   if (previous === next) return [];
   const { nowMs } = times;
@@ -58,10 +60,12 @@ export function progressLines(
     next: withoutRepeatedErrors(next),
     nowMs,
     name: nameObjects(next),
+    appliedIds: new Set(steps.filter(appliesChange).map(({ id }) => id)),
   };
   if (next.notEnforcing !== undefined) return outageLines(transition);
   return [
     ...commitLines(transition),
+    ...chartLines(transition),
     ...errorLines(transition),
     // Drift is printed before the changes that it causes.
     ...describeNewDrift(previous, next, times).map((text) => `drift: ${text}`),
@@ -114,6 +118,12 @@ function isFromEarlierRun({ action, seenAt = "" }: DriftStatus, startedAtMs: num
 interface StatusTransition extends TextOptions {
   readonly previous: StackStatus | undefined;
   readonly next: StackStatus;
+  /** The objects whose change the pass has written. A new chart or value leaves their commit as it is. */
+  readonly appliedIds: ReadonlySet<string>;
+}
+
+function appliesChange({ kind, why }: PassStep): boolean {
+  return kind === "written" && (why === "create" || why === "change");
 }
 
 /**
@@ -133,6 +143,15 @@ function commitLines({ previous, next }: StatusTransition): readonly string[] {
   if (next.rollback !== undefined) return [explainRollback(next.rollback, false)];
   const previousSuffix = before === "" ? "" : ` (previously ${shortCommit(before)})`;
   return [`syncing commit ${shortCommit(next.revision)}${previousSuffix}`];
+}
+
+function chartLines({ previous, next: { chart } }: StatusTransition): readonly string[] {
+  // The version of a chart in Git ends with its commit.
+  const [before, version] = [previous?.chart, chart].map((each) =>
+    each?.version.replace(/(?<=@)[0-9a-f]{40}$/, shortCommit),
+  );
+  if (!before || !version || before === version) return [];
+  return [`syncing chart ${chart?.name} ${version} (previously ${before})`];
 }
 
 function errorLines({ previous, next }: StatusTransition): readonly string[] {
@@ -229,7 +248,7 @@ function objectChanges(
 ): readonly ObjectChange[] {
   const name = transition.name(object.id);
   const blockers = findNew(object.blockers, before?.blockers, blockerKey);
-  const isApplied = wasApplied(object, before, transition);
+  const isApplied = transition.appliedIds.has(object.id) || wasApplied(object, before, transition);
   const hasPhaseChanged = object.phase !== before?.phase && !isPhaseHidden(object, transition);
   const applied = `applied${takeOverText(object)}`;
   return [
@@ -307,7 +326,7 @@ function phaseChanges(
   object: ObjectStatus,
   view: { readonly name: string; readonly isApplied: boolean; readonly nowMs: number },
 ): readonly ObjectChange[] {
-  const phaseWord = PHASE_WORDS[object.phase];
+  const phaseWord = object.notRun === true ? "not run" : PHASE_WORDS[object.phase];
   if (phaseWord === undefined || (view.isApplied && object.phase === "ApplyingChanges")) return [];
   const version = object.phase === "Ready" ? describeVersion(object.version) : "";
   const cause = phaseReasonOf(object, view.nowMs);

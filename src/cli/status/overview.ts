@@ -25,6 +25,7 @@ const GROUPS: Readonly<Record<StackGroup, { readonly tone: Tone; readonly rowsMa
   failing: { tone: "bad", rowsMax: 50 },
   progressing: { tone: "wait", rowsMax: 10 },
   waiting: { tone: "wait", rowsMax: 10 },
+  observed: { tone: "wait", rowsMax: 50 },
   "on-hold": { tone: "wait", rowsMax: 10 },
   paused: { tone: "wait", rowsMax: 10 },
   "in-sync": { tone: "good", rowsMax: 0 },

@@ -6,6 +6,7 @@ import type {
 } from "../../core/report/documents/status-document.ts";
 import { isSettled } from "../../core/report/documents/status-predicates.ts";
 import {
+  describePhase,
   describeVersion,
   groupByTier,
   nameObjects,
@@ -130,8 +131,9 @@ interface ObjectView extends TextOptions {
   readonly isRollback: boolean;
 }
 
-function listLastSeen({ id, phase, version }: ObjectStatus, view: ObjectView): readonly Line[] {
-  const facts = [`was ${PHASE_NAMES[phase].toLowerCase()}`, ...version.running];
+function listLastSeen(object: ObjectStatus, view: ObjectView): readonly Line[] {
+  const { id, version } = object;
+  const facts = [`was ${describePhase(object).toLowerCase()}`, ...version.running];
   return [
     [
       `    ${padText(view.name(id), view.columns)}  `,
@@ -146,8 +148,8 @@ function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
   return [
     [
       `    ${padText(view.name(id), view.columns)}  `,
-      { text: PHASE_NAMES[phase], tone: TONES[phase] },
-      `${" ".repeat(PHASE_COLUMNS - PHASE_NAMES[phase].length)}  `,
+      { text: describePhase(object), tone: TONES[phase] },
+      `${" ".repeat(PHASE_COLUMNS - describePhase(object).length)}  `,
       describeVersion(version, view.isRollback),
     ],
     ...listDetails(object, view),

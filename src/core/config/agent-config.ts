@@ -136,6 +136,8 @@ export interface ChildInfo {
   readonly isChartOnly?: true;
   /** The parent's mode, unless that is `enforce`. No annotation gives an object a stronger one. */
   readonly modeMax?: Mode;
+  /** The `suspension` of its own or an ancestor's object of Flux or Argo CD. */
+  readonly suspendedInGit?: string;
   /** What the state ConfigMap records about the child. */
   readonly record?: ChildRecord;
   /** Set once no parent declares the child. It has no manifests, and ends by deleting its state. */
@@ -197,6 +199,10 @@ export interface ToolOrigin {
   readonly name: Conventions;
   readonly id: ObjectId;
   readonly prunesOnRemoval: boolean;
+  /** The object's own setting that rules that out, to follow its name in a message. */
+  readonly keptBecause?: string | undefined;
+  /** Set while Git suspends the object: a sentence that names the setting. */
+  readonly suspension?: string | undefined;
 }
 
 export interface SourceConfig

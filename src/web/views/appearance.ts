@@ -1,5 +1,5 @@
 import type { ObjectStatus, Phase } from "../../core/report/documents/status-document.ts";
-import { PHASE_NAMES } from "../../core/report/messages/objects.ts";
+import { describePhase, PHASE_NAMES } from "../../core/report/messages/objects.ts";
 import type { IconName } from "../html/icon.ts";
 
 /**
@@ -36,7 +36,9 @@ export function phasesOf(group: ObjectGroup): string {
  * How an object is displayed. One with a blocker is shown as held, even if it does not exist in the
  * cluster yet.
  */
-export function appearanceOf({ phase, blockers }: ObjectStatus): Appearance {
+export function appearanceOf(object: ObjectStatus): Appearance {
+  const { blockers, notRun, phase } = object;
+  if (notRun === true) return { ...APPEARANCES.Skipped, label: describePhase(object) };
   const appearance = APPEARANCES[phase];
   const isHeld = blockers.length > 0 && appearance.group !== "stalled";
   return isHeld ? { ...appearance, group: "held" } : appearance;

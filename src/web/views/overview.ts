@@ -20,6 +20,7 @@ const PAGE_SIZES: Readonly<Record<StackGroup, number>> = {
   failing: 50,
   progressing: 25,
   waiting: 25,
+  observed: 50,
   "on-hold": 25,
   paused: 25,
   "in-sync": 200,
@@ -64,7 +65,7 @@ function renderTotals(
       {},
       STACK_GROUPS.map((group) => {
         const count = groups[group].length;
-        if ((group === "waiting" || group === "on-hold") && count === 0) return undefined;
+        if (["waiting", "observed", "on-hold"].includes(group) && count === 0) return undefined;
         const { tone, icon: iconName } = GROUP_STYLES[group];
         return element(
           "li",

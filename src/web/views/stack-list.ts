@@ -14,6 +14,7 @@ export const GROUP_STYLES: Readonly<
   failing: { icon: "alert", tone: "bad" },
   progressing: { icon: "rolling", tone: "moving" },
   waiting: { icon: "dash", tone: "quiet" },
+  observed: { icon: "dash", tone: "held" },
   "on-hold": { icon: "clock", tone: "held" },
   paused: { icon: "pause", tone: "held" },
   "in-sync": { icon: "ready", tone: "good" },

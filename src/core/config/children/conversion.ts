@@ -5,7 +5,7 @@ import type { Memos } from "../../model/base/memoize.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
-import type { StackConfig } from "../agent-config.ts";
+import type { StackConfig, ToolOrigin } from "../agent-config.ts";
 import { describeFinding, type FieldFinding } from "../tools/fields.ts";
 import { locateSource } from "../tools/repositories.ts";
 import { describeToolObject, type Mapping, type ToolObject } from "../tools/tool.ts";
@@ -123,7 +123,10 @@ function convert(
     const leftOut = { id, where, reason, isOwn: true, ownSpec } as const;
     if (parent.parent !== undefined) return { leftOut, warnings: [] };
     return {
-      leftOut: { ...leftOut, own: readOwnDeclaration(object, mapping.spec, parent) },
+      leftOut: {
+        ...leftOut,
+        own: readOwnDeclaration(object, mapping.spec, parent, originOf(object, mapping)),
+      },
       warnings: [],
     };
   }
@@ -150,11 +153,7 @@ function withFindings(
     ...(mapping.type === "invalid" ? mapping.problems : []),
   ];
   const stack = mapping.type === "stack" ? mapping : undefined;
-  const tool = {
-    name: object.tool,
-    id: object.id,
-    prunesOnRemoval: stack?.prunesOnRemoval ?? false,
-  };
+  const tool = originOf(object, mapping);
   const spec = stack?.spec ?? {};
   // The errors of generated Applications point into the file with the set's template.
   const file = ("applicationSet" in spec ? object.definitionFile : undefined) ?? declaration.file;
@@ -165,7 +164,27 @@ function withFindings(
         .filter(({ status }) => status === "warns")
         .map(({ field, problem }) => ({ where: problem.where, what: problem.what, topic: field })),
       ...(stack?.warnings ?? []),
+      ...(tool.suspension === undefined
+        ? []
+        : [
+            {
+              where: object.where,
+              what: `${tool.suspension}, so stack ${declaration.name} and any below it are only observed`,
+            },
+          ]),
     ],
+  };
+}
+
+function originOf({ id, tool: name }: ToolObject, mapping: Mapping): ToolOrigin {
+  if (mapping.type !== "stack") return { name, id, prunesOnRemoval: false };
+  const { keptBecause, prunesOnRemoval, suspendedBy } = mapping;
+  return {
+    name,
+    id,
+    prunesOnRemoval,
+    ...(keptBecause && { keptBecause }),
+    ...(suspendedBy && { suspension: `${describeToolObject(id)} is suspended by ${suspendedBy}` }),
   };
 }
 

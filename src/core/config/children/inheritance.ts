@@ -118,10 +118,19 @@ function describeChild(
     ...(tool && { tool, defaults: defaultsOf(parent) }),
     ...(tools.length > 0 && { tools }),
     ...(secrets && { secrets }),
+    ...inheritSuspension(parent, declared.declaration),
     sharesCommit,
     ...(isChartOnly && { isChartOnly }),
     ...(parent.mode !== "enforce" && { modeMax: parent.mode }),
   };
+}
+
+function inheritSuspension(
+  { parent }: StackConfig,
+  { tool }: Declaration,
+): Pick<ChildInfo, "suspendedInGit"> {
+  const suspendedInGit = tool?.suspension ?? parent?.suspendedInGit;
+  return suspendedInGit === undefined ? {} : { suspendedInGit };
 }
 
 /**

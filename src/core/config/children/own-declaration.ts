@@ -2,9 +2,9 @@ import { dequal } from "dequal";
 import { normalizeFolder } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type JsonObject, textAt, valueAt } from "../../model/object/json.ts";
-import { defaultsOf, type StackConfig } from "../agent-config.ts";
+import { defaultsOf, type StackConfig, type ToolOrigin } from "../agent-config.ts";
 import { hasSameCommits } from "../tools/repositories.ts";
-import { describeToolObject, type ToolObject } from "../tools/tool.ts";
+import { describeToolObject, NO_PRUNE, type ToolObject } from "../tools/tool.ts";
 import type { Declaration } from "./declarations.ts";
 import { parseSpec } from "./spec.ts";
 
@@ -35,33 +35,42 @@ export function declaresConfiguredStack(spec: JsonObject, parent: StackConfig): 
 /** What that object means for the others in the folder, which the tool applies through it. */
 export interface OwnDeclaration {
   readonly problems: readonly Problem[];
-  readonly isSuspended: boolean;
-  readonly prunes: boolean;
+  /** The sentence that names what suspends it, if anything does. */
+  readonly suspension: string | undefined;
+  /** Why it does not prune, if it does not. */
+  readonly pruneBan: string | undefined;
 }
 
 export function readOwnDeclaration(
   object: ToolObject,
   spec: JsonObject,
   stack: StackConfig,
+  { suspension }: ToolOrigin,
 ): OwnDeclaration {
+  const prunes = valueAt(spec, "prune", "enabled") !== false;
   return {
     problems: findOwnDifferences(object, spec, stack),
-    isSuspended: spec["mode"] === "observe",
-    prunes: valueAt(spec, "prune", "enabled") !== false,
+    suspension,
+    pruneBan: prunes ? undefined : `${describeToolObject(object.id)} ${NO_PRUNE[object.tool]}`,
   };
 }
 
 export function withOwnLimits(
   declaration: Declaration,
-  { problems, isSuspended, prunes }: OwnDeclaration,
+  { problems, pruneBan, suspension }: OwnDeclaration,
 ): Declaration {
   const { spec, tool } = declaration;
+  const [isSuspended, prunes] = [suspension !== undefined, pruneBan === undefined];
   if (tool === undefined || (problems.length === 0 && !isSuspended && prunes)) return declaration;
   return {
     ...declaration,
     spec: isSuspended ? { ...spec, mode: "observe" } : spec,
     problems: [...declaration.problems, ...problems],
-    tool: { ...tool, prunesOnRemoval: tool.prunesOnRemoval && prunes },
+    tool: {
+      ...(isSuspended && { suspension }),
+      ...tool,
+      prunesOnRemoval: tool.prunesOnRemoval && prunes,
+    },
   };
 }
 

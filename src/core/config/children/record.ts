@@ -16,6 +16,7 @@ const toolSchema = z.object({
   name: z.enum(CONVENTIONS),
   id: z.object({ group: z.string(), kind: z.string(), namespace: z.string(), name: z.string() }),
   prunesOnRemoval: z.boolean(),
+  keptBecause: z.string().max(200).optional(),
 });
 
 /**

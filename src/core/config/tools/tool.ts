@@ -75,8 +75,26 @@ interface MappedStack {
   readonly spec: JsonObject;
   /** Whether the tool deletes the application's objects when this object is deleted. */
   readonly prunesOnRemoval: boolean;
+  /** Why it does not, to follow the object's name in a message. */
+  readonly keptBecause?: string;
+  /** The setting that suspends the object. */
+  readonly suspendedBy?: string | undefined;
   readonly warnings?: readonly Warning[];
 }
+
+export function removalOf(
+  keptBecause: string | undefined,
+): Pick<MappedStack, "prunesOnRemoval" | "keptBecause"> {
+  return keptBecause === undefined
+    ? { prunesOnRemoval: true }
+    : { prunesOnRemoval: false, keptBecause };
+}
+
+/** Why a Kustomization or Application does not prune, to follow its name in a message. */
+export const NO_PRUNE = {
+  flux: "does not set spec.prune: true",
+  argocd: "does not set syncPolicy.automated.prune, or has a Prune sync option",
+} as const;
 
 /** An object that is not meant to run here, such as one for another cluster. */
 interface LeftOut {

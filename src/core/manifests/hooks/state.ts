@@ -6,7 +6,7 @@ export const RETRY_KEY = "lockstep.dev/retry-hooks";
 /** The states of a run. `lost`: the Job or Pod was deleted before its outcome was observed. */
 const STATUSES = ["pending", "running", "complete", "failed", "lost"] as const;
 
-const RUN_FLAGS = ["isSuperseded", "continuesInstall"] as const;
+const RUN_FLAGS = ["isSuperseded", "continuesInstall", "isSkipped"] as const;
 
 /** The latest run of one hook. */
 export interface Run {
@@ -21,6 +21,8 @@ export interface Run {
   readonly isSuperseded?: boolean;
   /** It runs for an upgrade, but the hook has yet to complete for the install. */
   readonly continuesInstall?: boolean;
+  /** It counts as complete without having run, after a take-over or in a rollback. */
+  readonly isSkipped?: boolean;
 }
 
 /** What the state ConfigMap records about hooks. */

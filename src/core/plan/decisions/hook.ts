@@ -33,6 +33,7 @@ export function decideHook(item: ObjectState, hook: Hook, context: PlanContext):
   const conditions = wait === undefined ? plan.conditions : [wait.condition, ...plan.conditions];
   return {
     ...plan,
+    ...(item.hook?.isNotRun === true && plan.phase === "Done" && { isNotRun: true }),
     blockers: plan.blockers.slice(0, BLOCKERS_MAX),
     conditions: isSettled ? plan.conditions : [{ type: "Hook", message }, ...conditions],
     requeueAtMs:
@@ -47,7 +48,10 @@ function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
   if (status === "managed" || item.mode.mode === "off") return decideObject(item, context);
   if (status === "pending") return planRun(item, context);
   const plan = completePlan(item, context, NOTHING_DECIDED);
-  if (item.jobOutcome !== "failed") return { ...plan, conditions: [] };
+  if (item.jobOutcome !== "failed") {
+    // A task has no drift, so only what its pod waits for is of interest.
+    return { ...plan, conditions: plan.conditions.filter(({ type }) => type === "Waiting") };
+  }
   const retry = `to retry, commit a change or set the annotation ${RETRY_KEY} of ConfigMap ${stackObjectName(context.snapshot.rules.name)} to a new value`;
   const message = `${describeFailure(item, context)}; ${retry}`;
   return { ...plan, conditions: [], cause: { pod: "", reason: "Failed", message } };

@@ -13,6 +13,8 @@ export interface HookProgress {
   readonly verdict?: Verdict;
   /** The rollout is an install, or a Job or Pod of the install has yet to complete. */
   readonly isInstall?: boolean;
+  /** A Job or Pod that counts as complete, although Lockstep has not run it. */
+  readonly isNotRun?: boolean;
   /** When its delete policy or TTL removes the live object. */
   readonly deleteAtMs?: number | undefined;
 }

@@ -124,7 +124,7 @@ function describeHooks(
 }
 
 function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapshot): ObjectState {
-  if (run === undefined) return asDone(item, { status: "idle" });
+  if (run === undefined) return asDone(item, { status: "idle", isNotRun: !item.isMember });
   const { status } = run;
   switch (status) {
     case "pending": {
@@ -143,7 +143,11 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
       };
     }
     case "complete":
-      return asDone(item, { status, deleteAtMs: findDeleteTime(item, run) });
+      return asDone(item, {
+        status,
+        isNotRun: run.isSkipped === true,
+        deleteAtMs: findDeleteTime(item, run),
+      });
     // `lost`: the task was deleted before its outcome was recorded.
     case "failed":
     case "lost": {

@@ -170,7 +170,7 @@ function skipRun(
   const contentDigest = contentDigestOf(manifest, snapshot);
   if (lastRun?.status === "complete" && lastRun.contentDigest === contentDigest) return lastRun;
   const id = shortDigest(snapshot, `skipped ${lastRun?.id} ${contentDigest}`);
-  return { status: "complete", id, contentDigest, endedAtMs: snapshot.nowMs };
+  return { status: "complete", id, contentDigest, endedAtMs: snapshot.nowMs, isSkipped: true };
 }
 
 function findDueRun(
@@ -203,7 +203,7 @@ function findDueRun(
   );
 }
 
-/** A complete run, if Flux or Argo CD has applied the current content and so has run its hooks. */
+/** A complete run, if Flux, Argo CD or Helm has applied the current content and so has run its hooks. */
 function findRunOfTool(
   item: ObjectState,
   lastRun: Run | undefined,
@@ -213,7 +213,7 @@ function findRunOfTool(
   if (isOwnRun || !wasRolledOutByTool(context)) return undefined;
   const contentDigest = contentDigestOf(item.manifest, context.snapshot);
   const endedAtMs = lastRun?.endedAtMs || context.snapshot.nowMs;
-  return { status: "complete", id: contentDigest, contentDigest, endedAtMs };
+  return { status: "complete", id: contentDigest, contentDigest, endedAtMs, isSkipped: true };
 }
 
 function wasRolledOutByTool({ snapshot, states, operation }: RunInputs): boolean {

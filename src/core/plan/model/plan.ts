@@ -151,6 +151,8 @@ export interface ObjectPlan {
   readonly version: { readonly declared: string | undefined; readonly running: readonly string[] };
   readonly appliedRevision: string;
   readonly takesOver: readonly string[];
+  /** A hook that is `Done`, although Lockstep has not run it. */
+  readonly isNotRun?: true;
   /** Whether the step replaces pods; `undefined` if that is unknown or the object has none. */
   readonly restartsPods?: boolean | undefined;
   readonly pending?: PendingChange | undefined;

@@ -75,6 +75,10 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly tools?: ToolRules;
   /** Set while such a tool still runs, if the stack would otherwise write. */
   readonly observesBecause?: string;
+  /** Names the setting of such a tool's object that suspends the stack. */
+  readonly suspendedInGit?: string | undefined;
+  /** Names the setting of such a tool's object that turns pruning off. */
+  readonly pruneBan?: string | undefined;
   readonly fights: FightRules;
   readonly restarts: RestartRules;
   readonly prune: {

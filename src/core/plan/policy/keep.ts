@@ -45,14 +45,14 @@ export function findKeepReason(
   if (unappliedMark !== undefined) {
     return `in the last commit that had it, ${unappliedMark}; delete it by hand`;
   }
-  if (!rules.prune.isEnabled) return "pruning is off (prune.enabled)";
   const user = otherStacks.all().find(({ implicitKey }) => implicitKey === key);
   return (
-    explainKeptKind(object, rules) ?? (user && `stack ${user.name} needs it (createNamespace)`)
+    explainKeptByRules(object, rules) ?? (user && `stack ${user.name} needs it (createNamespace)`)
   );
 }
 
-function explainKeptKind(object: JsonObject, rules: Snapshot["rules"]): string | undefined {
+function explainKeptByRules(object: JsonObject, rules: Snapshot["rules"]): string | undefined {
+  if (!rules.prune.isEnabled) return `pruning is off (${rules.pruneBan ?? "prune.enabled"})`;
   const id = idOf(object);
   if (isCrd(id) && rules.skipsCrds === true) {
     return "no CRD is pruned while helm.skipCrds is set, or helm.crds has skip";

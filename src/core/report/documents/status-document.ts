@@ -141,6 +141,8 @@ const object = z.object({
   id: z.string(),
   tier: z.int(),
   phase,
+  /** A hook that is `Done` because it is not due, and that Lockstep has not run. */
+  notRun: z.literal(true).exactOptional(),
   action: objectAction,
   /**
    * Only in a plan: the requests that the next pass sends for the object, in order. Absent if there
@@ -478,6 +480,8 @@ export const stackSchema = z.object({
   healthChecks: z.array(healthCheckSchema).exactOptional(),
   /** Set while `lockstep suspend` stops all writes, or a manual stack has changes to apply. */
   suspended: suspension.exactOptional(),
+  /** What in Git suspends the stack: a field of a Flux or Argo CD object. It is then only observed. */
+  suspendedInGit: z.string().exactOptional(),
   ...incidentFields,
   /** The objects that were edited or skipped during a rollout, and so keep it from succeeding. Bounded. */
   manualRepairs: z.array(z.string()).exactOptional(),

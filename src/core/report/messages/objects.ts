@@ -74,6 +74,10 @@ export const PHASE_NAMES: Readonly<Record<Phase, string>> = {
   Pruning: "Pruning",
 };
 
+export function describePhase({ notRun, phase }: ObjectStatus): string {
+  return notRun === true ? "Not run" : PHASE_NAMES[phase];
+}
+
 /** Objects by tier, lowest first. */
 export function groupByTier(
   objects: readonly ObjectStatus[],

@@ -29,6 +29,7 @@ export const STACK_GROUPS = [
   "failing",
   "progressing",
   "waiting",
+  "observed",
   "on-hold",
   "paused",
   "in-sync",
@@ -39,6 +40,7 @@ export const GROUP_NAMES: Readonly<Record<StackGroup, string>> = {
   failing: "failing",
   progressing: "in progress",
   waiting: "waiting for children",
+  observed: "only observed",
   "on-hold": "on hold",
   paused: "suspended or off",
   "in-sync": "in sync",
@@ -74,7 +76,7 @@ export function assessStack(listed: ListedStack): Assessment {
   // The objects of a stack that is not enforced are as last seen, so they explain nothing.
   const cause = fault ?? (stack.notEnforcing === undefined ? findDelay(stack, name) : "") ?? "";
   return {
-    group: fault === undefined && tone === "wait" ? "progressing" : "failing",
+    group: fault === undefined ? findDelayedGroup(stack, tone) : "failing",
     state,
     cause: truncate(cause.replaceAll(/\s+/g, " "), CAUSE_LENGTH_MAX),
   };
@@ -87,10 +89,30 @@ function findQuietGroup(stack: StackStatus, tone: StateSummary["tone"]): StackGr
   return stack.notEnforcing === undefined && waitsOnlyForChildren(stack) ? "waiting" : undefined;
 }
 
+function findDelayedGroup(stack: StackStatus, tone: StateSummary["tone"]): StackGroup {
+  if (isOnlyObserved(stack)) return "observed";
+  return tone === "wait" ? "progressing" : "failing";
+}
+
+/** Whether the stack differs from Git, and only in ways that Lockstep is told not to correct. */
+function isOnlyObserved(stack: StackStatus): boolean {
+  const { drift, healthChecks, manualRepairs, notEnforcing, objects, orphans } = stack;
+  const unsettled = withoutReady(objects).filter((each) => !isSettled(each));
+  const openDrift = drift.filter(isOpenDrift);
+  return (
+    (healthChecks ?? manualRepairs ?? notEnforcing) === undefined &&
+    unsettled.length + openDrift.length > 0 &&
+    unsettled.every(({ mode, phase }) => mode === "observe" && phase !== "ApplyingChanges") &&
+    openDrift.every(({ action }) => action === "observed") &&
+    orphans.every(({ action }) => action === "keep")
+  );
+}
+
 function isPaused({ status, mode }: ListedStack, tone: StateSummary["tone"]): boolean {
   // A status shows its mode only on its objects, and a parent may have none.
-  if (tone === "good") return mode === "off";
-  return tone === "wait" && (status.suspended !== undefined || isStackOff(status));
+  if (tone === "good") return mode === "off" || status.suspendedInGit !== undefined;
+  const isSuspended = (status.suspended ?? status.suspendedInGit) !== undefined;
+  return tone === "wait" && (isSuspended || isStackOff(status));
 }
 
 /** The stacks of each group, by name. */
@@ -101,6 +123,7 @@ export function groupStacks<Stack extends ListedStack>(
     failing: [],
     progressing: [],
     waiting: [],
+    observed: [],
     "on-hold": [],
     paused: [],
     "in-sync": [],
@@ -172,6 +195,8 @@ function describeObject(object: ObjectStatus, name: ObjectNamer): string {
   if (phase === "Pending" && object.mode === "observe") {
     return `${name(id)}: differs from Git, and is only observed`;
   }
-  const detail = conditions.find(({ message }) => message !== "")?.message;
+  // A hook's phase comes before the conditions that say what it waits for.
+  const [first, second] = conditions.filter(({ message }) => message !== "");
+  const detail = ((first?.type === "Hook" ? second : undefined) ?? first)?.message;
   return `${name(id)}: ${PHASE_NAMES[phase].toLowerCase()}${detail === undefined ? "" : `; ${detail}`}`;
 }

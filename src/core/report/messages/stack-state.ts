@@ -19,14 +19,7 @@ export interface StateSummary {
 
 /** Summarizes a stack in one sentence, without its name. The most severe state wins. */
 export function describeState(stack: StackStatus): StateSummary {
-  const state =
-    findOutage(stack) ??
-    findSuspension(stack) ??
-    findRejectedTip(stack) ??
-    findStall(stack) ??
-    findErrors(stack) ??
-    findUnmetCheck(stack) ??
-    findManualRepair(stack);
+  const state = findSevereState(stack);
   const { hotfixes = [], rollback, suspended, window } = stack;
   const { text, tone } = state ?? withMode(summarizeProgress(stack), stack);
   const parts = [
@@ -38,6 +31,19 @@ export function describeState(stack: StackStatus): StateSummary {
     suspended?.manual === true ? suspended.reason : undefined,
   ];
   return { text: parts.filter((part) => part !== undefined).join("; "), tone };
+}
+
+function findSevereState(stack: StackStatus): StateSummary | undefined {
+  return (
+    findOutage(stack) ??
+    findSuspension(stack) ??
+    findRejectedTip(stack) ??
+    findGitSuspension(stack) ??
+    findStall(stack) ??
+    findErrors(stack) ??
+    findUnmetCheck(stack) ??
+    findManualRepair(stack)
+  );
 }
 
 export function explainManualRepair(name: string): string {
@@ -95,6 +101,13 @@ function findSuspension({ suspended, revision }: StackStatus): StateSummary | un
     text: `suspended ${end} at revision ${shortCommit(revision)}, no changes are applied${why}`,
     tone: "wait",
   };
+}
+
+function findGitSuspension(stack: StackStatus): StateSummary | undefined {
+  const { inSync, revision, suspendedInGit } = stack;
+  if (suspendedInGit === undefined) return undefined;
+  const text = `${inSync ? "in" : "out of"} sync at ${shortCommit(revision)}; suspended in Git: ${suspendedInGit}`;
+  return { text, tone: inSync ? "good" : "wait" };
 }
 
 function findRejectedTip(stack: StackStatus): StateSummary | undefined {
@@ -188,7 +201,11 @@ function describeUnfinished(stack: StackStatus): string {
   const commit = shortCommit(stack.revision);
   if (stack.rollback !== undefined) return explainRollback(stack.rollback, false);
   if (waitsForOtherWindow(stack)) return `${commit} waits for the window of a dependency`;
-  return `${commit} ${stack.suspended?.manual === true ? "is not rolled out" : "is rolling out"}`;
+  const isObserved = withoutReady(stack.objects).every(
+    (each) => isSettled(each) || (each.mode === "observe" && each.phase !== "ApplyingChanges"),
+  );
+  const isIdle = isObserved || stack.suspended?.manual === true;
+  return `${commit} ${isIdle ? "is not rolled out" : "is rolling out"}`;
 }
 
 /** A stack whose own rollback, window or hot-fix is all that keeps it from being in sync. */

@@ -91,7 +91,9 @@ export function reviewPullRequest(input: PreviewInput): Review {
   const orphans = new Map(planned.orphans.map((each) => [each.id, each]));
   const uncompared: string[] = [];
   const changes = objects
-    .filter(({ id, action }) => {
+    .filter(({ id, action, phase }) => {
+      // A hook that is not due is left as it is.
+      if (phase === "Done" && comparison.after.get(id)?.hook !== undefined) return false;
       // The Namespace of `createNamespace` is used as it is once it exists.
       if (live.has(id) && comparison.after.get(id)?.isImplicit === true) return false;
       return changed.has(id)

@@ -285,6 +285,7 @@ function summarizeObject(
     id,
     tier: plan.tier,
     phase: phaseOf(plan, pass),
+    ...(plan.isNotRun && { notRun: true }),
     action: plan.action,
     ...describeWrites(plan, pass),
     ...describeRestart(plan, pass),

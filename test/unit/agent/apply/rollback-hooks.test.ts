@@ -52,6 +52,7 @@ test.each([
   expect(await rollBack(stack)).toEqual(["~configmaps/app"]);
   stack.restart();
   expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+  expect(stack.reconciler.status.objects.filter(({ notRun }) => notRun)).toHaveLength(1);
 });
 
 test("after a rollback, a revert runs no hook, but a new commit does", async () => {

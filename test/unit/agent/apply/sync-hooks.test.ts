@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
-import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
+import { assessStack } from "../../../../src/core/report/messages/overview.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import {
   argoHook,
@@ -182,4 +183,29 @@ test("a suspended stack runs its hooks when it resumes", async () => {
   expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
   await suspendStack(stack.reconciler, undefined);
   expect(await stack.sync()).toEqual(RERUN);
+});
+
+test("the overview names the pod of a hook whose image cannot be pulled", async () => {
+  const stack = new FakeHookStack();
+  stack.commit(MIGRATE, app(1));
+  await stack.passes(1);
+  const job = stack.find(MIGRATE);
+  const labels = { job: "migrate" };
+  stack.setStatus(
+    { ...job, spec: { ...objectAt(job, "spec"), selector: { matchLabels: labels } } },
+    { active: 1 },
+  );
+  const owner = { apiVersion: "batch/v1", kind: "Job", name: "migrate", uid: job.metadata.uid };
+  const ownerReferences = [{ ...owner, controller: true }];
+  const state = { waiting: { reason: "ImagePullBackOff" } };
+  stack.cluster.put({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "migrate-a", namespace: "shop", labels, ownerReferences },
+    status: { phase: "Pending", containerStatuses: [{ name: "main", state }] },
+  });
+  await stack.passes(2);
+  expect(assessStack({ status: stack.reconciler.status }).cause).toMatch(
+    /migrate-a: ImagePullBackOff/,
+  );
 });

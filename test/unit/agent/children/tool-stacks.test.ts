@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
+import { assessStack } from "../../../../src/core/report/messages/overview.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -120,8 +121,40 @@ test("a suspended Kustomization applies no commit until it is resumed", async ()
   const suspended = yaml(kustomization("web", { suspend: true }));
   await agent.push({ "clusters/prod/web.yaml": suspended, "web/b.yaml": null });
   expect(agent.has("ConfigMap/shop/second")).toBe(true);
+  expect(agent.statusOf("prod").children.warnings[0].what).toContain("suspended by spec.suspend");
   await agent.push({ "clusters/prod/web.yaml": REPOSITORY["clusters/prod/web.yaml"] });
   expect(agent.has("ConfigMap/shop/second")).toBe(false);
+  expect(agent.statusOf("web").suspendedInGit).toBeUndefined();
+});
+
+test.each([
+  ["web", "./web", ["web", "deep"]],
+  ["flux-system", "./clusters/prod", ["prod", "web", "deep"]],
+])("suspending Kustomization %s shows as such in all stacks below", async (name, path, stacks) => {
+  const below = {
+    "web/deep.yaml": yaml(kustomization("deep")),
+    "deep/a.yaml": configMapText("a", "1"),
+  };
+  const agent = await runParent({ ...REPOSITORY, ...below }, SETTINGS);
+  await agent.push({
+    [`clusters/prod/${name}.yaml`]: yaml(kustomization(name, { path, suspend: true })),
+    "web/a.yaml": configMapIn("shop", "first", "2"),
+  });
+  for (const stack of stacks) {
+    const { group, state } = assessStack({ status: agent.statusOf(stack) });
+    expect(group).toBe("paused");
+    expect(state).toMatch(new RegExp(`suspended in Git.*flux-system/${name} .*spec.suspend$`));
+  }
+});
+
+test.each([
+  [{ prune: false }, {}, "Kustomization flux-system/web does not set spec.prune: true"],
+  [{}, { prune: { enabled: false } }, "prune.enabled"],
+])("with %j and the settings %j, an orphan is kept because of: %s", async (spec, keys, cause) => {
+  const files = { ...REPOSITORY, "clusters/prod/web.yaml": yaml(kustomization("web", spec)) };
+  const agent = await runParent(files, { ...SETTINGS, ...keys });
+  await agent.push({ "web/b.yaml": null });
+  expect(agent.statusOf("web").orphans).toMatchObject([{ reason: `pruning is off (${cause})` }]);
 });
 
 test("an object for another cluster is listed, and keeps nothing out of sync", async () => {

@@ -1,4 +1,6 @@
 import { describe, expect, test } from "vitest";
+import { renderStatus } from "../../../../src/cli/status/report.ts";
+import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
@@ -327,6 +329,24 @@ test.each([
     expect(await stack.sync()).toContain("+jobs/migrate");
   },
 );
+
+test("the status shows a hook as done only once it has run", async () => {
+  const stack = new FakeHookStack(["children: { from: [flux] }"]);
+  const hooks = ["install", "upgrade"].map((name) => hookJob(name, helmHook(`pre-${name}`)));
+  async function statusAt(value: string): Promise<string> {
+    stack.commit(settings(value), ...hooks);
+    await stack.sync();
+    stack.restart();
+    await stack.sync();
+    return renderStatus({ stacks: [stack.reconciler.status] }, { nowMs: 0, palette: PLAIN });
+  }
+  stack.create(settings("a", { annotations: { "meta.helm.sh/release-name": "shop" } }));
+  expect(await statusAt("a")).toMatch(/install +Not run[^]*upgrade +Not run/);
+  expect(stack.reconciler.status.objects).toContainEqual(
+    expect.objectContaining({ phase: "Done", notRun: true }),
+  );
+  expect(await statusAt("b")).toMatch(/install +Not run[^]*upgrade +Done/);
+});
 
 test("Flux's Namespace has no drift after the take-over, and is never pruned", async () => {
   const labels = { "app.kubernetes.io/part-of": "flux" };

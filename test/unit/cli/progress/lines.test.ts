@@ -290,3 +290,21 @@ describe("a large stack", () => {
     expect(linesAfterChanging(5, { phase: "Stalled", cause })).toHaveLength(5);
   });
 });
+
+test("a new version of the chart and its writes are printed, although the commit stays", () => {
+  const [previous, next] = ["a", "b"].map((digit, index) =>
+    stackStatus({
+      chart: {
+        repository: "https://git.example/c",
+        name: "gb",
+        version: `main@${digit.repeat(40)}`,
+      },
+      objects: [db(index === 0 ? {} : { phase: "ApplyingChanges", action: "apply" })],
+    }),
+  );
+  const steps = [{ id: DB, why: "change", kind: "written" }] as const;
+  expect(progressLines(previous, next, { nowMs: NOW_MS, startedAtMs: 0 }, steps)).toEqual([
+    "shop: syncing chart gb main@bbbbbbb (previously main@aaaaaaa)",
+    "shop: StatefulSet/shop/db is applied",
+  ]);
+});

@@ -1,7 +1,13 @@
 import { type JsonObject, listAt } from "../../../model/object/json.ts";
 import { defaultsOf } from "../../agent-config.ts";
 import { denyInProject, type ProjectLimits } from "../../values/project-limits.ts";
-import { describeToolObject, type Mapping, type MappingContext, type ToolObject } from "../tool.ts";
+import {
+  describeToolObject,
+  type Mapping,
+  type MappingContext,
+  removalOf,
+  type ToolObject,
+} from "../tool.ts";
 import { findOtherCluster } from "./destination.ts";
 import { mapIgnoreDifferences } from "./ignore-differences.ts";
 import { checkProject, projectId, projectNameOf } from "./project.ts";
@@ -10,9 +16,10 @@ import { isNamespaceManagedBySibling } from "./shared-namespace.ts";
 import { mapSources } from "./source-settings.ts";
 import { partsOf } from "./sources.ts";
 import {
+  findPauseCause,
+  findRemovalBan,
   mapSyncPolicy,
   namespaceMetadataOf,
-  prunesOnRemoval,
   respectsIgnoreDifferences,
 } from "./sync-policy.ts";
 import { mapSyncWindows } from "./sync-windows.ts";
@@ -66,7 +73,13 @@ export function mapApplication(
   });
   const { problems, warnings } = remarks;
   if (problems.length > 0) return { type: "invalid", problems };
-  return { type: "stack", spec, prunesOnRemoval: prunesOnRemoval(body), warnings };
+  return {
+    type: "stack",
+    spec,
+    ...removalOf(findRemovalBan(body)),
+    suspendedBy: findPauseCause(body),
+    warnings,
+  };
 }
 
 /** Argo CD needs no permission for a namespace that exists, so a stack without it only uses one. */

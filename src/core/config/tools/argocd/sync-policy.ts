@@ -111,15 +111,23 @@ function checkOption(option: string, remarks: Remarks): void {
 }
 
 /**
- * Whether removing the Application from Git deletes its objects. The annotation protects the
- * Application itself from its parent, and the option protects its objects.
+ * Why removing the Application from Git leaves its objects; `undefined` if it deletes them. The
+ * annotation protects the Application itself from its parent, and the option protects its objects.
  */
-export function prunesOnRemoval(application: JsonObject): boolean {
-  const protections = annotationOf(application, "sync-options").split(",");
-  return (
-    textsAt(application, "metadata", "finalizers").some((each) => FINALIZER.test(each)) &&
-    !skipsReconcile(application) &&
-    !protections.some((each) => /^(?:Prune|Delete)=(?:false|confirm)$/.test(each.trim())) &&
-    !optionsOf(application).some((each) => /^Delete=(?:false|confirm)$/.test(each))
-  );
+export function findRemovalBan(application: JsonObject): string | undefined {
+  if (!textsAt(application, "metadata", "finalizers").some((each) => FINALIZER.test(each))) {
+    return "has no resources-finalizer.argocd.argoproj.io";
+  }
+  const protections = annotationOf(application, "sync-options")
+    .split(",")
+    .map((each) => each.trim());
+  const setting =
+    findPauseCause(application) ??
+    protections.find((each) => /^(?:Prune|Delete)=(?:false|confirm)$/.test(each)) ??
+    optionsOf(application).find((each) => /^Delete=(?:false|confirm)$/.test(each));
+  return setting && `has ${setting}`;
+}
+
+export function findPauseCause(application: JsonObject): string | undefined {
+  return skipsReconcile(application) ? "argocd.argoproj.io/skip-reconcile" : undefined;
 }

@@ -1,13 +1,12 @@
 // What Kustomizations and HelmReleases have in common.
 
 import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
-import type { Warning } from "../../../manifests/manifest.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import type { ObjectId } from "../../../model/object/object-id.ts";
 import { groupOf } from "../../../model/object/object-id.ts";
 import { defaultsOf } from "../../agent-config.ts";
 import { withoutUnset } from "../../values/settings.ts";
-import { describeToolObject, type MappingContext, type ToolObject } from "../tool.ts";
+import type { MappingContext, ToolObject } from "../tool.ts";
 import { findLeftOutReason } from "./left-out.ts";
 import { FLUX_SYSTEM, GROUPS, stackNameOf } from "./names.ts";
 import { locateFolder } from "./sources.ts";
@@ -44,19 +43,7 @@ export function commonKeysOf(application: Application, isSourceSuspended: boolea
   });
 }
 
-/** The stack's status says only `mode: observe`, which the agent's configuration does not explain. */
-export function warnOfPause(
-  application: Application,
-  isSourceSuspended: boolean,
-): readonly Warning[] {
-  const cause = findPauseCause(application, isSourceSuspended);
-  if (cause === undefined) return [];
-  const { id, where } = application.object;
-  const what = `${describeToolObject(id)} is suspended by ${cause}, so stack ${stackNameOf(id)} and any below it are only observed`;
-  return [{ where, what }];
-}
-
-function findPauseCause(
+export function findPauseCause(
   { object, spec }: Application,
   isSourceSuspended: boolean,
 ): string | undefined {
@@ -107,12 +94,13 @@ function isConfiguredStack(
   );
 }
 
-/** Whether Flux would act on the removal of the object from Git. */
-export function isRemovable({ object, spec }: Application): boolean {
-  const isKept =
-    hasMark(object, "prune", "disabled") ||
-    textAt(object.body, "metadata", "annotations", "helm.sh/resource-policy") === "keep";
-  return spec.suspend !== true && !isKept && findIgnoreMark(object) === undefined;
+/** Why Flux would not act on the removal of the object from Git; `undefined` if it would. */
+export function findRemovalBan({ object, spec }: Application): string | undefined {
+  if (spec.suspend === true) return "has spec.suspend";
+  if (hasMark(object, "prune", "disabled")) return `has ${GROUPS.kustomize}/prune: disabled`;
+  const policy = textAt(object.body, "metadata", "annotations", "helm.sh/resource-policy");
+  const mark = policy === "keep" ? "helm.sh/resource-policy: keep" : findIgnoreMark(object);
+  return mark && `has ${mark}`;
 }
 
 /** Flux ignores such an object in Git, so the one in the cluster may differ. */

@@ -2,16 +2,16 @@
 
 import type { JsonObject } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
-import type { Mapping, MappingContext, ToolObject } from "../tool.ts";
+import { type Mapping, type MappingContext, removalOf, type ToolObject } from "../tool.ts";
 import {
   type Application,
   commonKeysOf,
+  findPauseCause,
+  findRemovalBan,
   ignoreKeysOf,
-  isRemovable,
   overlayKeysOf,
   secondsOf,
   toProgressDeadline,
-  warnOfPause,
 } from "./application.ts";
 import { locateChart } from "./charts.ts";
 import { ifAny } from "./keys.ts";
@@ -43,9 +43,15 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
       : undefined,
     ignore: ignoreKeysOf(driftDetection.ignore).map((rule) => ({ ...rule, driftOnly: true })),
   });
-  const prunesOnRemoval = isRemovable(release) && spec.uninstall.deletionPropagation !== "orphan";
-  const warnings = warnOfPause(release, chart.value.isSuspended);
-  return { type: "stack", spec: keys, prunesOnRemoval, warnings };
+  const orphans = spec.uninstall.deletionPropagation === "orphan";
+  return {
+    type: "stack",
+    spec: keys,
+    ...removalOf(
+      orphans ? "has spec.uninstall.deletionPropagation: orphan" : findRemovalBan(release),
+    ),
+    suspendedBy: findPauseCause(release, chart.value.isSuspended),
+  };
 }
 
 /**

@@ -3,17 +3,23 @@
 import type { JsonObject } from "../../../model/object/json.ts";
 import { groupOf } from "../../../model/object/object-id.ts";
 import { withoutUnset } from "../../values/settings.ts";
-import type { Mapping, MappingContext, ToolObject } from "../tool.ts";
+import {
+  type Mapping,
+  type MappingContext,
+  NO_PRUNE,
+  removalOf,
+  type ToolObject,
+} from "../tool.ts";
 import {
   type Application,
   commonKeysOf,
+  findPauseCause,
+  findRemovalBan,
   findStack,
   ignoreKeysOf,
-  isRemovable,
   overlayKeysOf,
   secondsOf,
   toProgressDeadline,
-  warnOfPause,
 } from "./application.ts";
 import { ifAny } from "./keys.ts";
 import { isFluxGroup } from "./names.ts";
@@ -46,14 +52,20 @@ export function mapKustomization(object: ToolObject, context: MappingContext): M
     gates: gatesOf(kustomization),
     ignore: ignoreKeysOf(spec.ignore),
   });
-  const { deletionPolicy = "MirrorPrune" } = spec;
-  const deletes = deletionPolicy === "MirrorPrune" ? spec.prune : deletionPolicy !== "Orphan";
   return {
     type: "stack",
     spec: { ...keys, ...variablesOf(kustomization), ...decryptionOf(kustomization) },
-    prunesOnRemoval: deletes === true && isRemovable(kustomization),
-    warnings: warnOfPause(kustomization, folder.value.isSuspended),
+    ...removalOf(findOrphanPolicy(spec) ?? findRemovalBan(kustomization)),
+    suspendedBy: findPauseCause(kustomization, folder.value.isSuspended),
   };
+}
+
+function findOrphanPolicy({
+  deletionPolicy = "MirrorPrune",
+  prune,
+}: KustomizationSpec): string | undefined {
+  if (deletionPolicy === "Orphan") return "has spec.deletionPolicy: Orphan";
+  return deletionPolicy === "MirrorPrune" && prune !== true ? NO_PRUNE.flux : undefined;
 }
 
 function variablesOf({ object, spec }: Kustomization): JsonObject {

@@ -1,8 +1,12 @@
 import { expect, test } from "vitest";
+import { objectAt } from "../../../../../src/core/model/object/json.ts";
 import { CHART } from "../../../../support/agent/chart-renderer.ts";
 import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { FILES, runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
+import { helmHook, hookJob } from "../../../../support/manifests/hook-manifests.ts";
+import { configMapManifest } from "../../../../support/manifests/kube-manifests.ts";
+import { kustomization } from "../../../../support/stack/flux-objects.ts";
 
 const DEEP = { source: { path: "deep" } };
 const SECRET = "apiVersion: v1\nkind: Secret\nmetadata: { name: db }\ndata: { password: YQ== }\n";
@@ -125,4 +129,47 @@ test("a child that is declared again does not show its passwords as new", async 
   expect(comment).toContain("| `deep` | added | 1 to take over |");
   expect(comment).toMatch(/Not compared.*`Secret\S+db`/);
   expect(comment).not.toContain("```diff");
+});
+
+test("the take-over of a Helm release does not list its install hook", async () => {
+  const agent = await runPreviewedParent();
+  const hook = hookJob("setup", helmHook("pre-install"));
+  const main = configMapManifest("release", { a: "1" });
+  const annotations = { "meta.helm.sh/release-name": "new" };
+  agent.cluster.put({ ...hook, metadata: { ...objectAt(hook, "metadata"), namespace: "shop" } });
+  agent.cluster.put(configMapManifest("release", { a: "1" }, { namespace: "shop", annotations }));
+  const comment = await agent.preview({
+    "team/new.yaml": stackDocument("new", { source: { path: "new" } }),
+    "new/hook.yaml": JSON.stringify(hook),
+    "new/main.yaml": JSON.stringify(main),
+  });
+  expect(comment).toContain("| `new` | added | 1 to take over |");
+  expect(comment).not.toContain("setup");
+});
+
+const APPLICATION = {
+  apiVersion: "argoproj.io/v1alpha1",
+  kind: "Application",
+  metadata: { name: "web", namespace: "argocd" },
+  spec: {
+    project: "default",
+    source: { repoURL: "https://git.example/team/prod", path: "web" },
+    destination: { server: "https://kubernetes.default.svc", namespace: "shop" },
+    syncPolicy: { automated: { prune: true } },
+  },
+};
+
+test.each([
+  ["Application argocd/web has no resources-finalizer", APPLICATION],
+  ["flux-system/web does not set spec.prune: true", kustomization("web", { prune: false })],
+  ["has spec.deletionPolicy: Orphan", kustomization("web", { deletionPolicy: "Orphan" })],
+])("a removal keeps the objects, and says that %s", async (cause, object) => {
+  const files = {
+    "clusters/prod/web.yaml": JSON.stringify(object),
+    "clusters/prod/own.yaml": configMapText("own", "1"),
+    "web/a.yaml": configMapText("a", "1"),
+  };
+  const settings = { children: { from: ["flux", "argocd"] } };
+  const agent = await runPreviewedParent(files, {}, { settings });
+  expect(await agent.preview({ "clusters/prod/web.yaml": null })).toContain(cause);
 });

@@ -92,8 +92,16 @@ test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
   [
     "only observed",
     { objects: [objectStatus(WEB, { phase: "Pending", mode: "observe" })] },
-    "failing",
+    "observed",
     /only observed$/,
+  ],
+  ["observed and held", { objects: [{ ...held, mode: "observe" }] }, "observed", /waits for/],
+  ["observed and stalled", { objects: [{ ...stalled, mode: "observe" }] }, "failing", /CrashLoop/],
+  [
+    "observed and drifted",
+    { inSync: false, drift: [driftStatus(WEB, { action: "observed", mode: "observe" })] },
+    "observed",
+    /web: .* changed/,
   ],
   ["suspended", { objects: [stalled], suspended }, "paused", /^$/],
   ["suspended and cut off", { suspended, refusals: [outage] }, "failing", /^no route/],

@@ -243,7 +243,7 @@ describe("a source of manifests", () => {
 });
 
 test.each<[string, JsonObject, JsonObject, JsonObject]>([
-  ["spec.suspend,", { suspend: true }, {}, {}],
+  ["spec.suspend", { suspend: true }, {}, {}],
   ["spec.suspend of its source", {}, {}, { suspend: true }],
   [
     "reconcile: disabled",
@@ -251,11 +251,11 @@ test.each<[string, JsonObject, JsonObject, JsonObject]>([
     { labels: { "kustomize.toolkit.fluxcd.io/reconcile": "disabled" } },
     {},
   ],
-])("a warning names %s as the reason for observing", (cause, spec, metadata, source) => {
+])("the mapping names %s as the reason for observing", (cause, spec, metadata, source) => {
   const repository = fluxObject("GitRepository", "flux-system", { url: OTHER_URL, ...source });
   expect(map(kustomization("web", spec, metadata), repository)).toMatchObject({
     spec: { mode: "observe" },
-    warnings: [{ what: expect.stringContaining(cause) }],
+    suspendedBy: expect.stringMatching(`${cause}$`),
   });
 });
 
@@ -328,7 +328,7 @@ describe("a HelmRelease", () => {
 
   test("has Flux's defaults", () => {
     const result = map(release({ install: { createNamespace: true } }), repository);
-    expect(result).toMatchObject({ name: "team-web-helm", prunesOnRemoval: true, warnings: [] });
+    expect(result).toMatchObject({ name: "team-web-helm", prunesOnRemoval: true });
     expect(result.spec).toEqual({
       namespace: "team",
       helm: {
@@ -360,7 +360,6 @@ describe("a HelmRelease", () => {
     expect(map(release(spec, { valuesFiles: ["./prod.yaml"] }), repository)).toMatchObject({
       findings: [],
       prunesOnRemoval: false,
-      warnings: [],
       spec: {
         namespace: "shop",
         createNamespace: true,
