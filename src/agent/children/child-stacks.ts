@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { listWarnings } from "../../core/config/children/conversion.ts";
+import { listConversionWarnings } from "../../core/config/children/conversion.ts";
 import {
   buildStackTree,
   declaresChildren,
@@ -263,7 +263,7 @@ export class ChildStacks {
         ...this.#findRemovalBlockers(parent, stacks),
         ...[this.#states?.problem].filter((each) => each !== undefined),
       ],
-      children && listWarnings(children),
+      children && listConversionWarnings(children),
     );
   }
 

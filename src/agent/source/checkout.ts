@@ -1,5 +1,5 @@
 import type { AccessPolicy } from "../../core/config/access/policy.ts";
-import type { HealthConfig } from "../../core/config/agent-config.ts";
+import type { HealthConfig, StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
 import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
@@ -229,13 +229,33 @@ export function buildCheckOutOptions(
   }: Pick<CheckOutOptions, "source" | "cache"> & Pick<StackPorts, "cluster" | "clock">,
 ): CheckOutOptions {
   return {
+    ...checkOutSettingsOf(config),
     source: dependencies.source,
     cache: dependencies.cache,
     renderers,
     helm: config.helm,
+    secrets: config.parent?.secrets,
+    declarationProblems: config.parent?.invalid?.problems,
+    capabilities: async () => cluster.readCapabilities(false),
+    now: () => dependencies.clock.now(),
+    health: config.health,
+    policy,
+    ownObjects: new Set([objectKey(stateId)]),
+    findScopes: async (parsedManifests, targetKinds) =>
+      findScopes(cluster, [...kindsOf(parsedManifests), ...targetKinds.map(parseKind)]),
+  };
+}
+
+/** The options that follow from a stack's settings alone. */
+export function checkOutSettingsOf(
+  config: StackConfig,
+): Omit<
+  CheckOutOptions,
+  "source" | "cache" | "renderers" | "helm" | "capabilities" | "now" | "ownObjects" | "findScopes"
+> {
+  return {
     kustomize: config.kustomize,
     commonMetadata: config.commonMetadata,
-    secrets: config.parent?.secrets,
     createNamespace: config.createNamespace,
     namespaceMetadata: config.namespaceMetadata,
     directory: config.source.directory,
@@ -245,22 +265,14 @@ export function buildCheckOutOptions(
     setStack: isSetStack(config) ? config : undefined,
     isChartOnly: config.parent?.isChartOnly,
     isRemoved: config.parent?.isRemoved,
-    declarationProblems: config.parent?.invalid?.problems,
-    capabilities: async () => cluster.readCapabilities(false),
-    now: () => dependencies.clock.now(),
     path: config.source.path,
     conventions: config.source.conventions,
     sourceIgnore: config.source.ignore,
     reportsPath: config.reports.path,
     defaultNamespace: config.namespace,
     associations: config.associations,
-    health: config.health,
     versionPaths: compileHealth(config.health).versionPaths,
     templates: compileTemplates(config.secrets),
-    policy,
-    ownObjects: new Set([objectKey(stateId)]),
-    findScopes: async (parsedManifests, targetKinds) =>
-      findScopes(cluster, [...kindsOf(parsedManifests), ...targetKinds.map(parseKind)]),
   };
 }
 

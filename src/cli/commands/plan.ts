@@ -1,5 +1,5 @@
 import { previewStack } from "../../agent/operations/preview.ts";
-import { listWarnings } from "../../core/config/children/conversion.ts";
+import { listConversionWarnings } from "../../core/config/children/conversion.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
@@ -93,7 +93,7 @@ function withSummaries(
     const states = (childrenOf.get(plan.name) ?? []).map(({ name }) =>
       childStateOf(name, byName.get(name)),
     );
-    const summary = summarizeChildren(states, declared.rejected, listWarnings(declared));
+    const summary = summarizeChildren(states, declared.rejected, listConversionWarnings(declared));
     byName.set(plan.name, withChildren(plan, summary));
   }
   return [...byName.values()];

@@ -4,13 +4,13 @@ import {
   type CheckOutOptions,
   type CheckOutResult,
   checkOut,
+  checkOutSettingsOf,
 } from "../../agent/source/checkout.ts";
 import {
   clusterSourcesOf,
   InputSources,
   resolveOffline,
 } from "../../agent/source/input-sources.ts";
-import { isSetStack } from "../../agent/source/render/application-set.ts";
 import { openSourceCache } from "../../agent/source/render/source-cache.ts";
 import { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
@@ -19,8 +19,6 @@ import { SourceError } from "../../core/model/base/errors.ts";
 import type { Mode } from "../../core/model/base/mode.ts";
 import { kindKey } from "../../core/model/object/object-id.ts";
 import { modeOf, modeRulesOf } from "../../core/plan/model/mode.ts";
-import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
-import { compileTemplates } from "../../core/rollout/restart/rules.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { PreviewSource } from "../arguments/command.ts";
 import type { CommandContext } from "./command-context.ts";
@@ -161,29 +159,11 @@ function optionsOf(
   const renders = context.renders?.get(stack.name) ?? cache.renders;
   context.renders?.set(stack.name, renders);
   return {
+    ...checkOutSettingsOf(stack),
     ...inputs,
     cache: { ...cache, renders },
     renderers: context.openRenderers(config, stack),
-    kustomize: stack.kustomize,
-    commonMetadata: stack.commonMetadata,
-    createNamespace: stack.createNamespace,
-    namespaceMetadata: stack.namespaceMetadata,
-    directory: stack.source.directory,
-    children: stack.children,
-    allow: stack.allow,
-    configuredStack: stack.parent === undefined ? stack : undefined,
-    setStack: isSetStack(stack) ? stack : undefined,
-    isChartOnly: stack.parent?.isChartOnly,
-    isRemoved: stack.parent?.isRemoved,
     now: context.now,
-    path: stack.source.path,
-    conventions: stack.source.conventions,
-    sourceIgnore: stack.source.ignore,
-    reportsPath: stack.reports.path,
-    defaultNamespace: stack.namespace,
-    associations: stack.associations,
-    versionPaths: compileHealth(stack.health).versionPaths,
-    templates: compileTemplates(stack.secrets),
     policy: new AccessPolicy(config, stack),
     ownObjects: new Set(),
   };

@@ -7,7 +7,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { StackConfig, ToolOrigin } from "../agent-config.ts";
 import { describeFinding, type FieldFinding } from "../tools/fields.ts";
-import { locateSource } from "../tools/repositories.ts";
+import { sourceKeysOf } from "../tools/repositories.ts";
 import { describeToolObject, type Mapping, type ToolObject } from "../tools/tool.ts";
 import { type Declaration, type Declarations } from "./declarations.ts";
 import { rootNameOf } from "./names.ts";
@@ -47,7 +47,7 @@ interface Conversion {
 }
 
 /** What a parent's status says about the objects and fields that have no effect. */
-export function listWarnings({
+export function listConversionWarnings({
   leftOut = [],
   warnings = [],
 }: Pick<ConvertedDeclarations, "leftOut" | "warnings">): readonly Warning[] {
@@ -224,7 +224,7 @@ function mapObject(
     memos,
     find,
     peek: (id) => objects.find(id, parent)[0],
-    locate: (source) => locateSource(source, parent),
+    locate: (source) => sourceKeysOf(source, parent),
   });
   return { mapping, used: [...used], conflicts, hasMissed };
 }

@@ -38,6 +38,14 @@ export interface FieldRule {
  */
 export type FieldTable = Readonly<Record<string, FieldRule>>;
 
+export function honoured(note?: string): FieldRule {
+  return { status: "honoured", ...(note !== undefined && { note }) };
+}
+
+export function unsupported(note: string): FieldRule {
+  return { status: "unsupported", note };
+}
+
 /** A field that is set, and that Lockstep does not honour. */
 export interface FieldFinding {
   /** As in `children.accept`: `HelmRelease.spec.chart.spec.verify`. */

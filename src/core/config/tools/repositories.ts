@@ -10,7 +10,7 @@ const DEFAULT_BRANCHES: ReadonlySet<string> = new Set(["main", "master"]);
  * Converts the keys of `source` that a tool's object names. The parent's repository and the
  * configured stack's are read at their configured URLs, with their own credentials.
  */
-export function locateSource(wanted: JsonObject, parent: StackConfig): JsonObject {
+export function sourceKeysOf(wanted: JsonObject, parent: StackConfig): JsonObject {
   if ("artifact" in wanted) return wanted;
   const { ignore } = wanted;
   return { ...locateRepository(wanted, parent), ...(ignore !== undefined && { ignore }) };

@@ -6,7 +6,7 @@ export function withoutUnset(settings: Readonly<Record<string, Json | undefined>
     Object.entries(settings).flatMap(([key, value]) => {
       const isEmpty =
         (Array.isArray(value) || isJsonObject(value)) && Object.keys(value).length === 0;
-      return value === undefined || isEmpty ? [] : [[key, value]];
+      return value === undefined || value === null || isEmpty ? [] : [[key, value]];
     }),
   );
 }

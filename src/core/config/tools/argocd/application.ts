@@ -1,6 +1,7 @@
 import { type JsonObject, listAt } from "../../../model/object/json.ts";
 import { defaultsOf } from "../../agent-config.ts";
 import { denyInProject, type ProjectLimits } from "../../values/project-limits.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import {
   describeToolObject,
   type Mapping,
@@ -23,7 +24,7 @@ import {
   respectsIgnoreDifferences,
 } from "./sync-policy.ts";
 import { mapSyncWindows } from "./sync-windows.ts";
-import { compact, nonEmptyAt } from "./values.ts";
+import { nonEmptyAt } from "./values.ts";
 import { findPreviousWave } from "./waves.ts";
 
 /** Converts an Application to its stack of this name. */
@@ -51,7 +52,7 @@ export function mapApplication(
   const metadata = namespaceMetadataOf(body);
   const namespaceMetadata =
     metadata && isNamespaceManagedBySibling(application, metadata, context) ? undefined : metadata;
-  const spec: JsonObject = compact({
+  const spec: JsonObject = withoutUnset({
     ...mapSources(part, { application, locate: context.locate, remarks }),
     ...policy,
     namespace,

@@ -1,15 +1,7 @@
 // Source: manifests/crds in github.com/argoproj/argo-cd, v3.5.1.
 
-import type { FieldRule, FieldTable } from "../fields.ts";
+import { type FieldRule, type FieldTable, honoured, unsupported } from "../fields.ts";
 import { describeSyncOptions } from "./sync-policy.ts";
-
-function honoured(note: string): FieldRule {
-  return { status: "honoured", note };
-}
-
-function unsupported(note: string): FieldRule {
-  return { status: "unsupported", note };
-}
 
 const NO_EFFECT: FieldRule = { status: "no-effect" };
 

@@ -13,9 +13,10 @@ import {
   textsAt,
   valueAt,
 } from "../../../model/object/json.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import type { Expand } from "./environment.ts";
 import type { Remarks } from "./remarks.ts";
-import { compact, flagAt, nonEmptyAt } from "./values.ts";
+import { flagAt, nonEmptyAt } from "./values.ts";
 
 interface Context {
   readonly expand: Expand;
@@ -39,7 +40,7 @@ export function mapHelm(helm: Json | undefined, context: Context): JsonObject {
     value: escapeCommas(expand(parameterValueOf(each, remarks))),
     forceString: flagAt(each, "forceString") ?? false,
   }));
-  return compact({
+  return withoutUnset({
     releaseName: nonEmptyAt(helm, "releaseName"),
     valuesFiles: [...new Set(textsAt(helm, "valueFiles").map(fileOf))],
     values: objectAt(helm, "valuesObject") ?? parseValues(valueAt(helm, "values") ?? "", remarks),

@@ -1,7 +1,8 @@
 import { type Json, type JsonObject, textAt, textsAt } from "../../../model/object/json.ts";
 import { kindKey } from "../../../model/object/object-id.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import type { Remarks } from "./remarks.ts";
-import { compact, nonEmptyAt } from "./values.ts";
+import { nonEmptyAt } from "./values.ts";
 
 /** One step of a jq path: a key, an index, all items, or the item with a name. */
 const JQ_STEP =
@@ -52,7 +53,7 @@ function selectorOf(entry: Json): JsonObject {
   const [group = "", kind = ""] = [textAt(entry, "group"), textAt(entry, "kind")];
   const isExact = /^[A-Z][A-Za-z\d]* [a-z\d.-]*$/.test(`${kind} ${group}`);
   const isAny = group === "*" && kind === "*";
-  return compact({
+  return withoutUnset({
     kinds: isExact ? [kindKey({ group, kind })] : [],
     target: isExact || isAny ? {} : { group: toRegex(group), kind: toRegex(kind) },
     names: [nonEmptyAt(entry, "name") ?? []].flat(),

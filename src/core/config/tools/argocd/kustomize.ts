@@ -9,9 +9,10 @@ import {
   textsAt,
   valueAt,
 } from "../../../model/object/json.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import type { Expand } from "./environment.ts";
 import type { Remarks } from "./remarks.ts";
-import { compact, flagAt, nonEmptyAt } from "./values.ts";
+import { flagAt, nonEmptyAt } from "./values.ts";
 
 /** An argument of `kustomize edit set image`: `[name=]image[:tag][@digest]`. */
 const IMAGE = /^(?:([^=]+)=)?([^=@]+?)(?::([^:/@]+))?(?:@(.+))?$/;
@@ -29,14 +30,14 @@ export function mapKustomize(
     includeSelectors: flagAt(kustomize, "labelWithoutSelector") === undefined,
     includeTemplates: flagAt(kustomize, "labelIncludeTemplates") ?? false,
   };
-  return compact({
+  return withoutUnset({
     namespace: nonEmptyAt(kustomize, "namespace"),
     namePrefix: nonEmptyAt(kustomize, "namePrefix"),
     nameSuffix: nonEmptyAt(kustomize, "nameSuffix"),
     images: textsAt(kustomize, "images").map((each) => parseImage(expand(each), remarks)),
     replicas: listAt(kustomize, "replicas").map((each) => {
       const count = textAt(each, "count");
-      return compact({
+      return withoutUnset({
         name: valueAt(each, "name"),
         count: /^\d+$/.test(count ?? "") ? Number(count) : valueAt(each, "count"),
       });
@@ -50,7 +51,7 @@ export function mapKustomize(
     patches: listAt(kustomize, "patches")
       .filter((each) => nonEmptyAt(each, "path") === undefined)
       .map((each) =>
-        compact({
+        withoutUnset({
           patch: valueAt(each, "patch"),
           target: Object.fromEntries(
             Object.entries(objectAt(each, "target") ?? {}).filter(([, value]) => value !== ""),
@@ -78,5 +79,5 @@ function parseImage(text: string, remarks: Remarks): JsonObject {
       "[name=]image[:tag][@digest]",
     );
   }
-  return compact({ name: name ?? image, newName: name && image, newTag, digest });
+  return withoutUnset({ name: name ?? image, newName: name && image, newTag, digest });
 }

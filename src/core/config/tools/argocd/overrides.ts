@@ -18,13 +18,14 @@ import {
 import { directoryConfig } from "../../schema/argocd.ts";
 import { kustomizeConfig } from "../../schema/kustomize.ts";
 import { helmRenderKeys } from "../../schema/render.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import { checkFields } from "../fields.ts";
 import { buildExpand } from "./environment.ts";
 import { APPLICATION_FIELDS } from "./fields.ts";
 import { mapHelm } from "./helm.ts";
 import { mapKustomize } from "./kustomize.ts";
 import { Remarks } from "./remarks.ts";
-import { compact, isZero } from "./values.ts";
+import { isZero } from "./values.ts";
 
 /** The settings of a stack that an override file can change. */
 export interface Overridable {
@@ -171,7 +172,7 @@ function mapPatch(
     return path;
   }
   return {
-    directory: compact(objectAt(patch, "directory") ?? {}),
+    directory: withoutUnset(objectAt(patch, "directory") ?? {}),
     helm: mapHelm(patch["helm"], { expand, remarks, locateFile }),
     kustomize: mapKustomize(patch["kustomize"], expand, remarks),
   };

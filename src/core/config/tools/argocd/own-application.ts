@@ -3,7 +3,7 @@ import type { ParsedManifest } from "../../../manifests/manifest.ts";
 import { type JsonObject, textAt, valueAt } from "../../../model/object/json.ts";
 import { kindKey } from "../../../model/object/object-id.ts";
 import type { StackConfig } from "../../agent-config.ts";
-import { locateSource } from "../repositories.ts";
+import { sourceKeysOf } from "../repositories.ts";
 import { findOtherCluster } from "./destination.ts";
 import { isPublishedChart, repositoryOf, sourcesOf } from "./sources.ts";
 
@@ -14,7 +14,7 @@ export function isFolderOf(stack: StackConfig, source: JsonObject): boolean {
     path !== undefined &&
     !isPublishedChart(source) &&
     normalizeFolder(path) === normalizeFolder(stack.source.path) &&
-    Object.keys(locateSource(repositoryOf(source), stack)).length === 0
+    Object.keys(sourceKeysOf(repositoryOf(source), stack)).length === 0
   );
 }
 

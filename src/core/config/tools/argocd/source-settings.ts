@@ -2,6 +2,7 @@ import { dequal } from "dequal";
 import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import { GIT_PREFIX } from "../../../manifests/render/published-chart.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { buildExpand } from "./environment.ts";
 import { mapHelm } from "./helm.ts";
@@ -16,7 +17,7 @@ import {
   repositoryOf,
   sourcesOf,
 } from "./sources.ts";
-import { compact, flagAt, isZero, nonEmptyAt } from "./values.ts";
+import { flagAt, isZero, nonEmptyAt } from "./values.ts";
 
 interface Context extends Pick<MappingContext, "locate"> {
   readonly application: ToolObject;
@@ -44,7 +45,7 @@ export function mapSources(part: Part, context: Context): JsonObject {
     return isChart ? `chart:${path.replace(/^\/+/, "")}` : path;
   }
   const helm = mapHelm(source["helm"], { expand, remarks, locateFile });
-  return compact({
+  return withoutUnset({
     source: {
       ...locationOf(source, isChart ? part.folder : source, context),
       conventions: "argocd",
@@ -111,7 +112,7 @@ function locationOf(
     );
   }
   if (files === undefined) return repository;
-  const directory = compact({
+  const directory = withoutUnset({
     recurse: flagAt(files["directory"], "recurse"),
     include: nonEmptyAt(files, "directory", "include"),
     exclude: nonEmptyAt(files, "directory", "exclude"),

@@ -1,9 +1,9 @@
 // Source: controller/sync.go and controller/appcontroller.go in github.com/argoproj/argo-cd.
 
 import { type JsonObject, objectAt, textAt, textsAt, valueAt } from "../../../model/object/json.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import type { FieldRule } from "../fields.ts";
 import type { Remarks } from "./remarks.ts";
-import { compact } from "./values.ts";
 
 /** The options that Argo CD reads from an Application. */
 const SYNC_OPTIONS: Readonly<Record<FieldRule["status"], readonly string[]>> = {
@@ -49,10 +49,10 @@ function isAutomated(application: JsonObject): boolean {
 }
 
 function skipsReconcile(application: JsonObject): boolean {
-  return /^(?:1|t|true)$/i.test(annotationOf(application, "skip-reconcile"));
+  return /^(?:1|t|true)$/i.test(argoAnnotationOf(application, "skip-reconcile"));
 }
 
-export function annotationOf(application: JsonObject, name: string): string {
+export function argoAnnotationOf(application: JsonObject, name: string): string {
   return textAt(application, "metadata", "annotations", `argocd.argoproj.io/${name}`) ?? "";
 }
 
@@ -75,9 +75,9 @@ export function mapSyncPolicy(application: JsonObject, remarks: Remarks): JsonOb
     valueAt(policy, "automated", "prune") === true &&
     !options.some((each) => /^Prune=(?:false|confirm)$/.test(each));
   const selfHeal = valueAt(policy, "automated", "selfHeal") === true ? undefined : false;
-  return compact({
+  return withoutUnset({
     mode: skipsReconcile(application) ? "observe" : undefined,
-    apply: isAutomatic ? compact({ selfHeal }) : { manual: true },
+    apply: isAutomatic ? withoutUnset({ selfHeal }) : { manual: true },
     prune: { enabled: prunes },
     ...(createsNamespace(application) && { createNamespace: true }),
   });
@@ -92,7 +92,7 @@ function createsNamespace(application: JsonObject): boolean {
 
 /** The labels and annotations that Argo CD keeps on the destination's namespace, if there are any. */
 export function namespaceMetadataOf(application: JsonObject): JsonObject | undefined {
-  const metadata = compact(
+  const metadata = withoutUnset(
     objectAt(application, "spec", "syncPolicy", "managedNamespaceMetadata") ?? {},
   );
   return createsNamespace(application) && Object.keys(metadata).length > 0 ? metadata : undefined;
@@ -118,7 +118,7 @@ export function findRemovalBan(application: JsonObject): string | undefined {
   if (!textsAt(application, "metadata", "finalizers").some((each) => FINALIZER.test(each))) {
     return "has no resources-finalizer.argocd.argoproj.io";
   }
-  const protections = annotationOf(application, "sync-options")
+  const protections = argoAnnotationOf(application, "sync-options")
     .split(",")
     .map((each) => each.trim());
   const setting =

@@ -12,10 +12,11 @@ import {
 import { type Checked, invalid } from "../../values/checked.ts";
 import { checkWindowDuration } from "../../values/duration.ts";
 import { parseWindowSchedule } from "../../values/schedule.ts";
+import { withoutUnset } from "../../values/settings.ts";
 import { checkTimeZone } from "../../values/time-zone.ts";
 import { describeToolObject, type ToolObject } from "../tool.ts";
 import type { Remarks } from "./remarks.ts";
-import { compact, nonEmptyAt } from "./values.ts";
+import { nonEmptyAt } from "./values.ts";
 
 /** The project's sync windows that select the Application, as `windows`. `undefined` if there are none. */
 export function mapSyncWindows(
@@ -42,7 +43,7 @@ export function mapSyncWindows(
       remarks.problems.push({ where: project.where, what, expected: checked.expected });
     }
     const allowOverride = valueAt(window, "manualSync") === true || undefined;
-    return [compact({ kind, schedule, duration, timeZone, allowOverride })];
+    return [withoutUnset({ kind, schedule, duration, timeZone, allowOverride })];
   });
   return windows.length === 0 ? undefined : windows;
 }

@@ -1,15 +1,4 @@
-import { type Json, type JsonObject, textAt, valueAt } from "../../../model/object/json.ts";
-
-/** Leaves out the keys that are undefined or empty, so that they keep their defaults. */
-export function compact(keys: Readonly<Record<string, Json | undefined>>): JsonObject {
-  return Object.fromEntries(
-    Object.entries(keys).flatMap(([key, value]) =>
-      value === undefined || (typeof value === "object" && Object.keys(value ?? {}).length === 0)
-        ? []
-        : [[key, value]],
-    ),
-  );
-}
+import { type Json, textAt, valueAt } from "../../../model/object/json.ts";
 
 /** Go does not tell an empty string from a missing one. */
 export function nonEmptyAt(

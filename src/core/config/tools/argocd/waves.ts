@@ -4,7 +4,7 @@ import type { MappingContext, ToolObject } from "../tool.ts";
 import { findOtherCluster } from "./destination.ts";
 import { isFolderOf } from "./own-application.ts";
 import { partsOf } from "./sources.ts";
-import { annotationOf, syncsAutomatically } from "./sync-policy.ts";
+import { argoAnnotationOf, syncsAutomatically } from "./sync-policy.ts";
 
 /** The stacks of the nearest earlier sync wave among an Application's siblings. */
 export function findPreviousWave(
@@ -36,7 +36,7 @@ function wavesOf(
 }
 
 function waveOf({ body }: ToolObject): number {
-  const text = annotationOf(body, "sync-wave");
+  const text = argoAnnotationOf(body, "sync-wave");
   return /^[+-]?\d+$/.test(text) ? Number(text) : 0;
 }
 

@@ -1,14 +1,6 @@
 import { type JsonObject, valueAt } from "../../../model/object/json.ts";
-import type { FieldRule, FieldTable } from "../fields.ts";
+import { type FieldRule, type FieldTable, honoured, unsupported } from "../fields.ts";
 import { GROUPS } from "./names.ts";
-
-function honoured(key?: string): FieldRule {
-  return { status: "honoured", ...(key !== undefined && { note: `\`${key}\`` }) };
-}
-
-function unsupported(note: string): FieldRule {
-  return { status: "unsupported", note };
-}
 
 /** The same rule for each of the fields below a path. */
 function each(path: string, fields: string, rule = honoured()): FieldTable {
@@ -36,18 +28,22 @@ const PROXY = unsupported("only the agent's own proxy is used");
 const REFERENCE = "apiVersion kind name namespace";
 
 const APPLICATION: FieldTable = {
-  ...each("spec.commonMetadata", "annotations labels", honoured("commonMetadata")),
-  ...each("spec.dependsOn", "name namespace", honoured("dependsOn")),
+  ...each("spec.commonMetadata", "annotations labels", honoured("`commonMetadata`")),
+  ...each("spec.dependsOn", "name namespace", honoured("`dependsOn`")),
   "spec.dependsOn.readyExpr": unsupported("a stack has no Flux status to evaluate"),
-  ...each("spec.healthCheckExprs", "apiVersion current failed inProgress kind", honoured("health")),
+  ...each(
+    "spec.healthCheckExprs",
+    "apiVersion current failed inProgress kind",
+    honoured("`health`"),
+  ),
   "spec.interval": NO_EFFECT,
   "spec.kubeConfig": { status: "honoured", note: "the object is left out" },
   "spec.serviceAccountName": {
     status: "honoured",
     note: "`serviceAccount`; the account of one of Flux's controllers stands for the parent's",
   },
-  "spec.suspend": honoured("mode: observe"),
-  "spec.timeout": honoured("gates.progressDeadline"),
+  "spec.suspend": honoured("`mode: observe`"),
+  "spec.timeout": honoured("`gates.progressDeadline`"),
 };
 
 const KUSTOMIZATION: FieldTable = {
@@ -56,26 +52,26 @@ const KUSTOMIZATION: FieldTable = {
   ...each(
     "spec",
     "components ignoreMissingComponents images namePrefix nameSuffix patches targetNamespace",
-    honoured("kustomize"),
+    honoured("`kustomize`"),
   ),
-  "spec.decryption.provider": { ...honoured("decryption"), values: ["sops"] },
-  "spec.decryption.secretRef.name": honoured("decryption"),
+  "spec.decryption.provider": { ...honoured("`decryption`"), values: ["sops"] },
+  "spec.decryption.secretRef.name": honoured("`decryption`"),
   "spec.decryption.serviceAccountName": OWN_IDENTITY,
-  ...each("spec", "deletionPolicy prune", honoured("prune.enabled")),
-  "spec.force": honoured("apply.force"),
-  ...each("spec.healthChecks", REFERENCE, honoured("gates.healthChecks")),
-  ...each("spec.ignore", "paths target", honoured("ignore")),
-  "spec.path": honoured("source"),
-  ...each("spec.postBuild", "substitute substituteFrom", honoured("substitute")),
+  ...each("spec", "deletionPolicy prune", honoured("`prune.enabled`")),
+  "spec.force": honoured("`apply.force`"),
+  ...each("spec.healthChecks", REFERENCE, honoured("`gates.healthChecks`")),
+  ...each("spec.ignore", "paths target", honoured("`ignore`")),
+  "spec.path": honoured("`source`"),
+  ...each("spec.postBuild", "substitute substituteFrom", honoured("`substitute`")),
   "spec.postBuild.substituteStrategy": {
-    ...honoured("substitute"),
+    ...honoured("`substitute`"),
     values: ["WithVariables", "Always"],
   },
   "spec.retryInterval": NO_EFFECT,
-  ...each("spec.sourceRef", REFERENCE, honoured("source")),
+  ...each("spec.sourceRef", REFERENCE, honoured("`source`")),
   "spec.wait": { status: "honoured", note: "dependents always wait for every object" },
   ...former({
-    ...each("spec", "patchesJson6902 patchesStrategicMerge", honoured("kustomize")),
+    ...each("spec", "patchesJson6902 patchesStrategicMerge", honoured("`kustomize`")),
     "spec.validation": NO_EFFECT,
   }),
 };
@@ -86,54 +82,58 @@ function disablesAllHooks(spec: JsonObject): boolean {
 
 function actionFields(path: string): FieldTable {
   return {
-    [`${path}.crds`]: honoured("helm.crds"),
+    [`${path}.crds`]: honoured("`helm.crds`"),
     [`${path}.disableHooks`]: {
       status: "honoured",
       note: "hooks can only be disabled for both install and upgrade",
       isSupportedIn: disablesAllHooks,
     },
-    [`${path}.disableSchemaValidation`]: honoured("helm.skipSchemaValidation"),
+    [`${path}.disableSchemaValidation`]: honoured("`helm.skipSchemaValidation`"),
     [`${path}.disableTakeOwnership`]: unsupported("Lockstep adopts objects that exist"),
-    [`${path}.disableWait`]: honoured("helm.wait"),
+    [`${path}.disableWait`]: honoured("`helm.wait`"),
     [`${path}.disableWaitForJobs`]: { status: "warns", note: "Lockstep always waits for Jobs" },
-    [`${path}.timeout`]: honoured("gates.progressDeadline"),
+    [`${path}.timeout`]: honoured("`gates.progressDeadline`"),
     [`${path}.disableOpenAPIValidation`]: NO_EFFECT,
-    [`${path}.serverSideApply`]: honoured("helm.crds"),
+    [`${path}.serverSideApply`]: honoured("`helm.crds`"),
   };
 }
 
 const HELM_RELEASE: FieldTable = {
   ...APPLICATION,
   ...each("spec.chart", "metadata spec.interval", NO_EFFECT),
-  ...each("spec.chart.spec", "chart version", honoured("helm.chart")),
-  ...each("spec.chart.spec", "ignoreMissingValuesFiles valuesFiles", honoured("helm.valuesFiles")),
+  ...each("spec.chart.spec", "chart version", honoured("`helm.chart`")),
+  ...each(
+    "spec.chart.spec",
+    "ignoreMissingValuesFiles valuesFiles",
+    honoured("`helm.valuesFiles`"),
+  ),
   "spec.chart.spec.reconcileStrategy": {
     status: "honoured",
     note: "`helm.versionSuffix`; a change to a chart in Git applies even without a new version",
   },
-  ...each("spec.chart.spec.sourceRef", REFERENCE, honoured("helm.chart")),
+  ...each("spec.chart.spec.sourceRef", REFERENCE, honoured("`helm.chart`")),
   "spec.chart.spec.verify": VERIFY,
-  ...each("spec.chartRef", REFERENCE, honoured("helm.chart")),
-  ...each("spec.driftDetection.ignore", "paths target", honoured("ignore")),
+  ...each("spec.chartRef", REFERENCE, honoured("`helm.chart`")),
+  ...each("spec.driftDetection.ignore", "paths target", honoured("`ignore`")),
   "spec.driftDetection.mode": {
     status: "honoured",
     note: "`apply.selfHeal`; if it is not set, drift is reverted",
   },
   ...actionFields("spec.install"),
   ...each("spec.install", "remediation strategy", NO_UNINSTALL),
-  "spec.install.createNamespace": honoured("createNamespace"),
+  "spec.install.createNamespace": honoured("`createNamespace`"),
   // The controller no longer reads `skipCRDs`.
   ...each("spec.install", "replace skipCRDs", NO_EFFECT),
   ...each("spec", "maxHistory persistentClient waitStrategy", NO_EFFECT),
-  "spec.postRenderStrategy": honoured("helm.postRenderStrategy"),
-  ...each("spec.postRenderers.kustomize", "images patches", honoured("helm.postRenderers")),
-  "spec.releaseName": honoured("helm.releaseName"),
+  "spec.postRenderStrategy": honoured("`helm.postRenderStrategy`"),
+  ...each("spec.postRenderers.kustomize", "images patches", honoured("`helm.postRenderers`")),
+  "spec.releaseName": honoured("`helm.releaseName`"),
   "spec.rollback": {
     status: "warns",
     note: "a rollback has the settings of an upgrade, and runs no hooks",
   },
-  "spec.storageNamespace": honoured("helm.storageNamespace"),
-  "spec.targetNamespace": honoured("namespace"),
+  "spec.storageNamespace": honoured("`helm.storageNamespace`"),
+  "spec.targetNamespace": honoured("`namespace`"),
   "spec.test": { status: "warns", note: "Lockstep runs no Helm tests" },
   "spec.uninstall.deletionPropagation": { status: "honoured", note: "`orphan` deletes nothing" },
   ...each("spec.uninstall", "disableHooks disableWait keepHistory timeout", NO_EFFECT),
@@ -160,14 +160,14 @@ const HELM_RELEASE: FieldTable = {
   "spec.upgrade.strategy.retryInterval": NO_EFFECT,
   "spec.upgrade.force": NO_EFFECT,
   "spec.upgrade.preserveValues": unsupported("the values of earlier releases are not in Git"),
-  "spec.values": honoured("helm.values"),
-  "spec.valuesFrom": honoured("helm.valuesFrom"),
+  "spec.values": honoured("`helm.values`"),
+  "spec.valuesFrom": honoured("`helm.valuesFrom`"),
   ...former({
-    "spec.chart.spec.valuesFile": honoured("helm.valuesFiles"),
+    "spec.chart.spec.valuesFile": honoured("`helm.valuesFiles`"),
     ...each(
       "spec.postRenderers.kustomize",
       "patchesJson6902 patchesStrategicMerge",
-      honoured("helm.postRenderers"),
+      honoured("`helm.postRenderers`"),
     ),
   }),
 };
@@ -176,12 +176,12 @@ const SOURCE: FieldTable = {
   ...each("spec", "interval timeout", NO_EFFECT),
   "spec.provider": { ...OWN_IDENTITY, values: ["generic"] },
   ...each("spec", "secretRef.name url"),
-  "spec.suspend": honoured("mode: observe"),
+  "spec.suspend": honoured("`mode: observe`"),
 };
 
 const GIT_REPOSITORY: FieldTable = {
   ...SOURCE,
-  "spec.ignore": honoured("source.ignore"),
+  "spec.ignore": honoured("`source.ignore`"),
   "spec.include": unsupported("a stack reads one repository"),
   "spec.proxySecretRef": PROXY,
   "spec.recurseSubmodules": unsupported("a stack reads one repository"),
@@ -203,7 +203,7 @@ const HELM_REPOSITORY: FieldTable = {
 const OCI_REPOSITORY: FieldTable = {
   ...SOURCE,
   ...each("spec", "certSecretRef.name insecure layerSelector.mediaType"),
-  "spec.ignore": honoured("source.ignore"),
+  "spec.ignore": honoured("`source.ignore`"),
   "spec.layerSelector.operation": NO_EFFECT,
   "spec.proxySecretRef": PROXY,
   ...each("spec.ref", "digest semver tag"),

@@ -9,7 +9,7 @@ import {
 import type { StackConfig } from "../../../agent-config.ts";
 import { repositoryOrFolderKey } from "../../../values/git.ts";
 import { checkFields } from "../../fields.ts";
-import { locateSource } from "../../repositories.ts";
+import { sourceKeysOf } from "../../repositories.ts";
 import { toStackName } from "../../stack-name.ts";
 import {
   describeToolObject,
@@ -64,7 +64,7 @@ export function readsSource(stack: StackConfig, url: string, revision: string): 
   const own = findSource(stack.applicationSet?.spec);
   const isFirst =
     own?.revision === revision && repositoryOrFolderKey(own.url) === repositoryOrFolderKey(url);
-  return isFirst || Object.keys(locateSource({ url, revision }, stack)).length === 0;
+  return isFirst || Object.keys(sourceKeysOf({ url, revision }, stack)).length === 0;
 }
 
 /** The first repository and revision of a Git generator that are not templates. */

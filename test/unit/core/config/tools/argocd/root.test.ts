@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { findNeeds, withNeeds } from "../../../../../../src/core/config/init/needs.ts";
-import { locateSource } from "../../../../../../src/core/config/tools/repositories.ts";
+import { sourceKeysOf } from "../../../../../../src/core/config/tools/repositories.ts";
 import { invariant } from "../../../../../../src/core/model/base/invariant.ts";
 import {
   applicationSet,
@@ -84,5 +84,5 @@ test.each([
   invariant(stack !== undefined, "the stack is configured");
   const local = { ...stack, source: { ...stack.source, url: "/checkout" } };
   const wanted = { url: "/checkout", revision };
-  expect(locateSource(wanted, local)).toEqual(isSame ? {} : wanted);
+  expect(sourceKeysOf(wanted, local)).toEqual(isSame ? {} : wanted);
 });

@@ -4,7 +4,7 @@ import { parseSpec } from "../../../../../../src/core/config/children/spec.ts";
 import { readToolObject } from "../../../../../../src/core/config/children/tools.ts";
 import { FLUX } from "../../../../../../src/core/config/tools/flux/flux.ts";
 import { shortenReleaseName } from "../../../../../../src/core/config/tools/flux/names.ts";
-import { locateSource } from "../../../../../../src/core/config/tools/repositories.ts";
+import { sourceKeysOf } from "../../../../../../src/core/config/tools/repositories.ts";
 import type { ToolObject } from "../../../../../../src/core/config/tools/tool.ts";
 import { invariant } from "../../../../../../src/core/model/base/invariant.ts";
 import { type JsonObject, textAt } from "../../../../../../src/core/model/object/json.ts";
@@ -46,7 +46,7 @@ function map(...bodies: readonly JsonObject[]) {
     siblings,
     find,
     peek: find,
-    locate: (source) => locateSource(source, PARENT),
+    locate: (source) => sourceKeysOf(source, PARENT),
   });
   if (mapping.type === "stack") parse(name, mapping.spec);
   return {
