@@ -19,6 +19,11 @@ test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
     "out of sync at 1a2b3c4, 1 object only observed",
   ],
   [
+    "a held change in observe mode is not rolling out",
+    { objects: [objectStatus(WEB, { phase: "DelayingChanges", mode: "observe" })] },
+    "1a2b3c4 is not rolled out, 0 of 1 object ready",
+  ],
+  [
     "a stack that is observed",
     { objects: [objectStatus(WEB, { mode: "observe", modeFrom: "stack" })] },
     "in sync at 1a2b3c4 (1 object); mode: observe, no changes are applied",
