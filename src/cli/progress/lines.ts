@@ -343,7 +343,7 @@ function phaseReasonOf(object: ObjectStatus, nowMs: number): string | undefined 
 
 function orphanLines({ previous, next, name }: StatusTransition): readonly string[] {
   const changes = findNew(next.orphans, previous?.orphans, orphanKey);
-  return groupOrphans(changes).map(([text, [first, ...more]]) => {
+  return groupOrphans({ ...next, orphans: changes }).map(([text, [first, ...more]]) => {
     const othersSuffix = more.length === 0 ? "" : ` and ${more.length} more`;
     return `orphan: ${name(first)}${othersSuffix}: ${text}`;
   });

@@ -4,7 +4,7 @@ import type {
   BlockerStatus,
   DriftStatus,
   ObjectStatus,
-  OrphanStatus,
+  StackStatus,
 } from "../../core/report/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
 import {
@@ -117,12 +117,12 @@ export type OrphanGroup = readonly [text: string, ids: readonly [string, ...stri
  * printed once.
  */
 export function groupOrphans(
-  orphans: readonly OrphanStatus[],
+  stack: Pick<StackStatus, "orphans" | "rollback">,
   tense: "done" | "planned" = "done",
 ): readonly OrphanGroup[] {
   const groups = new Map<string, [string, ...string[]]>();
-  for (const orphan of orphans) {
-    const text = explainOrphan(orphan, tense);
+  for (const orphan of stack.orphans) {
+    const text = explainOrphan(orphan, stack, tense);
     const known = groups.get(text);
     if (known === undefined) groups.set(text, [orphan.id]);
     else known.push(orphan.id);

@@ -61,7 +61,11 @@ export function listFindings(
     ...stack.fights
       .slice(0, FIGHTS_MAX)
       .flatMap((each) => [
-        findingLine("fight", describeFight(each, { ...view, name }), fightTone(each)),
+        findingLine(
+          each.state === "in-budget" ? "drift" : "fight",
+          describeFight(each, { ...view, name }),
+          fightTone(each),
+        ),
         ...(each.allow ?? []).map((entry) => [`    ${ALLOW_HINT}${entry}`]),
       ]),
     ...(stack.restarts ?? [])
@@ -72,7 +76,7 @@ export function listFindings(
       : [findingLine("proposed", explainPullRequest(stack.pullRequest), "wait")]),
     ...listPromotion(stack),
     ...listDeclined(stack.declined ?? [], name),
-    ...groupOrphans(stack.orphans, view.tense).flatMap((each) => listOrphanGroup(each, name)),
+    ...groupOrphans(stack, view.tense).flatMap((each) => listOrphanGroup(each, name)),
     ...stack.lints.map(({ where, what }) =>
       findingLine("warning", where === "" ? what : `${where}: ${what}`, "faint"),
     ),

@@ -254,7 +254,10 @@ function renderRestart(restart: RestartStatus, context: StackContext): PageNode 
 }
 
 function renderOrphan(orphan: OrphanStatus, context: StackContext): PageNode {
-  return entry("trash", "quiet", [objectLink(context, orphan.id), `: ${explainOrphan(orphan)}`]);
+  return entry("trash", "quiet", [
+    objectLink(context, orphan.id),
+    `: ${explainOrphan(orphan, context.stack.status)}`,
+  ]);
 }
 
 /** A list item with one paragraph. `tone` selects the colour, where `quiet` is neutral. */

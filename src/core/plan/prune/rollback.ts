@@ -40,7 +40,8 @@ export function keepRollbackData(
   }
   const kept = context.select(selectKept);
   if (holders.length + kept.size > 0) addNeeded(reasons, orphans, context, [...kept.keys()]);
-  return orphans.map((each) => ({ ...each, keepReason: each.keepReason ?? reasons.get(each.key) }));
+  // Another reason would say how to have it pruned, although the newest commit still declares it.
+  return orphans.map((each) => ({ ...each, keepReason: reasons.get(each.key) ?? each.keepReason }));
 }
 
 function selectKept(key: ObjectKey, { states }: PlanContext): true | undefined {

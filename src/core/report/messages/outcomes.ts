@@ -68,9 +68,12 @@ function explainPendingRevert(
 /** Describes what happens to an orphan: `no longer in Git, kept: pruning is off`. */
 export function explainOrphan(
   orphan: Pick<OrphanStatus, "hook" | "action" | "reason" | "terminating" | "dataLoss">,
+  { rollback }: Pick<StackStatus, "rollback"> = {},
   tense: "done" | "planned" = "done",
 ): string {
-  return `${explainOrphanAction(orphan, tense)}${explainDataLoss(orphan)}`;
+  const absence = rollback === undefined ? "no longer in Git" : "not in the commit rolled back to";
+  const origin = orphan.hook === true ? "finished hook" : absence;
+  return `${origin}, ${explainOrphanAction(orphan, tense)}${explainDataLoss(orphan)}`;
 }
 
 /** The warning to append to an orphan's description; empty if its deletion loses no data. */
@@ -79,23 +82,17 @@ export function explainDataLoss({ dataLoss }: Pick<OrphanStatus, "dataLoss">): s
 }
 
 function explainOrphanAction(
-  {
-    action,
-    reason,
-    hook,
-    terminating,
-  }: Pick<OrphanStatus, "hook" | "action" | "reason" | "terminating">,
+  { action, reason, terminating }: Pick<OrphanStatus, "action" | "reason" | "terminating">,
   tense: "done" | "planned",
 ): string {
-  const origin = hook === true ? "finished hook" : "no longer in Git";
   switch (action) {
     case "prune":
-      if (terminating) return `${origin}, ${reason}`;
-      return tense === "done" ? `${origin}, deleted` : `${origin}, would be deleted`;
+      if (terminating) return reason;
+      return tense === "done" ? "deleted" : "would be deleted";
     case "hold":
-      return `${origin}, not deleted yet: ${reason}`;
+      return `not deleted yet: ${reason}`;
     default:
-      return `${origin}, kept: ${reason}`;
+      return `kept: ${reason}`;
   }
 }
 

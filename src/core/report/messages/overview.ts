@@ -184,7 +184,7 @@ function findDelay(stack: StackStatus, name: ObjectNamer): string | undefined {
   const drift = stack.drift.find(isOpenDrift);
   if (drift !== undefined) return `${name(drift.id)}: ${explainChange(drift)}`;
   const orphan = stack.orphans.find(({ action }) => action !== "keep") ?? stack.orphans[0];
-  return orphan && `${name(orphan.id)}: ${explainOrphan(orphan)}`;
+  return orphan && `${name(orphan.id)}: ${explainOrphan(orphan, stack)}`;
 }
 
 function describeObject(object: ObjectStatus, name: ObjectNamer): string {

@@ -22,10 +22,11 @@ export function describeState(stack: StackStatus): StateSummary {
   const state = findSevereState(stack);
   const { hotfixes = [], rollback, suspended, window } = stack;
   const { text, tone } = state ?? withMode(summarizeProgress(stack), stack);
+  // The progress includes a rollback, but the more severe states do not.
+  const rollbackText =
+    state && rollback && explainRollback(rollback, withoutReady(stack.objects).every(isSettled));
   const parts = [
-    text,
-    // The progress includes a rollback, but the more severe states do not.
-    state && rollback && explainRollback(rollback, withoutReady(stack.objects).every(isSettled)),
+    ...(isRollbackInOutage(stack) ? [rollbackText, text] : [text, rollbackText]),
     window && explainWindow(window, stack),
     hotfixes.length === 0 ? undefined : `${countHotfixes(hotfixes.length)} live`,
     suspended?.manual === true ? suspended.reason : undefined,
@@ -44,6 +45,12 @@ function findSevereState(stack: StackStatus): StateSummary | undefined {
     findUnmetCheck(stack) ??
     findManualRepair(stack)
   );
+}
+
+/** Whether a rollback is in force although requests fail, whose list would bury it. */
+function isRollbackInOutage({ notEnforcing, refusals, revision, rollback }: StackStatus): boolean {
+  const hasOutage = refusals.some(({ id }) => id === "");
+  return hasOutage && notEnforcing === undefined && revision === rollback?.to;
 }
 
 export function explainManualRepair(name: string): string {
@@ -76,7 +83,7 @@ function findOutage(stack: StackStatus): StateSummary | undefined {
   const { notEnforcing, refusals, revision } = stack;
   const failureText = explainFailedRequests(refusals);
   if (notEnforcing === undefined && failureText === "") return undefined;
-  const isActive = notEnforcing === undefined && revision !== "";
+  const isActive = notEnforcing === undefined && revision !== "" && !isRollbackInOutage(stack);
   const active = isActive ? `the active revision is ${shortCommit(revision)}` : "";
   const parts = [
     notEnforcing === undefined ? "" : explainNotEnforcing(notEnforcing),

@@ -37,3 +37,8 @@ test.each([
 test("a fight without a pending revert shows no time for it", () => {
   expect(fightLine(FIGHT).endsWith(FIGHT_TEXT)).toBe(true);
 });
+
+test("edits that never used up the budget are not called a fight", () => {
+  expect(fightLine({ ...FIGHT, contested: false, state: "in-budget" })).toMatch(/^ {2}drift: /);
+  expect(fightLine(FIGHT)).toMatch(/^ {2}fight: /);
+});

@@ -51,6 +51,12 @@ describe("a rollback", () => {
     expect(keptOf(added, { isRollback: false })).toEqual([]);
   });
 
+  test("does not suggest prune.allowKinds for a claim that it keeps anyway", () => {
+    expect(planOrphans([CLAIM], { rules: rulesOf() })).toMatchObject([
+      { reason: "a rollback deletes nothing that may hold data" },
+    ]);
+  });
+
   test("prunes a Secret in a namespace without data", () => {
     expect(planOrphans([PASSWORD])).toMatchObject([{ action: "prune" }]);
   });

@@ -64,6 +64,11 @@ test.each<readonly [StackStatus, string, string]>([
     "stalled at 1a2b3c4, Deployment/shop/web is making no progress; rolling back to 1a2b3c4 from badbadb",
   ],
   [
+    { ...rolledBack, refusals: [{ id: "", code: "unreachable", message: "", service: "forge" }] },
+    "failing",
+    "rolled back to 1a2b3c4 from badbadb; a request to the forge failed (unreachable)",
+  ],
+  [
     { ...rolledBack, drift: [otherDrift] },
     "failing",
     "rolled back to 1a2b3c4 from badbadb with 1 unresolved difference",
