@@ -1,4 +1,6 @@
+import { declaresChildren } from "../../core/config/children/tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
 import {
   countUnreported,
   parseRollouts,
@@ -26,6 +28,7 @@ import {
   addChanges,
   beginRollout,
   endRollout,
+  findFirstFailure,
   hasSameContent,
   isAt,
   type Origin,
@@ -130,8 +133,21 @@ export class RolloutRecorder {
     const begun = await this.#findSubject(records, snapshot, progress);
     if (begun === undefined) return;
     if (progress.isDone) this.#doneCommit = status.revision;
-    const next = endRollout(begun, { ...progress, now: this.#now }, this.#mask);
+    const next = endRollout(
+      begun,
+      { ...this.#withOrigin(progress, begun), now: this.#now },
+      this.#mask,
+    );
     if (next !== records) this.#unstored = { base, text: this.#serialize(next) };
+  }
+
+  /** After `resume`, the newest commit may have nothing to do with the failure. */
+  #withOrigin(progress: Progress, records: Records): Progress {
+    if (progress.cause === undefined || declaresChildren(this.#parts.setup.config)) return progress;
+    const first = findFirstFailure(records);
+    if (first === undefined) return progress;
+    const cause = `the change of ${shortCommit(first)} failed again: ${progress.cause}`;
+    return { ...progress, cause };
   }
 
   /**

@@ -4,6 +4,7 @@ import { identityOfStack, requireStackInCluster } from "../../agent/operations/s
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { RollbackStatus } from "../../core/report/documents/incident-status.ts";
@@ -60,7 +61,13 @@ async function resume(
   const inherited = remaining && { reason: remaining.reason, until: remaining.until };
   const isEnded = own !== undefined && !wasSuspended;
   if (isEnded) await endRollback(stack);
-  if (own !== undefined) return { inherited, rollback: { to: own.to, from: own.from, isEnded } };
+  if (own !== undefined) {
+    const left = parseRollouts(content.rollouts).find(
+      ({ commit, inputs }) => commit === own.from && inputs === own.fromInputs,
+    );
+    const failure = isEnded ? left?.cause : undefined;
+    return { inherited, rollback: { to: own.to, from: own.from, isEnded, failure } };
+  }
   if (above?.inheritedFrom === undefined) return { inherited };
   const { to, from, inheritedFrom } = above;
   return { inherited, rollback: { to, from, inheritedFrom, isEnded } };
@@ -83,6 +90,8 @@ export interface SuspensionResult {
   /** The rollback that `resume` found. */
   readonly rollback?: Pick<RollbackStatus, "to" | "from" | "inheritedFrom"> & {
     readonly isEnded: boolean;
+    /** Why the rollout that the stack returns to has failed, if it has. */
+    readonly failure?: string | undefined;
   };
 }
 
@@ -94,10 +103,15 @@ export function renderSuspension(
   const active = suspension ?? inherited;
   if (output === "json") {
     const field = rollback?.isEnded === true ? "endedRollbackTo" : "rolledBackTo";
-    const rollbackFields = rollback && { [field]: rollback.to };
+    const rollbackFields = rollback && { [field]: rollback.to, failure: rollback.failure };
     return renderJson({ name: stack, suspended: active ?? null, ...rollbackFields });
   }
-  const note = rollback === undefined ? "" : `; ${printable(explainRollback(rollback, stack))}`;
+  const note =
+    rollback === undefined
+      ? ""
+      : `; ${explainRollback(rollback, stack)
+          .map((line) => printable(line))
+          .join("\n  ")}`;
   if (active === undefined) return `${stack}: resumed${note}\n`;
   const until = active.until === "" ? "" : ` until ${active.until}`;
   return suspension === undefined
@@ -106,14 +120,20 @@ export function renderSuspension(
 }
 
 function explainRollback(
-  { to, from, inheritedFrom, isEnded }: NonNullable<SuspensionResult["rollback"]>,
+  { to, from, inheritedFrom, isEnded, failure }: NonNullable<SuspensionResult["rollback"]>,
   stack: string,
-): string {
+): readonly string[] {
   const [target, origin] = [shortCommit(to), shortCommit(from)];
   if (isEnded) {
-    return `the rollback from ${origin} to ${target} has ended, so the newest commit will be applied again`;
+    const warning = `warning: that deploys the change of ${origin} again, which failed: ${failure}`;
+    return [
+      `the rollback from ${origin} to ${target} has ended, so the newest commit will be applied again`,
+      ...(failure === undefined ? [] : [warning]),
+    ];
   }
   return inheritedFrom === undefined
-    ? `it stays rolled back to ${target} (to end that too, run "lockstep resume ${stack}" again)`
-    : `it stays rolled back with stack ${inheritedFrom} (to end that: lockstep resume ${inheritedFrom})`;
+    ? [`it stays rolled back to ${target} (to end that too, run "lockstep resume ${stack}" again)`]
+    : [
+        `it stays rolled back with stack ${inheritedFrom} (to end that: lockstep resume ${inheritedFrom})`,
+      ];
 }

@@ -2,6 +2,7 @@ import { shortCommit } from "../../../core/model/base/text.ts";
 import type { RollbackChoice } from "../../../core/plan/inventory/rollback-target.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
+import { warnOfSecrets } from "../../../core/report/messages/incidents.ts";
 import { describeOutcome, describeVersionChange } from "../../../core/report/messages/rollouts.ts";
 import { renderPlan } from "../../status/plan.ts";
 import { renderStatus } from "../../status/report.ts";
@@ -15,11 +16,11 @@ export function describeChoice(
   name: string,
   choice: Exclude<RollbackChoice, { kind: "refused" }>,
 ): RollbackDocument {
-  const { to, from, since, reason, automatic } = choice.rollback;
+  const { toInputs: _, fromInputs: __, seen: ___, ...rollback } = choice.rollback;
   const undone = choice.kind === "chosen" ? choice.undone : [];
   return {
     name,
-    rollback: { to, from, since, reason, ...(automatic && { automatic }) },
+    rollback,
     outcome: "planned",
     ...(choice.kind === "chosen" && { target: choice.target }),
     undone,
@@ -52,6 +53,7 @@ export function renderPreview(document: RollbackDocument, view: View): string {
     [...head, `roll back to ${describeRollout(target)}`],
     ...undone.map((each): Line => [`  undoes ${describeRollout(each)}`]),
     ...(commits === "" ? [] : [findingLine("warning", warning, "wait")]),
+    ...warnOfSecrets(rollback).map((text) => findingLine("warning", text, "wait")),
     // The plan of a parent does not cover its children.
     ...(plan === undefined || document.children !== undefined ? listVersions(document) : []),
   ];
@@ -88,6 +90,7 @@ function listVersions({
         ...child.versions.map((each) => `      ${each.id}  ${describeVersionChange(each)}`),
       ]),
     ...(hiddenCount > 0 ? [`    and ${hiddenCount} more; --output json lists all`] : []),
+    "  other changes are undone too, and new objects are deleted unless they hold data",
   ].map((text) => [text]);
 }
 

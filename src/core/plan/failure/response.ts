@@ -1,7 +1,7 @@
 import { shortCommit, truncate } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { textAt } from "../../model/object/json.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { gatherSecrets, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { chooseRollback, type RollbackChoice } from "../inventory/rollback-target.ts";
 import type { Failure, StoredFailure } from "../inventory/stored-failure.ts";
@@ -55,6 +55,7 @@ export function decideResponse(failed: FailedRollout, stored: StoredFailure): Re
   const failure = {
     ...described,
     ...describeChange(target, undone),
+    ...gatherSecrets(undone),
     newData: findNewData(snapshot, target, undone),
   };
   const { rolledBack = [] } = stored;

@@ -1,6 +1,6 @@
 import { quoted, shortCommit } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { gatherSecrets, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import { findLastGood, type Revision } from "./rollout-history.ts";
 import type { StoredRollback } from "./stored-rollback.ts";
 
@@ -68,16 +68,18 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   if (current !== undefined && isSame(target, revisionOf(current.to, current.toInputs))) {
     return { kind: "unchanged", rollback: current };
   }
+  const undone = records.slice(0, records.indexOf(target));
   const rollback = {
     to: target.commit,
     from: from.commit,
     since: formatTime(request.nowMs),
     reason: request.reason,
     ...(request.isAutomatic === true && { automatic: true as const }),
+    ...gatherSecrets(undone),
     ...(target.inputs !== undefined && { toInputs: target.inputs }),
     ...(from.inputs !== undefined && { fromInputs: from.inputs }),
   };
-  return { kind: "chosen", rollback, target, undone: records.slice(0, records.indexOf(target)) };
+  return { kind: "chosen", rollback, target, undone };
 }
 
 function findNamed(request: RollbackRequest, to: string, from: Revision): RolloutRecord | Refusal {

@@ -14,6 +14,8 @@ export const rollbackSchema = z.object({
   reason: z.string(),
   /** Set if `onFailure.rollback` started it. */
   automatic: z.literal(true).exactOptional(),
+  /** The ids of the Secrets that get earlier values again. Bounded. */
+  secrets: z.array(z.string()).exactOptional(),
   /** For a child that follows the rollback of an ancestor, the ancestor's name. */
   inheritedFrom: z.string().exactOptional(),
 });

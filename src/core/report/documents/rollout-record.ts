@@ -30,9 +30,21 @@ export const rolloutRecordSchema = z.object({
   versions: z.array(
     z.object({ id: z.string(), before: z.string().nullable(), after: z.string().nullable() }),
   ),
+  /** The ids of the Secrets whose values it replaces or removes. Bounded. */
+  secrets: z.array(z.string()).exactOptional(),
   /** A hook of this rollout has started. */
   startedHooks: z.literal(true).exactOptional(),
   /** A commit trailer let it begin outside a window. */
   overrodeWindow: z.literal(true).exactOptional(),
 });
 export type RolloutRecord = Published<typeof rolloutRecordSchema>;
+
+const SECRETS_MAX = 20;
+
+/** The Secrets of several rollouts, as a field that is absent if there are none. */
+export function gatherSecrets(rollouts: readonly Pick<RolloutRecord, "secrets">[]): {
+  readonly secrets?: string[];
+} {
+  const ids = new Set(rollouts.flatMap(({ secrets = [] }) => secrets));
+  return ids.size === 0 ? {} : { secrets: [...ids].slice(0, SECRETS_MAX) };
+}

@@ -1,5 +1,5 @@
-import type { JsonObject } from "../../model/object/json.ts";
-import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan, Plan } from "../../plan/model/plan.ts";
 import type { Snapshot } from "../../plan/model/snapshot.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
@@ -11,7 +11,7 @@ import { explainManualRepair } from "../messages/stack-state.ts";
 import type { StepResult } from "../status/summary.ts";
 
 /** What a rollout changes, as far as one plan or one child shows it. */
-export type Changes = Pick<RolloutRecord, "versions" | "startedHooks">;
+export type Changes = Pick<RolloutRecord, "versions" | "secrets" | "startedHooks">;
 
 /** How far a stack, or one of its children, is with the active revision. */
 export interface Progress {
@@ -46,7 +46,18 @@ function isHeldChange({ action, appliedRevision, mode, pending }: ObjectPlan): b
   return isChange && mode.mode !== "observe";
 }
 
-/** The versions that the plan changes, now or once its gates open, and whether it starts a hook. */
+function isSecret({ ref }: Pick<ObjectPlan, "ref">): boolean {
+  return kindKey(ref.id) === "Secret";
+}
+
+/** Compares values, because a chart changes the labels of its Secrets with every version. */
+function replacesData({ step, pending }: ObjectPlan): boolean {
+  const live = objectAt(step?.live ?? pending?.live, "data") ?? {};
+  const wanted = objectAt(step?.expected ?? pending?.wanted, "data") ?? {};
+  return Object.entries(wanted).some(([key, value]) => (live[key] ?? value) !== value);
+}
+
+/** What the plan changes, now or once its gates open, and whether it starts a hook. */
 export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Changes {
   const { desired, observations, rules } = snapshot;
   function versionOf(body: JsonObject | undefined): string | null {
@@ -69,8 +80,14 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Chan
   const startsHook = changed.some(
     (each) => hooks.has(objectKey(each.ref.id)) && writesChange(each) && each.action !== "recreate",
   );
+  // A generator replaces a Secret with one of another name.
+  const secrets = [
+    ...changed.filter((each) => isSecret(each) && replacesData(each)),
+    ...orphans.filter((each) => isSecret(each) && each.action !== "keep" && each.hook !== true),
+  ].map(({ ref }) => objectKey(ref.id));
   return {
     versions: versions.filter(({ id }) => !hooks.has(id)),
+    ...(secrets.length > 0 && { secrets }),
     ...(startsHook && { startedHooks: true }),
   };
 }

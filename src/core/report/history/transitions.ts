@@ -1,6 +1,7 @@
+import { dequal } from "dequal";
 import { maskCredentials } from "../../model/base/masking.ts";
 import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { gatherSecrets, type RolloutRecord } from "../documents/rollout-record.ts";
 import type { Changes, Progress } from "./observation.ts";
 
 /** The most versions, and the most held objects, in one record. */
@@ -62,18 +63,20 @@ export function addChanges(records: Records, changes: readonly Changes[], mask: 
   function toVersion(text: string | null): string | null {
     return text === null ? null : toLine(text, LENGTHS_MAX.version, mask);
   }
-  const added = newest.outcome === "succeeded" ? [] : changes.flatMap((each) => each.versions);
-  for (const { id, before, after } of added) {
+  const added = newest.outcome === "succeeded" ? [] : changes;
+  for (const { id, before, after } of added.flatMap((each) => each.versions)) {
     if (versions.size >= LISTED_MAX) break;
     if (versions.has(id)) continue;
     versions.set(id, { id, before: toVersion(before), after: toVersion(after) });
   }
   const startsHooks = !newest.startedHooks && changes.some((each) => each.startedHooks);
-  if (versions.size === newest.versions.length && !startsHooks) return records;
-  return [
-    { ...newest, versions: [...versions.values()], ...(startsHooks && { startedHooks: true }) },
-    ...older,
-  ];
+  const next: RolloutRecord = {
+    ...newest,
+    versions: [...versions.values()],
+    ...gatherSecrets([newest, ...added]),
+    ...(startsHooks && { startedHooks: true }),
+  };
+  return dequal(next, newest) ? records : [next, ...older];
 }
 
 /**
@@ -103,4 +106,18 @@ export function endRollout(
 /** Masks before it truncates, because a part of a secret would not be recognised. */
 function toLine(text: string, lengthMax: number, mask: Mask): string {
   return truncate(escapeInvisibleCharacters(maskCredentials(mask(text))), lengthMax);
+}
+
+/**
+ * The commit that first failed with the newest rollout's content, if that is another one. Only for a
+ * stack without children, which `content` does not cover.
+ */
+export function findFirstFailure([newest, ...earlier]: Records): string | undefined {
+  const sinceGood = earlier.findIndex(
+    (each) => each.outcome === "succeeded" && each.trigger !== "rollback",
+  );
+  const first = earlier
+    .slice(0, sinceGood === -1 ? undefined : sinceGood)
+    .findLast(({ outcome, content = null }) => outcome === "failed" && content === newest?.content);
+  return first?.commit === newest?.commit ? undefined : first?.commit;
 }

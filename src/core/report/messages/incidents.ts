@@ -34,6 +34,7 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
   const name = nameObjects(stack);
   const notes: readonly (IncidentNote | undefined)[] = [
     rollback && noteRollback(rollback, stack.name),
+    ...warnOfSecrets(rollback).map((text) => ({ label: "rollback", parts: [text] }) as const),
     window && noteWindow(window, stack.name, nowMs),
     ...hotfixes.slice(0, HOTFIXES_MAX).map((each) => noteHotfix(each, name(each.id), nowMs)),
     revertPullRequest && {
@@ -70,6 +71,13 @@ export function noteRollback(rollback: RollbackStatus, stack: string): IncidentN
       { code: `lockstep resume ${inheritedFrom ?? stack}` },
     ],
   };
+}
+
+/** A child that follows a rollback leaves this to its ancestor, whose list covers all children. */
+export function warnOfSecrets(rollback: RollbackStatus | undefined): readonly string[] {
+  if (rollback?.secrets === undefined || rollback.inheritedFrom !== undefined) return [];
+  const ids = rollback.secrets.join(", ");
+  return [`Secrets go back to earlier values, which may be revoked: ${ids}`];
 }
 
 function noteWindow(

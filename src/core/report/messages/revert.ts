@@ -83,10 +83,14 @@ function summarize(failed: RevertedStack, cluster: string): string {
   ].join("\n");
 }
 
-function warningsOf({ stack, newData, startedHooks }: RevertedStack, isNamed: boolean): string[] {
+function warningsOf(failed: RevertedStack, isNamed: boolean): string[] {
+  const { stack, newData, secrets, startedHooks } = failed;
   const where = isNamed ? ` in ${stack}` : "";
   const hooks = `- **Hooks have run${where}.** Merging does not undo their work, such as a migration, and runs the hooks of the restored version.`;
   return [
+    ...(secrets === undefined
+      ? []
+      : [`- **Secrets go back to earlier values**, which may be revoked: ${names(secrets)}.`]),
     ...newData.map(
       ({ id, loss }) =>
         `- **Data may be deleted.** Merging removes ${markdownCode(id)} from Git. If it were pruned, ${loss}.`,
@@ -128,7 +132,7 @@ function list(rows: readonly string[], columns: readonly string[] = []): readonl
   );
 }
 
-function names(stacks: readonly string[]): string {
-  const more = stacks.length > ROWS_MAX ? ` and ${stacks.length - ROWS_MAX} more` : "";
-  return stacks.slice(0, ROWS_MAX).map(markdownCode).join(", ") + more;
+function names(all: readonly string[]): string {
+  const more = all.length > ROWS_MAX ? ` and ${all.length - ROWS_MAX} more` : "";
+  return all.slice(0, ROWS_MAX).map(markdownCode).join(", ") + more;
 }

@@ -4,6 +4,7 @@ import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
+import { findFirstFailure } from "../history/transitions.ts";
 import { explainEdit, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
 import { isResolved } from "../status/history.ts";
@@ -79,12 +80,17 @@ export function findNew(
     },
     {
       event: "stalled",
-      summary: `${countText(stalls.length, "object")} stalled at commit ${shortCommit(revision)}`,
+      summary: `${countText(stalls.length, "object")} stalled at commit ${shortCommit(revision)}${explainOrigin(view)}`,
       details: stalls.map(describeStall),
       next: adviseOnStall(view),
     },
   ];
   return changes.filter(({ details }) => details.length > 0);
+}
+
+function explainOrigin({ status, rollouts }: Advised): string {
+  const first = status.children === undefined ? findFirstFailure(rollouts) : undefined;
+  return first === undefined ? "" : `, which still has the change of ${shortCommit(first)}`;
 }
 
 function adviseOnStall({ status: { name, rollback }, rollouts, rollsBack }: Advised): string {

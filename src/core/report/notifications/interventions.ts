@@ -1,6 +1,7 @@
 import { shortCommit } from "../../model/base/text.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus, SuspensionStatus } from "../documents/status-document.ts";
+import { warnOfSecrets } from "../messages/incidents.ts";
 import type { Notified } from "./notified.ts";
 
 /** The states that people, or `onFailure`, put a stack in. */
@@ -52,8 +53,8 @@ export function findRollbackChange(
       event: "rollback",
       commit: to,
       summary: `is rolling back${how} from commit ${shortCommit(from)} to ${shortCommit(to)}`,
-      details: withoutEmpty(reason),
-      next: `push a fix, which ends the rollback; without one, lockstep resume ${name} deploys what it left again`,
+      details: withoutEmpty(reason, ...warnOfSecrets(rollback)),
+      next: `push a fix, which ends the rollback; run lockstep resume ${name} only to deploy the same change again`,
     },
   ];
 }

@@ -27,6 +27,8 @@ const notifiedSchema = z.object({
   suspension: z.object({ since: z.string(), until: z.string() }).optional(),
   /** `tip` is the newest commit that has not ended it. */
   rollback: z.object({ since: z.string(), tip: z.string() }).optional(),
+  /** Set from the message of an automatic rollback until that of its end. */
+  isRollingBack: z.literal(true).optional(),
   /** The URL of the last revert pull request. */
   revert: z.string().optional(),
   hotfixes: z

@@ -70,7 +70,7 @@ export function findDueTime(outage: Outage | undefined, deadlineMs: number): num
   return sinceMs === undefined ? undefined : sinceMs + deadlineMs;
 }
 
-function describeRecovery({ revision, rollback }: StackStatus, lastedMs: number): Change {
+export function describeRecovery({ revision, rollback }: StackStatus, lastedMs: number): Change {
   const state = rollback === undefined ? "is at" : "is rolled back to";
   const summary = `recovered after ${durationText(lastedMs)}, and ${state} commit ${shortCommit(revision)}`;
   return { event: "recovered", summary, details: [] };

@@ -1,5 +1,6 @@
 import type { Digest } from "../../model/base/digest.ts";
 import { shortCommit } from "../../model/base/text.ts";
+import { findHold } from "../documents/holds.ts";
 import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus, SuspensionStatus } from "../documents/status-document.ts";
@@ -13,7 +14,7 @@ import {
 } from "./interventions.ts";
 import { FINDINGS_MAX, type Notified } from "./notified.ts";
 import { type AssessedStack, assessObstacles } from "./obstacles.ts";
-import { findDueTime, followOutage } from "./outage.ts";
+import { describeRecovery, findDueTime, followOutage } from "./outage.ts";
 
 const DIGEST_LENGTH = 10;
 
@@ -100,7 +101,8 @@ export class StateChanges {
       ...this.nextOutage(view),
       ...this.#findRevert(view),
     ];
-    return [...changes, ...this.#findRollout(view, changes)];
+    const end = isComplete ? this.#findRollbackEnd(view, changes) : [];
+    return [...changes, ...end, ...this.#findRollout(view, changes)];
   }
 
   /** Like `next`, for a pass that could not read the stack's state. */
@@ -134,6 +136,17 @@ export class StateChanges {
     const findings = [...reported].filter((each) => present.has(each));
     this.#notified = { ...this.#notified, findings };
     return changes;
+  }
+
+  /** No command waits for an automatic rollback, and it may finish before `blocked` is due. */
+  #findRollbackEnd({ status, nowMs }: StackView, others: readonly Change[]): readonly Change[] {
+    const { rollback } = status;
+    const events = new Set(others.map(({ event }) => event));
+    const isBegun = this.#notified.isRollingBack === true || events.has("rollback");
+    const isDue = isBegun && rollback?.automatic === true && !events.has("recovered");
+    const isDone = findHold(status) === "rollback" && this.#notified.outage?.sent === undefined;
+    this.#notified = { ...this.#notified, isRollingBack: isDue && !isDone ? true : undefined };
+    return isDue && isDone ? [describeRecovery(status, nowMs - Date.parse(rollback.since))] : [];
   }
 
   #findRevert({ status, hasFailed }: StackView): readonly Change[] {

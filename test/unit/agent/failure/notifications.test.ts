@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { pause } from "../../../../src/agent/runtime/timers.ts";
+import { listIncidentNotes, noteText } from "../../../../src/core/report/messages/incidents.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
@@ -56,4 +57,60 @@ test.each([
   const agent = await runFailingParent(files, { onFailure });
   await agent.push(BAD);
   expect(agent.notifications.find(({ event }) => event === "stalled")?.next).toBe(next);
+});
+
+function secretText(name: string, password: string, version = "1"): string {
+  const metadata = { name, labels: { version } };
+  return JSON.stringify({ apiVersion: "v1", kind: "Secret", metadata, stringData: { password } });
+}
+
+test("a rollback names the Secrets whose values go back", async () => {
+  const agent = await runFailingParent({
+    ...FILES,
+    "apps/web/changed.yaml": secretText("changed", "old-password"),
+    "apps/web/hashed.yaml": secretText("hashed-1", "old-token"),
+    "apps/web/same.yaml": secretText("same", "same-password"),
+  });
+  await agent.push({
+    "apps/web/changed.yaml": secretText("changed", "new-password"),
+    "apps/web/hashed.yaml": secretText("hashed-2", "new-token"),
+    "apps/web/same.yaml": secretText("same", "same-password", "2"),
+    ...BAD,
+  });
+  await agent.restart();
+  await agent.clock.advance(60_000);
+  const status = agent.statusOf("web");
+  expect(status?.rollback?.secrets).toEqual(["Secret/web/changed", "Secret/web/hashed-1"]);
+  const texts = [
+    status && listIncidentNotes(status).map(noteText).join("\n"),
+    agent.notifications.find(({ event }) => event === "rollback")?.details.join("\n"),
+    agent.pulls()[0]?.body,
+  ];
+  for (const text of texts) expect(text).toMatch(/revoked.*web\/changed.*web\/hashed-1/);
+});
+
+test.each([
+  ["before", "30s"],
+  ["after", "15m"],
+])("one message ends an automatic rollback that begins %s `blocked` is due", async (_, after) => {
+  const agent = await runFailingParent(FILES, { onFailure: { rollback: true, after } });
+  await agent.push(BAD);
+  await agent.clock.advance(1_000_000);
+  await agent.restart();
+  await agent.clock.advance(60_000);
+  const ends = agent.notifications.filter(
+    ({ event, stack }) => event === "recovered" && stack === "web",
+  );
+  expect(ends).toMatchObject([{ summary: expect.stringContaining("is rolled back to commit") }]);
+});
+
+test("a failure after resume names the commit that brought the change", async () => {
+  const agent = await runFailingParent(FILES);
+  const bad = (await agent.pushAndWait(BAD)).slice(0, 7);
+  await agent.push({ "apps/web/a.yaml": `# A comment\n${BAD["apps/web/a.yaml"]}` });
+  await agent.editState("web", { rollback: "" });
+  await agent.clock.advance(40_000);
+  const stall = agent.notifications.findLast(({ event }) => event === "stalled");
+  expect(stall?.summary).toContain(`the change of ${bad}`);
+  expect(agent.stackOf("web")?.rollouts.records[0]?.cause).toContain(`the change of ${bad}`);
 });

@@ -11,12 +11,12 @@ import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 /** A stack that has rolled out two commits, and whose agent has stopped. */
-async function open() {
+async function open(added: Record<string, string> = {}) {
   const fake = openFakeStack();
   const good = fake.source.commit({ "a.yaml": configMapText("a", "1") });
   const agent = runFakeStack(fake);
   await fake.clock.advance(5_000);
-  fake.source.commit({ "a.yaml": configMapText("a", "2") });
+  fake.source.commit({ "a.yaml": configMapText("a", "2"), ...added });
   await fake.clock.advance(120_000);
   await agent.stop();
   fake.cluster.requests.length = 0;
@@ -57,6 +57,7 @@ test("without Git or an agent, the request is stored, and the output says so", a
   const first = await run("rollback shop");
   expect(first.code).toBe(1);
   expect(first.stdout).toMatch(/no full plan: .*no route[^]*stored, but no agent is running/);
+  expect(first.stdout).toContain("new objects are deleted");
   const second = await run("rollback shop -o json");
   expect(JSON.parse(second.stdout)).toMatchObject({ rollback: { to: good }, outcome: "no-agent" });
 });
@@ -76,7 +77,7 @@ test("resume ends a suspension first, and only then the rollback", async () => {
   await run("suspend shop --reason backup");
   expect((await run("rollback shop")).stdout).toContain("the stack is suspended (backup)");
   expect((await run("resume shop")).stdout).toContain("it stays rolled back");
-  expect((await run("resume shop")).stdout).toContain("the newest commit will be applied again");
+  expect((await run("resume shop")).stdout).toMatch(/the newest commit will be applied again\n$/);
   expect((await run("resume shop")).stdout).toBe("shop: resumed\n");
 });
 
@@ -88,4 +89,27 @@ test("a child that follows a rollback points to its ancestor", async () => {
   }));
   expect((await run("rollback shop")).stderr).toContain("lockstep rollback prod --to");
   expect((await run("resume shop")).stdout).toContain("lockstep resume prod");
+});
+
+test("a rollback warns of Secrets, and resume of the failure that it returns to", async () => {
+  const { fake, run } = await open();
+  const failure = { outcome: "failed", cause: "web: ErrImagePull", secrets: ["Secret/shop/db"] };
+  await fake.stack.state.write(({ rollouts }) => ({
+    rollouts: parseRollouts(rollouts)
+      .map((each, index) => JSON.stringify({ ...each, ...(index === 0 && failure) }))
+      .join("\n"),
+  }));
+  expect((await run("rollback shop")).stdout).toMatch(/warning: .*revoked: Secret\/shop\/db/);
+  const { code, stdout } = await run("resume shop");
+  expect(stdout).toMatch(/\n {2}warning: .* failed: web: ErrImagePull\n$/);
+  expect(code).toBe(0);
+  await run("rollback shop");
+  expect(JSON.parse((await run("resume shop -o json")).stdout).failure).toBe(failure.cause);
+});
+
+test("an object that only the bad commit has is not called removed from Git", async () => {
+  const { run } = await open({ "b.yaml": configMapText("b", "1") });
+  expect((await run("rollback shop --dry-run")).stdout).toContain(
+    "ConfigMap/shop/b: not in the commit rolled back to, would be deleted",
+  );
 });
