@@ -42,8 +42,9 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
   const { config, ports } = parts.setup;
   const nowMs = ports.clock.now();
   const isWriting = !["observe", "off"].includes(config.mode);
-  if (!isWriting || parts.calendar.assess(config, nowMs, "").kind === "open")
+  if (!isWriting || parts.calendar.assess(config, nowMs, "").kind === "open") {
     return { kind: "open" };
+  }
   const [newest] = parseRollouts((await parts.state.read()).content.rollouts);
   // A trailer covers one rollout, and not later changes of the inputs at the same commit.
   const message = newest?.commit === candidate.commit ? "" : candidate.message;

@@ -103,6 +103,7 @@ test.each([
     source.relation = relation;
     source.readCommit = async (commit) => ({
       message: "",
+      author: "",
       committedAtMs: commit === recorded ? 1 : tipCommittedAtMs,
     });
     setLeader(stack, true);

@@ -141,7 +141,7 @@ stacks:
       "5:32 stacks[0].gates.progressDeadline has the wrong type -> a duration such as 30s, 10m or 1h30m, from 1s to 168h",
     ],
     [
-      "gates: { progressDeadline: 10d }",
+      "gates: { progressDeadline: 10w }",
       "5:32 stacks[0].gates.progressDeadline is not a valid duration -> a duration such as 30s, 10m or 1h30m, from 1s to 168h",
     ],
     [
