@@ -84,14 +84,21 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
 
 function findNamed(request: RollbackRequest, to: string, from: Revision): RolloutRecord | Refusal {
   const { records, stack, current } = request;
-  const hint = `"lockstep history ${stack}" lists its commits`;
+  const total = records[0]?.number ?? 0;
+  const isPartial = total > records.length;
+  const hint = isPartial
+    ? `the cluster stores only ${records.length} of its ${total} rollouts, which "lockstep history ${stack}" lists. To return to an older commit, revert to it in Git`
+    : `"lockstep history ${stack}" lists its commits`;
   const exact = records.filter(({ commit }) => commit === to);
   const matches =
     exact.length > 0 ? exact : records.filter(({ commit }) => commit.startsWith(to.toLowerCase()));
   const commits = [...new Set(matches.map(({ commit }) => commit))];
   const [commit] = commits;
   if (commit === undefined) {
-    return refuse("unknown-commit", `stack ${stack} has no rollout of ${quoted(to)}; ${hint}`);
+    return refuse(
+      "unknown-commit",
+      `stack ${stack} has no ${isPartial ? "stored " : ""}rollout of ${quoted(to)}; ${hint}`,
+    );
   }
   if (commits.length > 1) {
     const names = commits.map((each) => each.slice(0, to.length + 7)).join(", ");
@@ -102,7 +109,8 @@ function findNamed(request: RollbackRequest, to: string, from: Revision): Rollou
   const target = good.find((each) => !isSame(each, from));
   if (target !== undefined) return target;
   if (good.length === 0) {
-    return refuse("not-rolled-out", `stack ${stack} never finished rolling out ${name}; ${hint}`);
+    const verdict = isPartial ? "has no stored good rollout of" : "never finished rolling out";
+    return refuse("not-rolled-out", `stack ${stack} ${verdict} ${name}; ${hint}`);
   }
   return refuse(
     "current-commit",

@@ -73,6 +73,16 @@ describe("the target of a rollback", () => {
     });
   });
 
+  it.each(["f", "b1"])(
+    "--to %s is refused with the limit once older rollouts are dropped",
+    (to) => {
+      const records = recordsOf("c1 b1! a1 f1").slice(0, 3);
+      expect(choose("", { records, to })).toMatchObject({
+        message: expect.stringMatching(/only 3 of its 4 rollouts.*revert/),
+      });
+    },
+  );
+
   it.each([
     ["", {}, "no-earlier-commit", "no recorded rollout"],
     ["b1! a1!", {}, "no-earlier-commit", "no good commit before b1"],
