@@ -1,7 +1,9 @@
 import { AgentError, ClusterError } from "../../core/model/base/errors.ts";
 import { chooseRollback, type RollbackRequest } from "../../core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import type { RollbackDocument } from "../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -12,6 +14,7 @@ import { pause } from "../runtime/timers.ts";
 import { readStatusWithLiveness } from "./status.ts";
 
 const POLL_MS = 500;
+const BELOW_MAX = 5;
 
 /**
  * Stores a rollback for the leader.
@@ -45,6 +48,8 @@ type RollbackOutcome = Exclude<RollbackDocument["outcome"], "planned">;
 export interface RollbackProgress {
   readonly outcome: RollbackOutcome;
   readonly status: StackStatus;
+  /** After a failure, the first descendants that are not done. Their status has the cause. */
+  readonly below: readonly StackStatus[];
 }
 
 interface FollowOptions {
@@ -73,16 +78,35 @@ export async function followRollback(
       const outcome = isSameRequest(stored, rollback) ? assess(status, rollback) : "ended";
       if (signal.aborted) break;
       if (isSameRequest(status.rollback, rollback)) onStatus(status);
-      if (outcome !== "in-progress") return { outcome, status };
+      if (outcome !== "in-progress") return await withBelow(stack, { outcome, status });
       // An agent that was seen may only be restarting.
-      if (!isWatched && !hasSeenAgent) return { outcome: "no-agent", status };
+      if (!isWatched && !hasSeenAgent) return { outcome: "no-agent", status, below: [] };
       hasSeenAgent = true;
     } catch (error) {
       if (!(error instanceof AgentError) || error.retry !== "after-wait") throw error;
     }
     await pause(ports.clock, POLL_MS, signal);
   }
-  return { outcome: "in-progress", status };
+  return { outcome: "in-progress", status, below: [] };
+}
+
+async function withBelow(
+  { setup }: Reconciler,
+  { outcome, status }: Omit<RollbackProgress, "below">,
+): Promise<RollbackProgress> {
+  const { notInSync = [] } = outcome === "failed" ? (status.children ?? {}) : {};
+  const names = notInSync.flatMap(({ name, below = [] }) => [name, ...below]);
+  const refs = names.map((name) => ({
+    id: stateConfigMapId(name, setup.agentNamespace),
+    apiVersion: "v1",
+  }));
+  const states = refs.length === 0 ? [] : (await setup.ports.agentCluster.readMany(refs)).values();
+  const unfinished = [...states]
+    .flatMap(
+      (each) => (each.kind === "present" && readStatus(readStoredState(each.object).status)) || [],
+    )
+    .filter((each) => rolloutOf(each) !== "complete");
+  return { outcome, status, below: unfinished.slice(0, BELOW_MAX) };
 }
 
 type Identity = Pick<StoredRollback, "to" | "since">;

@@ -28,7 +28,7 @@ function findRollbackEvents(previous: StackStatus, status: StackStatus): readonl
   if (rollback === undefined) return [];
   const { changed, replaced } = findChangedObjects(previous, status);
   const before = new Map(replaced.map(({ id, appliedRevision }) => [id, appliedRevision]));
-  const note = `${explainRollback(rollback, true)}: ${noteText(noteRollback(rollback, name))}`;
+  const note = `${explainRollback(rollback, false)}: ${noteText(noteRollback(rollback, name))}`;
   return changed
     .filter(
       ({ id, appliedRevision }) => appliedRevision === revision && before.get(id) !== revision,

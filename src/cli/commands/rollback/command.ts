@@ -93,8 +93,13 @@ async function rollBack(
   if (command.isDryRun) return EXIT_CODES.success;
   if (context.signal.aborted) return EXIT_CODES.notInSync;
   if (choice.kind === "chosen") await requestRollback(stack, request, rollback);
-  const { outcome, status } = await follow(stack, rollback, command, context);
-  showDocument(command, { ...preview, outcome, stacks: [status] }, context, renderOutcome);
+  const { outcome, status, below } = await follow(stack, rollback, command, context);
+  showDocument(
+    command,
+    { ...preview, outcome, stacks: [status, ...below] },
+    context,
+    renderOutcome,
+  );
   if (outcome === "rolled-back") return EXIT_CODES.success;
   const hasError = outcome === "failed" && status.revision !== rollback.to && hasStackError(status);
   return hasError ? EXIT_CODES.requestFailed : EXIT_CODES.notInSync;
@@ -148,6 +153,6 @@ async function follow(
   // A request that hangs must not outlast the timeout.
   return Promise.race([
     followRollback(stack, rollback, { signal, onStatus }),
-    once(signal, "abort").then(() => ({ outcome: "in-progress", status }) as const),
+    once(signal, "abort").then(() => ({ outcome: "in-progress", status, below: [] }) as const),
   ]).finally(() => progress.end());
 }

@@ -36,7 +36,7 @@ export const rollbackDocumentSchema = z.object({
   plan: stackSchema.exactOptional(),
   /** Why there is no plan, although the configuration names the repository. */
   planError: z.string().exactOptional(),
-  /** The stack's last status. */
+  /** The stack's last status and, after a failure, that of up to five unfinished descendants. */
   stacks: z.array(stackSchema),
 });
 export type RollbackDocument = Published<typeof rollbackDocumentSchema>;

@@ -23,8 +23,7 @@ export function describeState(stack: StackStatus): StateSummary {
   const { hotfixes = [], rollback, suspended, window } = stack;
   const { text, tone } = state ?? withMode(summarizeProgress(stack), stack);
   // The progress includes a rollback, but the more severe states do not.
-  const rollbackText =
-    state && rollback && explainRollback(rollback, withoutReady(stack.objects).every(isSettled));
+  const rollbackText = state && rollback && explainRollback(rollback, hasReturned(stack));
   const parts = [
     ...(isRollbackInOutage(stack) ? [rollbackText, text] : [text, rollbackText]),
     window && explainWindow(window, stack),
@@ -51,6 +50,14 @@ function findSevereState(stack: StackStatus): StateSummary | undefined {
 function isRollbackInOutage({ notEnforcing, refusals, revision, rollback }: StackStatus): boolean {
   const hasOutage = refusals.some(({ id }) => id === "");
   return hasOutage && notEnforcing === undefined && revision === rollback?.to;
+}
+
+function hasReturned({ children, healthChecks, objects }: StackStatus): boolean {
+  return (
+    withoutReady(objects).every(isSettled) &&
+    healthChecks === undefined &&
+    children?.rolledOut === children?.total
+  );
 }
 
 export function explainManualRepair(name: string): string {

@@ -218,4 +218,6 @@ test("an object gets one Event when it is rolled back, and when its hot-fix star
       .join(","),
   );
   expect(reasons).toEqual(["", "", "RolledBack", "", "HotfixStarted", "", "HotfixEnded"]);
+  const [applied] = findIncidentEvents(before, { ...rolledBack, objects: [rolling] });
+  expect(applied?.note).toMatch(/^rolling back/);
 });
