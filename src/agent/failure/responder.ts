@@ -5,6 +5,7 @@ import { decideResponse, type FailedRollout } from "../../core/plan/failure/resp
 import {
   advanceStallClock,
   DEFAULT_AFTER_MS,
+  restoreStallClock,
   type StallClock,
 } from "../../core/plan/failure/stall-clock.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
@@ -43,8 +44,8 @@ interface Watched extends Pick<FailedRollout, "records" | "stalled"> {
 }
 
 /**
- * Carries out `onFailure`. A stack responds only to stalls of its own objects, so the smallest unit
- * that has failed goes back. Its configured stack opens the pull request.
+ * Carries out `onFailure`. A stack responds only to stalls of its own objects and health checks, so
+ * the smallest unit that has failed goes back. Its configured stack opens the pull request.
  */
 export class FailureResponder {
   readonly #parts: Parts;
@@ -103,7 +104,6 @@ export class FailureResponder {
   async respond(snapshot: Snapshot, status: StackStatus, isLeader: () => boolean): Promise<void> {
     const { elector, queue, setup, state } = this.#parts;
     if (setup.config.onFailure === undefined && !state.current?.content.failure) return;
-    // Only time that this leader has observed counts.
     if (!isLeader() || this.#term !== elector.term) {
       [this.#watched, this.#actsAtMs, this.#term] = [undefined, undefined, elector.term];
     }
@@ -193,15 +193,26 @@ export class FailureResponder {
     return undefined;
   }
 
-  #watch({ objects }: StackStatus, nowMs: number): Watched | undefined {
+  #watch({ healthChecks = [], objects }: StackStatus, nowMs: number): Watched | undefined {
     const { rollouts, setup } = this.#parts;
     const [newest, ...earlier] = rollouts.records;
     if (newest?.outcome !== "failed" || newest.trigger === "rollback") return undefined;
     const previous = this.#watched?.records[0].number === newest.number ? this.#watched : undefined;
-    const unready = withoutReady(objects).filter(({ mode }) => mode !== "observe");
-    const afterMs = setup.config.onFailure?.after ?? DEFAULT_AFTER_MS;
-    const clock = advanceStallClock(previous?.clock, unready, { nowMs, afterMs });
+    const isLate = nowMs >= Date.parse(newest.start) + setup.rules.progressDeadlineMs;
+    const reason = isLate ? "ProgressDeadlineExceeded" : "HealthCheckFailed";
+    const unready = [
+      ...withoutReady(objects).filter(({ mode }) => mode !== "observe"),
+      ...healthChecks.map(({ target, message, isProgressing }) => ({
+        id: target,
+        phase: isProgressing ? ("ApplyingChanges" as const) : ("Stalled" as const),
+        cause: { pod: "", reason, message },
+      })),
+    ];
     const stalled = unready.filter(({ phase }) => phase === "Stalled");
+    const ids = stalled.map(({ id }) => id);
+    const start = previous?.clock ?? restoreStallClock(newest, ids);
+    const afterMs = setup.config.onFailure?.after ?? DEFAULT_AFTER_MS;
+    const clock = advanceStallClock(start, unready, { nowMs, afterMs });
     if (stalled.length === 0) return previous && { ...previous, clock };
     return { records: [newest, ...earlier], stalled, clock };
   }

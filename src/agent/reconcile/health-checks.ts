@@ -16,6 +16,7 @@ import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { OwnedLists } from "../cache/owned-lists.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
+import { digestContent } from "../source/revision-content.ts";
 import type { StackDependencies } from "../stacks/dependencies.ts";
 import { readRollout } from "./planning/cluster-queries.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
@@ -40,7 +41,7 @@ interface Parts {
 export class HealthChecks {
   readonly #parts: Parts;
   #passed: DesiredState | undefined;
-  #started: { readonly desired: DesiredState; readonly atMs: number } | undefined;
+  #started: { readonly content: string; readonly atMs: number } | undefined;
   #unmet: readonly HealthCheckStatus[] = [];
 
   constructor(parts: Parts) {
@@ -57,7 +58,8 @@ export class HealthChecks {
     return this.#parts.setup.ports.clock.now() + (isProgressing ? POLL_MS : STALLED_POLL_MS);
   }
 
-  async update({ plan, snapshot: { desired } }: PlannedPass, isSinglePass: boolean): Promise<void> {
+  async update({ plan, snapshot }: PlannedPass, isSinglePass: boolean): Promise<void> {
+    const { desired, digest, memos } = snapshot;
     const { config, ports, rules } = this.#parts.setup;
     if (config.gates.healthChecks === undefined || this.#passed === desired) return;
     if (!plan.objects.every(({ phase }) => FINAL_PHASES.has(phase))) {
@@ -65,14 +67,16 @@ export class HealthChecks {
       return;
     }
     const nowMs = ports.clock.now();
-    if (this.#started?.desired !== desired) this.#started = { desired, atMs: nowMs };
+    // Commits that change none of the objects must not keep extending the deadline.
+    const content = memos.call(digestContent, desired.manifests, digest);
+    if (this.#started?.content !== content) this.#started = { content, atMs: nowMs };
     const isLate = nowMs >= this.#started.atMs + rules.progressDeadlineMs;
     const unmet = (await this.#parts.requests.run({
       keys: [],
       send: async () => this.#read(desired, isSinglePass),
     })) ?? [{ target: "gates.healthChecks", message: "they are being read", isProgressing: true }];
     this.#unmet = unmet.map((each) => ({ ...each, isProgressing: each.isProgressing && !isLate }));
-    if (unmet.length === 0) this.#passed = desired;
+    if (unmet.length === 0) [this.#passed, this.#started] = [desired, undefined];
   }
 
   async #read(desired: DesiredState, isSinglePass: boolean): Promise<readonly HealthCheckStatus[]> {

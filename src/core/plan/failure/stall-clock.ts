@@ -1,3 +1,4 @@
+import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 
 /** How long an object must be stalled before `onFailure` acts, unless `onFailure.after` is set. */
@@ -9,6 +10,17 @@ export interface StallClock {
   readonly objects: ReadonlyMap<string, { readonly totalMs: number; readonly isStalled: boolean }>;
   /** When the first stall counts, if it goes on. `undefined` while no object is stalled. */
   readonly dueAtMs: number | undefined;
+}
+
+/** The clock at a rollout's failure, for a leader that has not watched it. Its cause names the object. */
+export function restoreStallClock(
+  { cause = "", end = "" }: Pick<RolloutRecord, "cause" | "end">,
+  ids: readonly string[],
+): StallClock | undefined {
+  const id = ids.find((each) => cause.startsWith(`${each}:`) || cause.startsWith(`${each} `));
+  const atMs = Date.parse(end);
+  if (id === undefined || Number.isNaN(atMs)) return undefined;
+  return { atMs, objects: new Map([[id, { totalMs: 0, isStalled: true }]]), dueAtMs: undefined };
 }
 
 /**

@@ -1,6 +1,7 @@
-import { expect, test } from "vitest";
+import { assert, expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import { ForgeError } from "../../../../src/core/model/base/errors.ts";
+import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -176,4 +177,35 @@ test("a parent whose own object fails goes back, and its children start no rollb
   expect(agent.statusOf("prod")?.rollback).toMatchObject({ automatic: true });
   expect(agent.stackOf("db")?.state.current?.content.rollback ?? "").toBe("");
   expect(Object.keys(agent.proposed())).toEqual(["clusters/prod/own.yaml"]);
+});
+
+test("a restart does not start the wait again", async () => {
+  const agent = await runFailingParent(FILES, { onFailure: { rollback: true, after: "2m" } });
+  await agent.pushAndWait(BAD);
+  const before = agent.statusOf("web")?.onFailure;
+  await agent.restart();
+  expect(agent.statusOf("web")?.onFailure).toEqual({ actsAt: before?.actsAt ?? "unset" });
+  await agent.clock.advance(65_000);
+  expect(agent.statusOf("web")?.rollback).toMatchObject({ automatic: true });
+});
+
+test("a health check that misses the deadline fails the rollout, despite unrelated commits", async () => {
+  const healthChecks = [{ apiVersion: "v1", kind: "ConfigMap", name: "outside" }];
+  const gates = { healthChecks, progressDeadline: "60s" };
+  const agent = await runFailingParent(FILES, { gates });
+  const metadata = { name: "outside", namespace: "shop", uid: "outside", resourceVersion: "1" };
+  agent.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });
+  await agent.clock.advance(10_000);
+  agent.cluster.remove("ConfigMap/shop/outside");
+  await agent.push({ "clusters/prod/own.yaml": configMapText("own", "2") });
+  await agent.pushAndWait({ "README.md": "unrelated" });
+  expect(agent.statusOf("prod")?.rollback).toBeUndefined();
+  await agent.clock.advance(10_000);
+  expect(agent.stackOf("prod")?.rollouts.records.find(({ number }) => number === 2)).toMatchObject({
+    outcome: "failed",
+    cause: "ConfigMap/shop/outside: it does not exist",
+  });
+  expect(agent.valueOf("shop/own")).toBe("1");
+  expect(agent.pulls()).toMatchObject([{ body: expect.stringMatching(/outside` stalled/) }]);
+  expect(describeState(agent.statusOf("prod") ?? assert.fail()).text).toContain("rolling back");
 });
