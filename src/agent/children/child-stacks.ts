@@ -15,7 +15,7 @@ import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { ChildrenStatus } from "../../core/report/documents/children-status.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import type { ChildRollout } from "../../core/report/history/children.ts";
+import type { Beginning, ChildRollout } from "../../core/report/history/children.ts";
 import {
   type ChildState,
   childStateOf,
@@ -271,12 +271,19 @@ export class ChildStacks {
   listRollouts(parent: StackConfig): readonly ChildRollout[] {
     const { stacks = [] } = this.#tree.children.get(parent.name) ?? {};
     return stacks
-      .filter((each) => each.parent.sharesCommit && !["observe", "off"].includes(each.mode))
-      .map(({ name }) => {
+      .filter((each) => !["observe", "off"].includes(each.mode))
+      .flatMap(({ name, parent: { sharesCommit } }) => {
         const child = this.#running(name);
+        if (!sharesCommit && child === undefined && !this.#lookup.isInTransition(name)) return [];
         const status = child?.state.current && currentStatusOf(child);
-        return { name, status, newest: child?.rollouts.records[0] };
+        return { name, hasOwnSource: !sharesCommit, status, newest: child?.rollouts.records[0] };
       });
+  }
+
+  /** Has a child's ancestors store their rollouts before it begins its own. @throws {ClusterError} */
+  async recordAbove({ parent }: StackConfig, beginning: Beginning): Promise<void> {
+    if (parent === undefined) return;
+    await this.#running(parent.name)?.rollouts.cover(parent.sharesCommit ? [beginning] : []);
   }
 
   /** The parent's unreadable inputs, if they keep a child that has no declaration from being removed. */

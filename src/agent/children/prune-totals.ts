@@ -10,6 +10,7 @@ import {
   ancestorsOf,
   findKeptDependent,
   findRemovalHold,
+  predatesRollback,
   type StackLookup,
 } from "./removal-holds.ts";
 import { explainUnreadyReplacement, findReplacements } from "./replacements.ts";
@@ -142,6 +143,7 @@ export class PruneTotals {
       unplanned: totals.unplanned.find((name) => name !== config.name),
       removal: config.parent?.isRemoved && {
         keptFor: findKeptDependent(config, this.#lookup),
+        predatesRollback: predatesRollback(config, this.#lookup),
         hold:
           findRemovalHold(config, this.#lookup) ??
           explainUnreadyReplacement(this.#replacements.get(config) ?? [], this.#lookup),

@@ -97,6 +97,23 @@ export function findKeptDependent(child: StackConfig, lookup: StackLookup): stri
   return rollout === "complete" && orphans.length + (children?.total ?? 0) > 0 ? name : undefined;
 }
 
+/** Whether a removed child was running before the rollouts that an ancestor's rollback undoes. */
+export function predatesRollback(child: StackConfig, lookup: StackLookup): boolean {
+  const first = lookup.running(child.name)?.rollouts.records.at(-1);
+  if (first?.end === undefined) return false;
+  const { commit, end } = first;
+  return ancestorsOf(child, lookup.tree()).some(({ name }) => {
+    const ancestor = lookup.running(name);
+    if (ancestor === undefined) return false;
+    const { commit: target, passed } = ancestor.source.pins;
+    const sinceMs = Date.parse(passed.rolledBackAt ?? "");
+    const records = ancestor.rollouts.records.filter(({ start }) => Date.parse(start) < sinceMs);
+    const targetIndex = records.findIndex((each) => each.commit === target);
+    const undone = records.slice(0, Math.max(0, targetIndex));
+    return end < (undone.at(-1)?.start ?? "") && undone.every((each) => each.commit !== commit);
+  });
+}
+
 /**
  * Whether the stack has activated its newest commit. Until then, a new leader falls back to the recorded
  * revision, and an old confirmation of that revision must not count.

@@ -1,5 +1,6 @@
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { Beginning } from "../../core/report/history/children.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackErrors } from "../runtime/errors.ts";
@@ -30,7 +31,10 @@ export interface RunningStack {
   >;
   readonly cache: Pick<ClusterCache, "orphans">;
   readonly reports: { remove(): boolean };
-  readonly rollouts: { readonly records: readonly RolloutRecord[] };
+  readonly rollouts: {
+    readonly records: readonly RolloutRecord[];
+    cover(below: readonly Beginning[]): Promise<void>;
+  };
   readonly status: StackStatus;
   readonly ownStatus: StackStatus;
   readonly health: StackHealth;

@@ -1,5 +1,7 @@
+import pLimit from "p-limit";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
+import { Memos } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import {
   countUnreported,
@@ -13,8 +15,10 @@ import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
+  type Beginning,
   findChildChanges,
   findChildRollouts,
+  listSharedRollouts,
   withChildProgress,
 } from "../../core/report/history/children.ts";
 import { findManualRepairs } from "../../core/report/history/manual-repairs.ts";
@@ -36,8 +40,9 @@ import {
 import type { Execution } from "../apply/executor.ts";
 import type { ChildStacks } from "../children/child-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { digestContent } from "../source/revision-content.ts";
+import { digestContent, digestDeclarations, hasSecret } from "../source/revision-content.ts";
 import type { SourceTracker } from "../source/tracker.ts";
+import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 
@@ -46,8 +51,9 @@ type Records = readonly RolloutRecord[];
 interface Parts {
   readonly setup: StackSetup;
   readonly source: SourceTracker;
-  readonly state: Pick<StateStore, "current" | "suspension">;
-  readonly children: Pick<ChildStacks, "listRollouts">;
+  readonly state: Pick<StateStore, "allowsWrites" | "current" | "suspension" | "write">;
+  readonly elector: Pick<LeaderElector, "isLeader">;
+  readonly children: Pick<ChildStacks, "listRollouts" | "recordAbove">;
 }
 
 /**
@@ -61,6 +67,8 @@ export class RolloutRecorder {
   #unstored: { readonly base: string; readonly text: string } | undefined;
   /** The last commit that was fully rolled out. Only its inputs can make it roll out again. */
   #doneCommit = "";
+  readonly #memos = new Memos();
+  readonly #coverQueue = pLimit(1);
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -89,17 +97,38 @@ export class RolloutRecorder {
     const { records } = this;
     const children = this.#parts.children.listRollouts(this.#parts.setup.config);
     const own = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];
-    if (own.length + children.length === 0 && snapshot.isRollback !== true) return undefined;
+    const isPlain = snapshot.isRollback !== true && !declaresChildren(this.#parts.setup.config);
+    if (own.length === 0 && isPlain) return undefined;
     const origin = this.#origin(snapshot);
     const isSame = hasSameContent(records[0], origin);
     const begins =
-      this.#isRollbackDue(origin) ||
-      (own.length > 0 && !isSame) ||
-      (!isAt(records[0], origin) && findChildRollouts(children, origin, records[0]).length > 0);
+      (own.length > 0 && !isSame) || (await this.#isDue(origin, listSharedRollouts(children)));
     if (!begins && !isSame) return undefined;
-    const begun = begins ? await this.#begin(records, origin) : records;
+    const begun = begins ? await this.#beginAfterAncestors(records, origin) : records;
     const next = addChanges(begun, [...own, ...findChildChanges(children, begun)], this.#mask);
     return next === records ? undefined : this.#serialize(next);
+  }
+
+  /**
+   * Stores the rollout that a child is about to begin its part of, because the child's pass may be
+   * ahead of this stack's. A leader on another replica follows once it sees the child's record.
+   * @throws {ClusterError}
+   */
+  async cover(below: readonly Beginning[]): Promise<void> {
+    const { elector, source, state } = this.#parts;
+    await this.#coverQueue(async () => {
+      const { desired, pins } = source;
+      function mayWrite(): boolean {
+        return elector.isLeader && state.allowsWrites && source.isCurrent(desired?.revision ?? "");
+      }
+      if (desired === undefined || !mayWrite()) return;
+      const { records } = this;
+      const base = state.current?.content.rollouts;
+      const origin = this.#origin({ desired, isRollback: pins.isRollback });
+      if (!(await this.#isDue(origin, below))) return;
+      const rollouts = this.#serialize(await this.#beginAfterAncestors(records, origin));
+      await state.write((newest) => (mayWrite() && newest.rollouts === base ? { rollouts } : {}));
+    });
   }
 
   /** Adds the manual repairs to a status, unless the active revision has succeeded before. */
@@ -129,6 +158,7 @@ export class RolloutRecorder {
     const progress = withChildProgress(
       assessProgress(status, execution.results),
       children.listRollouts(setup.config),
+      records,
     );
     const begun = await this.#findSubject(records, snapshot, progress);
     if (begun === undefined) return;
@@ -171,14 +201,17 @@ export class RolloutRecorder {
     return this.#begin(records, newest === undefined ? { ...origin, trigger: "found" } : origin);
   }
 
-  #origin(snapshot: Snapshot): Origin {
-    const { desired, digest, isRollback, memos } = snapshot;
-    const { inputs, pins } = this.#parts.source;
+  #origin({ desired, isRollback }: Pick<Snapshot, "desired" | "isRollback">): Origin {
+    const { digest } = this.#parts.setup.ports;
+    const { active, inputs, pins } = this.#parts.source;
+    const declarations =
+      active?.declarations && this.#memos.call(digestDeclarations, active.declarations, digest);
     const revision: Omit<Origin, "trigger"> = {
       commit: desired.revision,
       ...(inputs.id !== undefined && { inputs: inputs.id }),
       ...(pins.overrodeWindow && { overrodeWindow: true }),
-      content: memos.call(digestContent, desired.manifests, digest),
+      content: this.#memos.call(digestContent, desired.manifests, digest),
+      ...(declarations !== undefined && { declarations }),
     };
     if (isRollback === true) return { trigger: "rollback", ...revision };
     const [newest] = this.records;
@@ -187,12 +220,33 @@ export class RolloutRecorder {
     return { trigger: hasNewInputs ? "inputs" : "commit", ...revision };
   }
 
+  /** Whether a rollout begins although none of the stack's own objects may change. */
+  async #isDue(origin: Origin, below: readonly Beginning[]): Promise<boolean> {
+    const { setup, source } = this.#parts;
+    const [newest] = this.records;
+    if (this.#isRollbackDue(origin)) return true;
+    if (isAt(newest, origin)) return false;
+    if (findChildRollouts(below, origin, newest).length > 0) return true;
+    if (newest === undefined || ["observe", "off"].includes(setup.config.mode)) return false;
+    // A declaration takes effect without a write, and its child may follow another repository.
+    if (newest.declarations !== origin.declarations) return true;
+    if (source.active?.declarations?.toolObjects?.some(hasSecret) !== true) return false;
+    const difference = await source.pins.comparer.compare(newest, origin);
+    return typeof difference !== "string" && difference.has(setup.config.name);
+  }
+
   /** A stack's own rollback is recorded even if it changes nothing, because a command waits for it. */
   #isRollbackDue(origin: Origin): boolean {
     const [newest] = this.records;
     if (origin.trigger !== "rollback") return false;
     if (newest?.trigger === "rollback" && isAt(newest, origin)) return false;
     return parseRollback(this.#parts.state.current?.content.rollback)?.to === origin.commit;
+  }
+
+  async #beginAfterAncestors(records: Records, origin: Origin): Promise<Records> {
+    const { children, setup } = this.#parts;
+    await children.recordAbove(setup.config, { ...origin, start: this.#now });
+    return this.#begin(records, origin);
   }
 
   async #begin(records: Records, origin: Origin): Promise<Records> {

@@ -1,10 +1,11 @@
 import { dequal } from "dequal";
-import type { Declaration } from "../../core/config/children/declarations.ts";
+import type { Declaration, Declarations } from "../../core/config/children/declarations.ts";
 import type { ToolObject } from "../../core/config/tools/tool.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
+import { canonicalText } from "../../core/model/object/json.ts";
 import { annotationOf } from "../../core/model/object/live-object.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { Checkout } from "./checkout.ts";
@@ -14,6 +15,27 @@ export function digestContent(manifests: readonly Manifest[], digest: Digest): s
   return digest(manifests.map((each) => each.digest ?? JSON.stringify(each.body)).join()).slice(
     -16,
   );
+}
+
+/**
+ * The `declarations` of a rollout's record. The digest has no key, so it leaves out the settings of
+ * an object that has a secret.
+ */
+export function digestDeclarations(
+  { children, toolObjects = [] }: Declarations,
+  digest: Digest,
+): string | undefined {
+  const texts = [
+    ...children.flatMap(({ name, object, spec }) => (object ? [] : name + canonicalText(spec))),
+    ...toolObjects.map(
+      (each) => objectKey(each.id) + (hasSecret(each) ? "" : canonicalText(each.body)),
+    ),
+  ];
+  return texts.length === 0 ? undefined : digest(texts.toSorted().join()).slice(-16);
+}
+
+export function hasSecret({ secrets = [], problems = [] }: ToolObject): boolean {
+  return secrets.length + problems.length > 0;
 }
 
 /** Whether two checkouts have the same objects and declarations, wherever in the files they are. */

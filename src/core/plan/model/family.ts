@@ -29,4 +29,6 @@ interface ChildRemoval {
   readonly hold: string | undefined;
   /** A stack that depends on it, and that a rollback keeps. */
   readonly keptFor?: string | undefined;
+  /** Whether it is older than the rollouts that a rollback undoes, as after a move between parents. */
+  readonly predatesRollback?: boolean | undefined;
 }

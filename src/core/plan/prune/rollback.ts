@@ -23,7 +23,7 @@ export function keepRollbackData(
     holders.map(({ key }) => [key, "a rollback deletes nothing that may hold data"]),
   );
   const namespaces = new Set(context.select(selectDataNamespace).values());
-  const keptFor = snapshot.family?.removal?.keptFor;
+  const { keptFor, predatesRollback } = snapshot.family?.removal ?? {};
   const childData =
     snapshot.family?.removal && holders.find(({ ref }) => !CONTAINER_KINDS.has(kindKey(ref.id)));
   for (const { key, ref, object } of orphans) {
@@ -32,6 +32,8 @@ export function keepRollbackData(
     const isPassword = kindKey(ref.id) === "Secret" && retentionOf(object) !== "disposable";
     if (keptFor !== undefined) {
       reasons.set(key, `stack ${keptFor} needs it, and a rollback keeps that`);
+    } else if (predatesRollback === true) {
+      reasons.set(key, "a rollback removes no child stack that came from another parent");
     } else if (childData !== undefined) {
       reasons.set(key, `a rollback removes no child stack with data, such as ${childData.key}`);
     } else if (isPassword && namespaces.has(ref.id.namespace)) {

@@ -15,6 +15,8 @@ export const rolloutRecordSchema = z.object({
   inputs: z.string().exactOptional(),
   /** A digest of what the commit renders to. It reveals no secret. */
   content: z.string().exactOptional(),
+  /** A digest of the declarations of child stacks, if there are any. It reveals no secret. */
+  declarations: z.string().exactOptional(),
   subject: z.string(),
   author: z.string(),
   start: z.string(),

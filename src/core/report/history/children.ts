@@ -6,9 +6,10 @@ import { describeValidationError } from "../messages/errors.ts";
 import { type ChildState, childStateOf } from "../status/children.ts";
 import type { Changes, Progress } from "./observation.ts";
 
-/** A child that is at its parent's commit. */
 export interface ChildRollout {
   readonly name: string;
+  /** Set if it follows another repository or ref than its parent. */
+  readonly hasOwnSource?: boolean;
   /** `undefined` while it is starting, or has not assessed its commit. */
   readonly status: StackStatus | undefined;
   readonly newest: RolloutRecord | undefined;
@@ -16,27 +17,50 @@ export interface ChildRollout {
 
 type Revision = Pick<RolloutRecord, "commit" | "inputs" | "trigger">;
 
+/** What a parent needs to know of a child's rollout before that is stored. */
+export type Beginning = Pick<RolloutRecord, "commit" | "trigger" | "start">;
+
+/** The newest rollouts of the children that are at their parent's commit. */
+export function listSharedRollouts(children: readonly ChildRollout[]): readonly RolloutRecord[] {
+  return children.flatMap(({ hasOwnSource, newest }) => (hasOwnSource ? [] : (newest ?? [])));
+}
+
 /** The rollouts of children that the parent's `revision` began, and that `previous` does not cover. */
-export function findChildRollouts(
-  children: readonly ChildRollout[],
+export function findChildRollouts<Rollout extends Beginning>(
+  rollouts: readonly Rollout[],
   revision: Revision,
   previous: RolloutRecord | undefined,
-): readonly RolloutRecord[] {
+): readonly Rollout[] {
   const hasNewInputs = previous !== undefined && previous.inputs !== revision.inputs;
-  function isCaused({ trigger }: RolloutRecord): boolean {
+  function isCaused({ trigger }: Beginning): boolean {
     if (trigger === "inputs") return hasNewInputs;
     return trigger === "rollback" ? revision.trigger === "rollback" : trigger !== "found";
   }
-  function isLater({ commit, start }: RolloutRecord): boolean {
+  function isLater({ commit, start }: Beginning): boolean {
     if (previous === undefined) return true;
     if (commit === previous.commit && !hasNewInputs) return false;
     // A child stays at the last commit that touched it, so another commit may belong to either.
     const isAtRevision = commit === revision.commit && commit !== previous.commit;
     return isAtRevision ? start >= previous.start : start > (previous.end ?? previous.start);
   }
-  return children.flatMap(({ newest }) =>
-    newest !== undefined && isCaused(newest) && isLater(newest) ? newest : [],
-  );
+  return rollouts.filter((each) => isCaused(each) && isLater(each));
+}
+
+/** When the declarations first changed after the last good rollout. */
+function findRedeclaration(records: readonly RolloutRecord[]): string | undefined {
+  const goodIndex = records.findIndex(({ outcome }) => outcome === "succeeded");
+  const open = goodIndex === -1 ? records : records.slice(0, goodIndex);
+  return open.findLast((each) => each.declarations !== records[goodIndex]?.declarations)?.start;
+}
+
+/** The newest rollout of a child with its own source, if it may be due to a changed declaration. */
+function findRedeclared(
+  { hasOwnSource, newest }: ChildRollout,
+  since: string | undefined,
+): RolloutRecord | undefined {
+  return hasOwnSource && since !== undefined && (newest?.end ?? since) >= since
+    ? newest
+    : undefined;
 }
 
 /** What the children change as part of their parent's newest rollout, unless that has succeeded. */
@@ -45,17 +69,42 @@ export function findChildChanges(
   [newest, previous]: readonly RolloutRecord[],
 ): readonly Changes[] {
   if (newest === undefined || newest.outcome === "succeeded") return [];
-  return findChildRollouts(children, newest, previous);
+  const since = newest.declarations === previous?.declarations ? undefined : newest.start;
+  return [
+    ...findChildRollouts(listSharedRollouts(children), newest, previous),
+    ...children.flatMap((each) => findRedeclared(each, since) ?? []),
+  ];
 }
 
 /** Adds the progress of the children to that of their parent's own objects. */
-export function withChildProgress(own: Progress, children: readonly ChildRollout[]): Progress {
-  const all = [own, ...children.map(assessChild)];
+export function withChildProgress(
+  own: Progress,
+  children: readonly ChildRollout[],
+  records: readonly RolloutRecord[],
+): Progress {
+  const since = findRedeclaration(records);
+  const all = [
+    own,
+    ...children.map((each) =>
+      each.hasOwnSource ? assessOwnSource(each, since) : assessChild(each),
+    ),
+  ];
   return {
     isDone: all.every(({ isDone }) => isDone),
     cause: all.find(({ cause }) => cause !== undefined)?.cause,
     held: all.flatMap(({ held }) => held),
   };
+}
+
+/** A parent answers for such a child's declaration, but not for the commits of its source. */
+function assessOwnSource(child: ChildRollout, since: string | undefined): Progress {
+  const { name, status } = child;
+  if (since === undefined || status?.suspended !== undefined) return { isDone: true, held: [] };
+  if (childStateOf(name, status).isProgressing) return { isDone: false, held: [] };
+  const newest = findRedeclared(child, since);
+  if (newest === undefined) return { isDone: true, held: [] };
+  // A changed declaration reaches it as a change of inputs.
+  return assessChild({ ...child, newest: { ...newest, trigger: "commit" } });
 }
 
 function assessChild({ name, status, newest }: ChildRollout): Progress {

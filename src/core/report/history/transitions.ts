@@ -18,7 +18,7 @@ type Mask = (text: string) => string;
 /** What identifies the active revision of a stack, and why it is active. */
 export type Origin = Pick<
   RolloutRecord,
-  "trigger" | "commit" | "inputs" | "content" | "overrodeWindow"
+  "trigger" | "commit" | "inputs" | "content" | "declarations" | "overrodeWindow"
 >;
 
 /** Whether the record is of this commit, rendered with these inputs. */
@@ -26,9 +26,12 @@ export function isAt(record: RolloutRecord | undefined, origin: Origin): boolean
   return record?.commit === origin.commit && record.inputs === origin.inputs;
 }
 
-/** Whether the record's rollout leads to the same objects, although the commit may be a later one. */
+/** Whether the record's rollout leads to the same objects and declarations, perhaps at a later commit. */
 export function hasSameContent(record: RolloutRecord | undefined, origin: Origin): boolean {
-  return isAt(record, origin) || (record?.content ?? null) === origin.content;
+  if (isAt(record, origin)) return true;
+  return (
+    (record?.content ?? null) === origin.content && record?.declarations === origin.declarations
+  );
 }
 
 /** Adds a rollout in progress. One that was in progress is superseded. */

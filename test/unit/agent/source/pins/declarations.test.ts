@@ -1,0 +1,226 @@
+import { assert, expect, test } from "vitest";
+import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
+import { type JsonObject, textAt } from "../../../../../src/core/model/object/json.ts";
+import { chooseRollback } from "../../../../../src/core/plan/inventory/rollback-target.ts";
+import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
+import { child, PARENT } from "../../../../support/agent/child-removal.ts";
+import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { dataObject } from "../../../../support/agent/flux-inputs.ts";
+import { liveValue, stateText } from "../../../../support/agent/pins.ts";
+
+const url = "https://git.example/team/other";
+/** The fake clock starts at 00:16:40. */
+const FREEZE = { kind: "deny", schedule: "20 0 * * *", duration: "5m" };
+const CLOSES_AT_MS = 20 * 60_000;
+
+function declare(X: string, path = "one") {
+  const spec = { source: { url, path }, substitute: { vars: { X } } };
+  return { "clusters/prod/web.yaml": stackDocument("web", spec) };
+}
+
+function own(value: string) {
+  return { "clusters/prod/own.yaml": configMapText("own", value) };
+}
+
+async function runProd(settings: JsonObject = {}, files = {}) {
+  const children = { from: ["lockstep", "flux"], allow: { repositories: [url] } };
+  const agent = await runParent({ ...own("1"), ...files }, { children, ...settings });
+  agent.repository("other").commit({
+    "one/b.yaml": configMapText("b", "one ${X}"),
+    "two/b.yaml": configMapText("b", "two ${X}"),
+  });
+  function records(stack = "prod") {
+    return parseRollouts(stateText(agent.cluster, stack, "rollouts"));
+  }
+  return {
+    ...agent,
+    records,
+    value: (name = "b") => liveValue(agent.cluster, `shop/${name}`),
+    async rollBack(stack = "prod"): Promise<void> {
+      const nowMs = agent.clock.now();
+      const choice = chooseRollback({ stack, records: records(stack), reason: "", nowMs });
+      assert(choice.kind === "chosen");
+      await agent.editState(stack, { rollback: JSON.stringify(choice.rollback) });
+      await agent.clock.advance(20_000);
+    },
+  };
+}
+
+test("a rollback keeps a child in another repository that an earlier commit added", async () => {
+  const prod = await runProd();
+  await prod.push(declare("a"));
+  await prod.push(own("bad"));
+  await prod.rollBack();
+  expect([prod.value("own"), prod.value(), prod.deletes()]).toEqual(["1", "one a", []]);
+});
+
+test.each([
+  ["variables", declare("b")],
+  ["path", declare("a", "two")],
+])("a change of that child's %s is a rollout, and a comment is none", async (_, change) => {
+  const prod = await runProd();
+  await prod.push(declare("a"));
+  const commit = await prod.push(change);
+  await prod.restart({ "clusters/prod/web.yaml": `# Why\n${change["clusters/prod/web.yaml"]}` });
+  expect(prod.records()[0]).toMatchObject({ number: 3, commit, outcome: "succeeded" });
+  await prod.rollBack();
+  expect(prod.value()).toBe("one a");
+  await prod.push(declare("c"));
+  expect([prod.value(), prod.statusOf("prod")?.inSync]).toEqual(["one c", true]);
+});
+
+test("a changed declaration that has a secret is a rollout, and the secret is in no digest", async () => {
+  const digests = [];
+  for (const TOKEN of ["first-s3cr3t-value", "other-s3cr3t-value"]) {
+    const prod = await runProd({ substitute: { from: [{ kind: "Secret", name: "vars" }] } });
+    const secret = dataObject("Secret", "vars", { TOKEN });
+    const metadata = { name: "vars", namespace: "shop", uid: "vars", resourceVersion: "1" };
+    prod.cluster.put({ ...secret, metadata });
+    await prod.restart();
+    await prod.push(declareFlux("one"));
+    const commit = await prod.push(declareFlux("two"));
+    await prod.push({ "clusters/prod/README.md": "unrelated" });
+    const { toolObjects } = prod.stackOf("prod")?.source.active?.declarations ?? {};
+    expect(toolObjects?.flatMap(({ secrets = [] }) => secrets)).toContain(TOKEN);
+    expect(prod.records()[0]).toMatchObject({ commit, outcome: "succeeded" });
+    digests.push(prod.records()[0]?.declarations);
+  }
+  expect(digests).toEqual([expect.any(String), digests[0]]);
+});
+
+function declareFlux(path: string) {
+  return {
+    "clusters/prod/web.yaml": [
+      "apiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\nmetadata: { name: other }",
+      `spec: { url: "${url}", ref: { branch: main } }\n---`,
+      "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: { name: web }",
+      `spec:\n  path: ${path}\n  prune: true\n  targetNamespace: shop`,
+      "  sourceRef: { kind: GitRepository, name: other }",
+      '  postBuild: { substitute: { X: "${TOKEN}" } }',
+    ].join("\n"),
+  };
+}
+
+test("a declaration that fails in that child is no good commit, but its own failure does not count", async () => {
+  const prod = await runProd();
+  const apply = prod.cluster.apply.bind(prod.cluster);
+  prod.cluster.apply = async (request) => {
+    if (textAt(request.body, "data", "x")?.endsWith("bad") !== true) return apply(request);
+    throw new ClusterError("invalid", "x is not allowed");
+  };
+  await prod.push(declare("a"));
+  await prod.push(declare("bad"));
+  await prod.restart(own("2"));
+  const failed = { outcome: "failed", cause: expect.stringMatching(/^stack web: .*not allowed/) };
+  expect(prod.records().slice(0, 2)).toMatchObject([failed, failed]);
+  await prod.push(declare("b"));
+  prod.repository("other").commit({ "one/b.yaml": configMapText("b", "bad") });
+  await prod.push(own("3"));
+  expect(prod.records().slice(0, 2)).toMatchObject([
+    { number: 6, outcome: "succeeded" },
+    { outcome: "succeeded" },
+  ]);
+});
+
+test("a freeze stays at the last declarations", async () => {
+  const prod = await runProd({ windows: [FREEZE] });
+  await prod.push(declare("a"));
+  await prod.clock.advance(CLOSES_AT_MS - prod.clock.now());
+  await prod.restart(declare("b"));
+  expect([prod.value(), prod.statusOf("prod")?.window]).toEqual(["one a", expect.anything()]);
+});
+
+test("a parent that only observes records no declaration", async () => {
+  const prod = await runProd();
+  await prod.install({ prod: { ...prod.prod, mode: "observe" } });
+  await prod.push(declare("a"));
+  expect(prod.records()).toHaveLength(1);
+});
+
+test("a parent of an earlier release is found in sync with its declarations", async () => {
+  const prod = await runProd();
+  await prod.push(declare("a"));
+  await prod.uninstall();
+  for (const name of ["prod", "web"]) await prod.editState(name, { rollouts: "" });
+  await prod.restart();
+  expect(prod.records()).toMatchObject([{ trigger: "found", outcome: "succeeded" }]);
+});
+
+test.each([
+  ["a grandchild", { "db/a.yaml": configMapText("db", "2") }],
+  ["a child in another repository", declare("a")],
+])("the ancestors' records are stored before the first write of %s", async (_, change) => {
+  const prod = await runProd({}, { ...child("team", PARENT), ...child("db", {}, "team") });
+  const seen: unknown[] = [];
+  // The parent's own pass is slower than its children's.
+  const { planning } = prod.stackOf("prod") ?? assert.fail();
+  const plan = planning.plan.bind(planning);
+  planning.plan = async (...parameters) => {
+    await new Promise<void>((resolve) => {
+      prod.clock.after(2_000, resolve);
+    });
+    return plan(...parameters);
+  };
+  prod.cluster.onRequest = (line) => {
+    if (line.startsWith("apply ConfigMap/shop/")) seen.push(prod.records()[0]?.commit);
+  };
+  const commit = await prod.push(change);
+  expect([seen, prod.records().length]).toEqual([[commit], 2]);
+});
+
+const TEAMS = {
+  ...child("old", PARENT),
+  ...child("new", { ...PARENT, windows: [FREEZE] }),
+  ...child("db", {}, "old"),
+};
+const MOVE = { "old/db.yaml": null, ...child("db", {}, "new") };
+
+test("a child that moves to a parent in a freeze is not removed meanwhile", async () => {
+  const prod = await runProd({}, TEAMS);
+  await prod.clock.advance(CLOSES_AT_MS - prod.clock.now());
+  await prod.push(MOVE);
+  expect(prod.deletes()).toEqual([]);
+  await prod.restart();
+  expect(prod.value("db")).toBe("1");
+  await prod.clock.advance(300_000);
+  expect([prod.deletes(), prod.configOf("db")?.parent?.name]).toEqual([[], "new"]);
+});
+
+test.each(["prod", "old", "new"])(
+  "a child that has moved survives a rollback of %s",
+  async (name) => {
+    const prod = await runProd({}, TEAMS);
+    await prod.push(MOVE);
+    await prod.rollBack(name);
+    expect([prod.deletes(), prod.statusOf("prod")?.inSync]).toEqual([[], false]);
+    await prod.editState(name, { rollback: "" });
+    expect([prod.configOf("db")?.parent?.name, prod.statusOf("prod")?.inSync]).toEqual([
+      "new",
+      true,
+    ]);
+  },
+);
+
+test("a child that is removed from Git while it is rolled back is pruned", async () => {
+  const prod = await runProd({}, child("db"));
+  await prod.push({ "db/a.yaml": configMapText("db", "2") });
+  await prod.rollBack("db");
+  await prod.push({ "clusters/prod/db.yaml": null });
+  await prod.clock.advance(20_000);
+  expect([prod.value("db"), prod.statusOf("prod")?.inSync]).toEqual([undefined, true]);
+});
+
+test("a parent whose pinned commit is lost removes no child, and is not in sync", async () => {
+  const prod = await runProd({}, child("db"));
+  await prod.push(own("bad"));
+  await prod.rollBack();
+  prod.repository("prod").removeCommit(prod.firstCommit);
+  await prod.restart();
+  await prod.clock.advance(60_000);
+  expect([prod.deletes(), prod.value("own"), prod.statusOf("prod")?.inSync]).toEqual([
+    [],
+    "1",
+    false,
+  ]);
+});
