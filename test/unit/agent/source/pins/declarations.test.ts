@@ -5,6 +5,7 @@ import { chooseRollback } from "../../../../../src/core/plan/inventory/rollback-
 import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
 import { child, PARENT } from "../../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { dataObject } from "../../../../support/agent/flux-inputs.ts";
 import { liveValue, stateText } from "../../../../support/agent/pins.ts";
@@ -223,4 +224,22 @@ test("a parent whose pinned commit is lost removes no child, and is not in sync"
     "1",
     false,
   ]);
+});
+
+test("a parent's leader records a declaration for a child that another replica leads", async () => {
+  const prod = await runProd();
+  await prod.push(declare("a"));
+  const other = runFakeManager(prod.world);
+  for (const name of prod.heldLeases) {
+    (name === "lockstep-prod" || name === "prod" ? other : prod).foreignLeases.add(name);
+  }
+  await other.install({ prod: prod.prod });
+  await prod.clock.advance(20_000);
+  const leaders = [prod.stackOf("prod"), other.stackOf("web"), prod.stackOf("web")];
+  expect(leaders.map((each) => each?.elector.isLeader)).toEqual([true, true, false]);
+  const commit = await prod.push(declare("b"));
+  await prod.clock.advance(20_000);
+  expect(prod.records()[0]).toMatchObject({ number: 3, commit, outcome: "succeeded" });
+  await prod.rollBack();
+  expect(prod.value()).toBe("one a");
 });
