@@ -1,15 +1,15 @@
-import { compareText } from "../model/base/text.ts";
 import { findAdditions } from "./additions.ts";
 import { type DriftInput, type FoundDrift, startAnalysis } from "./analysis.ts";
 import { type AllowedChange, findChangedValues } from "./changes.ts";
 import type { Drift } from "./drift.ts";
 import { findIgnoredDrift } from "./ignored.ts";
+import { compareDrifts } from "./order.ts";
 import { isAtOrBelow } from "./ownership/fields/pattern.ts";
 import { findOwnershipDrift, findUnownedAdditions, isOwnEntryLost } from "./ownership-drift.ts";
 
 /** The result of checking one live object for drift. */
 export interface DriftFinding {
-  /** The drifts, sorted by path, class and manager. */
+  /** The drifts, sorted by `compareDrifts`. */
   readonly found: readonly FoundDrift[];
   /** Allowed changes. They are not drift, and applies for other reasons preserve them. */
   readonly allowed: readonly AllowedChange[];
@@ -40,19 +40,10 @@ export function findDrift(input: DriftInput): DriftFinding {
     (isOwnEntryLost(analysis) && analysis.entries.length > 0);
   return {
     found: [...added, ...changesOutsideAdditions, ...ownershipDrift].toSorted((a, b) =>
-      compareDrifts(a.drift, b.drift),
+      compareDrifts(a.drift, b.drift, input.live),
     ),
-    allowed: changed.allowed.toSorted((a, b) => compareDrifts(a.drift, b.drift)),
-    ignored: findIgnoredDrift(analysis).toSorted(compareDrifts),
+    allowed: changed.allowed.toSorted((a, b) => compareDrifts(a.drift, b.drift, input.live)),
+    ignored: findIgnoredDrift(analysis).toSorted((a, b) => compareDrifts(a, b, input.live)),
     needsProbe: input.dryRunCreated === undefined && input.desired !== "unknown" && mayBeDefaults,
   };
-}
-
-function compareDrifts(a: Drift, b: Drift): number {
-  return (
-    compareText(a.path, b.path) ||
-    compareText(a.class, b.class) ||
-    compareText(a.manager, b.manager) ||
-    compareText(a.operation, b.operation)
-  );
 }

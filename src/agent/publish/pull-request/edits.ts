@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Adoption, UnadoptedReason } from "../../../core/drift/adopt/adoption.ts";
 import { classifyDrifts, type LocatedDrift } from "../../../core/drift/adopt/eligibility.ts";
 import { joinAdoptions } from "../../../core/drift/adopt/plan.ts";
+import { sortingPathOf } from "../../../core/drift/order.ts";
 import {
   driftIdentity,
   type ProposalList,
@@ -253,11 +254,15 @@ export function findWithholdReason(
 
 async function planRenderedEdits(
   { pullRequestState, setup, source, elector, desired, revision }: EditContext,
-  unsortedDrifts: readonly LocatedDrift<ProposedDrift>[],
+  newestFirst: readonly LocatedDrift<ProposedDrift>[],
 ): Promise<Adoption<ProposedDrift>> {
-  const drifts = unsortedDrifts.toSorted((a, b) =>
-    compareText(driftIdentity(a.drift), driftIdentity(b.drift)),
-  );
+  const drifts = newestFirst
+    .toReversed()
+    .toSorted(
+      ({ drift: a }, { drift: b }) =>
+        compareText(objectKey(a.id), objectKey(b.id)) ||
+        compareText(sortingPathOf(a), sortingPathOf(b)),
+    );
   const cache = pullRequestState.renderedEditsCache.get(desired);
   // A HelmRelease or Application is in its parent's files, which change while `desired` does not.
   const hasSameFiles = setup.config.parent?.tool === undefined || cache?.revision === revision;

@@ -1,0 +1,37 @@
+import { compareText } from "../model/base/text.ts";
+import { isJsonList, type JsonObject } from "../model/object/json.ts";
+import type { Drift } from "./drift.ts";
+import { type FieldPath, formatPath, parsePath } from "./ownership/fields/path.ts";
+import { valueIn } from "./ownership/fields/resolution.ts";
+
+// Adoption appends added list items in the order of their drifts. Another order than the live one would
+// restart pods, and break an environment variable that refers to an earlier one.
+
+/** The path by which a drift is sorted. Items that were added to a list share one, after its other paths. */
+export function sortingPathOf(drift: Pick<Drift, "class" | "path">): string {
+  const itemPath = parseAddedItem(drift);
+  return itemPath === undefined ? drift.path : `${formatPath(itemPath.slice(0, -1))}/\uffff`;
+}
+
+/** Orders the drifts of one object by path, class and manager, and added list items as they are in `live`. */
+export function compareDrifts(a: Drift, b: Drift, live: JsonObject): number {
+  return (
+    compareText(sortingPathOf(a), sortingPathOf(b)) ||
+    findLiveIndex(a, live) - findLiveIndex(b, live) ||
+    compareText(a.class, b.class) ||
+    compareText(a.manager, b.manager) ||
+    compareText(a.operation, b.operation)
+  );
+}
+
+/** -1 unless the drift is an added list item. */
+function findLiveIndex(drift: Drift, live: JsonObject): number {
+  const itemPath = parseAddedItem(drift);
+  const list = itemPath && valueIn(live, itemPath.slice(0, -1));
+  return itemPath && isJsonList(list) ? list.indexOf(valueIn(live, itemPath) ?? null) : -1;
+}
+
+function parseAddedItem(drift: Pick<Drift, "class" | "path">): FieldPath | undefined {
+  const path = drift.class === "added" ? parsePath(drift.path) : undefined;
+  return path?.at(-1)?.kind === "key" ? path : undefined;
+}
