@@ -116,6 +116,20 @@ describeReal("roles", () => {
     expect(await runAsAgent("sync")).toMatchObject({ code: 0 });
   });
 
+  test("derived roles cover the commit that a rollback returns to", async () => {
+    const { workspace, run, runAsAgent, install } = await openInstallation();
+    const services = manifestFiles(service("a"));
+    await workspace.commit({ ...manifestFiles(SETTINGS), ...services });
+    expect(await run("sync")).toMatchObject({ code: 0 });
+    await workspace.commit(Object.fromEntries(Object.keys(services).map((file) => [file, null])));
+    expect(await run("sync")).toMatchObject({ code: 0 });
+    await run("rollback shop");
+    await install();
+    await runAsAgent("sync");
+    const id = { apiVersion: "v1", kind: "Service", namespace: workspace.namespace, name: "a" };
+    expect(await admin().get(id)).toBeDefined();
+  });
+
   test("--rbac cluster covers any later commit, and derived roles revoke it", async () => {
     const { workspace, run, runAsAgent, install, may } = await openInstallation();
     // The repository is still empty.

@@ -20,6 +20,7 @@ import { withStacksByRef } from "./commits.ts";
 import {
   findResources,
   readRemovedChildren,
+  readRollbackContents,
   readRunningCommit,
   readStackContents,
   readWithoutManifests,
@@ -86,18 +87,26 @@ function describeUncovered({ stack, problems: [first] }: Unrendered): string {
   return `The roles do not cover stack ${stack.name}, so run install again once it renders${cause}`;
 }
 
-/** The roles that the stacks need now, and at each of `refs`. @throws {AgentError} */
+/** The roles that the stacks need now, at each of `refs`, and for a rollback. @throws {AgentError} */
 export async function deriveRoles(
   refs: readonly string[],
   config: AgentConfig,
   context: CommandContext,
 ): Promise<Parsed<Roles>> {
   const inspector = await context.inspect(config);
-  const { stacks, results } = await withStacksByRef(config, context, async (stacksByRef) => {
-    const all = await stacksByRef.list(refs);
-    const reads = all.map(async (stack) => readStackContents(stack, refs, stacksByRef, context));
-    return { stacks: all, results: await Promise.all(reads) };
-  });
+  const { stacks, results, rollbacks } = await withStacksByRef(
+    config,
+    context,
+    async (stacksByRef) => {
+      const all = await stacksByRef.list(refs);
+      const reads = all.map(async (stack) => readStackContents(stack, refs, stacksByRef, context));
+      return {
+        stacks: all,
+        results: await Promise.all(reads),
+        rollbacks: await readRollbackContents(all, stacksByRef, context),
+      };
+    },
+  );
   const unrendered = stacks.flatMap((stack, index) => {
     const result = results[index];
     return result?.ok === false ? { stack, problems: result.problems } : [];
@@ -108,6 +117,7 @@ export async function deriveRoles(
   requireRefs(refs, rendered);
   const contents = [
     ...rendered,
+    ...rollbacks,
     ...(await readWithoutManifests(
       unrendered.map(({ stack }) => stack),
       config,

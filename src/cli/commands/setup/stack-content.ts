@@ -6,15 +6,19 @@ import type { AgentConfig, StackConfig } from "../../../core/config/agent-config
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { listCheckedObjects } from "../../../core/config/health-checks.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
+import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { textAt, valueAt } from "../../../core/model/object/json.ts";
 import { kindKey, type ObjectId } from "../../../core/model/object/object-id.ts";
 import type { ResourceNames } from "../../../core/model/object/resource-names.ts";
+import { findLastGood, parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import {
   readStoredState,
+  type StoredState,
   stateConfigMapId,
 } from "../../../core/plan/inventory/state-config-map.ts";
+import { parseRollback } from "../../../core/plan/inventory/stored-rollback.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
@@ -64,23 +68,17 @@ export async function readStackContents(
   stacksByRef: StacksByRef,
   context: CommandContext,
 ): Promise<Parsed<readonly CommitContent[]>> {
-  async function readIfPresent(ref?: string): Promise<Parsed<CommitContent> | undefined> {
-    return readStackContent(stack, stacksByRef, context, ref).catch((error: unknown) => {
-      if (error instanceof SourceError && ABSENT_CODES.has(error.code)) return undefined;
-      throw error;
-    });
-  }
   const proposed: CommitContent[] = [];
   for (const ref of refs) {
-    const content = await readIfPresent(ref);
+    const content = await readIfPresent(stack, stacksByRef, context, ref);
     if (content?.ok === false) return content;
     if (content !== undefined) proposed.push({ ...content.value, ref });
   }
   if (refs.length > 0) {
     const running = await readRunningCommit(rootNameOf(stack), stacksByRef.config, context);
     const current = [
-      await readIfPresent(),
-      running === "" ? undefined : await readIfPresent(running),
+      await readIfPresent(stack, stacksByRef, context),
+      running === "" ? undefined : await readIfPresent(stack, stacksByRef, context, running),
     ].flatMap((each) => (each?.ok === true ? [each.value] : []));
     const isNew = running === "" || stack.parent !== undefined;
     if (current.length > 0 || (isNew && proposed.length > 0)) {
@@ -89,6 +87,49 @@ export async function readStackContents(
   }
   const tip = await readStackContent(stack, stacksByRef, context);
   return tip.ok ? { ok: true, value: [tip.value, ...proposed] } : tip;
+}
+
+/**
+ * The stacks at the commits that they are rolled back to, or would return to after a failed rollout.
+ * A commit that no longer renders is left out, because no rollback to it could work.
+ * @throws {AgentError}
+ */
+export async function readRollbackContents(
+  stacks: readonly StackConfig[],
+  stacksByRef: StacksByRef,
+  context: CommandContext,
+): Promise<readonly CommitContent[]> {
+  const { config } = stacksByRef;
+  const states = await Promise.all(
+    stacks.map(async ({ name }) => readState(name, config, context)),
+  );
+  const wanted: { readonly stack: StackConfig; readonly commit: string }[] = [];
+  for (const [index, stack] of stacks.entries()) {
+    const commit = findRollbackCommit(states[index]);
+    if (commit === undefined) continue;
+    const declared = declaresChildren(stack) ? (await stacksByRef.at(commit)).tree.stacks : [];
+    const below = declared.filter(({ parent }) => parent?.lineage.includes(stack.name));
+    wanted.push(...[stack, ...below].map((each) => ({ stack: each, commit })));
+  }
+  const reads = uniqueBy(wanted, ({ stack, commit }) => `${stack.name} ${commit}`).map(
+    async ({ stack, commit }) => readIfPresent(stack, stacksByRef, context, commit),
+  );
+  return (await Promise.all(reads)).flatMap((each) => (each?.ok === true ? each.value : []));
+}
+
+function findRollbackCommit(state: StoredState | undefined): string | undefined {
+  const records = parseRollouts(state?.rollouts);
+  const lastGood = records[0]?.outcome === "succeeded" ? undefined : findLastGood(records);
+  return parseRollback(state?.rollback)?.to ?? lastGood?.commit;
+}
+
+async function readIfPresent(
+  ...read: Parameters<typeof readStackContent>
+): Promise<Parsed<CommitContent> | undefined> {
+  return readStackContent(...read).catch((error: unknown) => {
+    if (error instanceof SourceError && ABSENT_CODES.has(error.code)) return undefined;
+    throw error;
+  });
 }
 
 /** The errors of a child whose name another stack's state has. @throws {ClusterError} */
@@ -127,10 +168,18 @@ export async function readRunningCommit(
   config: AgentConfig,
   context: CommandContext,
 ): Promise<string> {
+  return (await readState(name, config, context))?.revision ?? "";
+}
+
+async function readState(
+  name: string,
+  config: AgentConfig,
+  context: CommandContext,
+): Promise<StoredState | undefined> {
   const { cluster } = await context.inspect(config);
   const id = stateConfigMapId(name, config.agent.namespace);
   const state = liveOrThrow(await cluster.read({ id, apiVersion: "v1" }));
-  return state === undefined ? "" : readStoredState(state).revision;
+  return state && readStoredState(state);
 }
 
 /** Renders a stack as the agent would, and finds its orphans. @throws {AgentError} */

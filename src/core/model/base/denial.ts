@@ -55,8 +55,11 @@ function findMissingRule(message: string): string | undefined {
   const [, verb, resource, group, namespace] = RBAC_DENIAL.exec(message) ?? [];
   if (verb === undefined) return undefined;
   const verbs = VERB_SETS.find((set) => set.includes(verb)) ?? [verb];
-  const account = verb === "impersonate" ? /"([^"]+)" is forbidden/.exec(message)?.[1] : undefined;
-  const names = account === undefined ? "" : `, resourceNames: [${account}]`;
+  const name = /"([^"]+)" is forbidden/.exec(message)?.[1];
+  // Without the name, the rule for a state ConfigMap would also cover the agent's configuration.
+  const isState = verb === "patch" && resource === "configmaps" && name?.startsWith("lockstep-");
+  const isNamed = name !== undefined && (verb === "impersonate" || isState === true);
+  const names = isNamed ? `, resourceNames: [${name}]` : "";
   const role = namespace === undefined ? "a ClusterRole" : `a Role in namespace ${namespace}`;
   return `{apiGroups: ["${group}"], resources: [${resource}]${names}, verbs: [${verbs.join(", ")}]} to ${role}`;
 }

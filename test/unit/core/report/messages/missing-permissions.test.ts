@@ -75,3 +75,11 @@ test("the log and the progress have one line for all held and stalled objects", 
     expect(lines).toEqual([expect.stringContaining("run lockstep install")]);
   }
 });
+
+test("the rule for a state ConfigMap names it, so that it does not cover the configuration", () => {
+  const message =
+    'configmaps "lockstep-shop" is forbidden: User "oncall" cannot patch resource "configmaps" in API group "" in the namespace "lockstep-system"';
+  expect(describeApiErrors([{ ...denied("shop"), message }])[0]).toContain(
+    "resourceNames: [lockstep-shop]",
+  );
+});
