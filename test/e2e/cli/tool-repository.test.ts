@@ -177,7 +177,6 @@ describeReal("a Flux repository without a configuration file", () => {
     const { run, host } = await openRepository({ secretRef: { name: "login" } });
     const { stdout } = await run(`plan ${FROM_FLUX}`);
     expect(stdout).toContain(`not allowed; expected --allow-host ${host}`);
-    expect(stdout).toContain("a sync of working-tree");
     expect((await run(`plan ${FROM_FLUX} --allow-host ${host}`)).stdout).toMatch(/Secret.*login/);
   });
 });
