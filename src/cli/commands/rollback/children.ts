@@ -28,7 +28,9 @@ export async function readReturningChildren(
     const records = parseRollouts(readStoredState(live).rollouts).filter(
       ({ commit, start }) => commits.has(commit) && start > (target.end ?? target.start),
     );
-    return records.length === 0 ? [] : [{ name, versions: reverseVersions(records) }];
+    if (records.length === 0) return [];
+    const isNew = records.some(({ number, trigger }) => number === 1 && trigger !== "found");
+    return { name, versions: reverseVersions(records), ...(isNew && { isNew }) };
   });
   return { children };
 }

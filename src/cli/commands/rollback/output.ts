@@ -83,15 +83,22 @@ function listVersions({
     ...(plan === undefined ? [`  no full plan: ${cause}`] : []),
     `  according to the history, ${summary}`,
     ...own.map((each) => `    ${each.id}  ${describeVersionChange(each)}`),
-    ...children
-      .slice(0, CHILDREN_SHOWN_MAX)
-      .flatMap((child) => [
-        `    stack ${child.name} goes back too`,
-        ...child.versions.map((each) => `      ${each.id}  ${describeVersionChange(each)}`),
-      ]),
+    ...children.slice(0, CHILDREN_SHOWN_MAX).flatMap(describeChild),
     ...(hiddenCount > 0 ? [`    and ${hiddenCount} more; --output json lists all`] : []),
     "  other changes are undone too, and new objects are deleted unless they hold data",
   ].map((text) => [text]);
+}
+
+function describeChild(
+  child: NonNullable<RollbackDocument["children"]>[number],
+): readonly string[] {
+  if (child.isNew === true) {
+    return [`    stack ${child.name} is new, and is removed unless it holds data`];
+  }
+  return [
+    `    stack ${child.name} goes back too`,
+    ...child.versions.map((each) => `      ${each.id}  ${describeVersionChange(each)}`),
+  ];
 }
 
 export function renderOutcome(document: RollbackDocument, view: View): string {

@@ -61,7 +61,9 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
       tableOf(["Field", "Why"], refused),
     ),
     ...markdownSection("What to do", [
-      "- **Merge** to keep the fix. It stays live until the commit is applied, which restarts no pods.",
+      refused.length === 0
+        ? "- **Merge** to keep the fix. It stays live until the commit is applied, which restarts no pods."
+        : "- **Merge** to keep the changes above, and commit those that are not included.",
       "- **Close** to revert it now.",
       `- To get more time, run ${markdownCode(`lockstep hotfix ${hotfix.id} --for 4h`)}.`,
     ]),

@@ -32,7 +32,16 @@ export const rollbackDocumentSchema = z.object({
   /** The versions that change, according to the records. */
   versions,
   /** The descendants that go back too, according to their records. `plan` does not cover them. */
-  children: z.array(z.object({ name: z.string(), versions })).exactOptional(),
+  children: z
+    .array(
+      z.object({
+        name: z.string(),
+        versions,
+        /** Set if one of the rollouts to undo added it. */
+        isNew: z.literal(true).exactOptional(),
+      }),
+    )
+    .exactOptional(),
   plan: stackSchema.exactOptional(),
   /** Why there is no plan, although the configuration names the repository. */
   planError: z.string().exactOptional(),

@@ -73,7 +73,12 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Chan
   );
   const changed = active.filter((each) => writesChange(each) || isHeldChange(each));
   const versions = [
-    ...changed.flatMap(({ ref, version }) => change(objectKey(ref.id), version.declared)),
+    ...changed.flatMap(({ ref, step, version }) => {
+      const id = objectKey(ref.id);
+      if (snapshot.hotfixes?.objects.get(id) !== "active") return change(id, version.declared);
+      // A hot-fix may keep another version than Git's, which only the write shows.
+      return step === undefined ? [] : change(id, versionOf(step.expected) ?? undefined);
+    }),
     ...orphans.flatMap(({ ref, step }) => (step ? change(objectKey(ref.id), undefined) : [])),
   ];
   // A recreate only deletes the hook's previous run.

@@ -68,7 +68,7 @@ const ENDINGS = {
 
 export function findHotfixChanges(
   before: Notified["hotfixes"] = [],
-  { hotfixes = [], endedHotfixes = [] }: StackStatus,
+  { name, hotfixes = [], endedHotfixes = [] }: StackStatus,
 ): readonly Change[] {
   const ended = before
     .filter((each) => !hotfixes.some(isSameHotfix(each)))
@@ -90,7 +90,7 @@ export function findHotfixChanges(
         summary: `has a hot-fix until ${timeText(until) ?? "an unknown time"}`,
         details: [withoutEmpty(id, reason).join(": ")],
         object: id,
-        next: "get its edits into Git before then, or they are reverted",
+        next: `get its edits into Git before then, or they are reverted; lockstep status ${name} links to its pull request, if it has one`,
       }),
     );
   return [...ended, ...started];

@@ -1,4 +1,5 @@
 import { groupBy } from "../../model/base/group-by.ts";
+import { findHold } from "../documents/holds.ts";
 import type { NotificationEvent } from "../documents/notification.ts";
 import type { ErrorStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { isSettled, withoutReady } from "../documents/status-predicates.ts";
@@ -56,8 +57,16 @@ export function assessObstacles({ status, failingAbove, isObserved }: AssessedSt
     const text = "no pass has compared the commit with the cluster; a request or a render is slow";
     return { kind: "blocked", obstacles: [{ text }] };
   }
-  if (objects.some(isChanging)) return { kind: "progressing" };
-  return { kind: status.orphans.some(({ action }) => action !== "keep") ? "hidden" : "free" };
+  const waitsForRollout = objects.some(({ blockers }) => blockers.some(isStackRollingOut));
+  if (waitsForRollout || objects.some(isChanging)) return { kind: "progressing" };
+  const isPruning = status.orphans.some(({ action }) => action !== "keep");
+  return { kind: isPruning || waitsForChildRollbacks(status) ? "hidden" : "free" };
+}
+
+function waitsForChildRollbacks(status: StackStatus): boolean {
+  const { children, rollback } = status;
+  if (rollback === undefined || children === undefined) return false;
+  return children.rolledOut < children.total && findHold(status) !== "rollback";
 }
 
 /** The unfinished objects that Lockstep is meant to change. */
@@ -73,6 +82,11 @@ function listUnfinished({ objects, hotfixes = [] }: StackStatus): readonly Objec
 
 function isChanging({ phase }: ObjectStatus): boolean {
   return phase === "ApplyingChanges";
+}
+
+/** Whether a gate waits for another stack whose rollout is making progress. */
+function isStackRollingOut({ to, reason }: ObjectStatus["blockers"][number]): boolean {
+  return reason === "RollingOut" && to.startsWith("Stack/");
 }
 
 function findInRollout(status: StackStatus, objects: readonly ObjectStatus[]): readonly Obstacle[] {
@@ -128,7 +142,7 @@ function findHolds(
   const ends = gates.filter(({ id, blocker }) => blocker.to === id || !heldIds.has(blocker.to));
   // Objects that hold each other form no chain with an end.
   const causes = (ends.length === 0 ? gates : ends).filter(
-    ({ blocker }) => !accountedIds.has(blocker.to),
+    ({ blocker }) => !accountedIds.has(blocker.to) && !isStackRollingOut(blocker),
   );
   return [...groupBy(causes, ({ blocker }) => blocker.to).values()].flatMap(([first, ...more]) => {
     if (first === undefined) return [];

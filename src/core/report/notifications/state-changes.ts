@@ -166,7 +166,7 @@ export class StateChanges {
       // The commit that it left may roll out again.
       this.#notified = { ...this.#notified, rolledOut: { ...before, commit: "" } };
     }
-    if (!status.inSync) return [];
+    if (!status.inSync && !differsOnlyByHotfixes(status, rollouts)) return [];
     this.#notified = { ...this.#notified, rolledOut: rolledOutAt(status, rollouts) };
     if (status.revision === before?.commit) return [];
     const hasChanged = rollouts.some(
@@ -183,6 +183,18 @@ export class StateChanges {
   }
 
   readonly #digest = (key: string): string => this.#settings.digest(key).slice(0, DIGEST_LENGTH);
+}
+
+/** Whether the newest commit has rolled out, and only hot-fixes keep the stack or its children out of sync. */
+function differsOnlyByHotfixes(status: StackStatus, [newest]: readonly RolloutRecord[]): boolean {
+  const { rollback = 0, window = 0 } = status.children?.onHold ?? {};
+  return (
+    findHold(status) === "hotfix" &&
+    rollback + window === 0 &&
+    status.revision === status.tip &&
+    status.reconciling !== true &&
+    newest?.outcome === "succeeded"
+  );
 }
 
 function rolledOutAt(

@@ -131,7 +131,11 @@ export function withRemoval(
   where: string,
   hold: string | undefined,
 ): StackStatus {
-  const what = `the stack is no longer declared, and is being removed${hold === undefined ? "" : `: ${hold}`}`;
+  const state =
+    own.rollback === undefined
+      ? "the stack is no longer declared, and is being removed"
+      : "the stack is newer than the rollback's commit, and is removed unless it holds data";
+  const what = hold === undefined ? state : `${state}: ${hold}`;
   return {
     ...own,
     removed: true,

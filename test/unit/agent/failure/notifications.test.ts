@@ -114,3 +114,37 @@ test("a failure after resume names the commit that brought the change", async ()
   expect(stall?.summary).toContain(`the change of ${bad}`);
   expect(agent.stackOf("web")?.rollouts.records[0]?.cause).toContain(`the change of ${bad}`);
 });
+
+test("a parent's rollback is no recovery until its children are back", async () => {
+  const own = "clusters/prod/own.yaml";
+  const files = { ...FILES, [own]: configMapText("own", "0") };
+  const agent = await runFailingParent(files, { onFailure: { rollback: true, after: "15m" } });
+  await agent.push({
+    [own]: configMapText("own", "bad"),
+    "apps/web/a.yaml": configMapText("a", "2"),
+  });
+  agent.rejected.add("1");
+  function listRecovered() {
+    return agent.notifications.filter(
+      ({ event, stack }) => event === "recovered" && stack === "prod",
+    );
+  }
+  await agent.clock.advance(1_000_000);
+  expect(agent.statusOf("prod")?.rollback).toBeDefined();
+  expect(listRecovered()).toEqual([]);
+  agent.rejected.delete("1");
+  await agent.clock.advance(700_000);
+  expect(listRecovered()).toHaveLength(1);
+});
+
+test("a new child that a rollback keeps is not described as being removed", async () => {
+  const own = "clusters/prod/own.yaml";
+  const agent = await runFailingParent({ ...FILES, [own]: configMapText("own", "0") });
+  const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "files" } };
+  await agent.pushAndWait({
+    [own]: configMapText("own", "bad"),
+    "apps/files/claim.yaml": JSON.stringify(claim),
+  });
+  await agent.clock.advance(40_000);
+  expect(agent.statusOf("files")?.lints[0]?.what).toContain("unless it holds data");
+});

@@ -51,6 +51,17 @@ test("a parent's plan lists the versions of its children, in the published schem
   expect(rollbackDocumentSchema.parse(json)).toEqual(json);
 });
 
+test("a parent's plan says that a new child stays if it holds data", async () => {
+  const { fake, run } = await open();
+  const [bad] = parseRollouts((await fake.stack.state.read()).content.rollouts);
+  const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
+  const child = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
+  const data = { ...objectAt(child, "data"), rollouts: JSON.stringify({ ...bad, number: 1 }) };
+  fake.cluster.put(JSON.parse(JSON.stringify({ ...child, data }).replaceAll("prod", "shop")));
+  const { stdout } = await run("rollback shop --dry-run", 'children: { folders: ["/apps/*"] }');
+  expect(stdout).toContain("stack web is new, and is removed unless it holds data");
+});
+
 test("without Git or an agent, the request is stored, and the output says so", async () => {
   const { fake, good, run } = await open();
   fake.source.error = new SourceError("unreachable", "no route to the repository");
