@@ -46,12 +46,12 @@ interface Request {
   readonly revision: string;
 }
 
-/** The file or kustomization that yields the object, in the stack that declares it. */
+/** The file or kustomization in the parent stack that renders the HelmRelease or Application. */
 interface Build {
   readonly setup: StackSetup;
   readonly options: CheckOutOptions;
   readonly file: SelectedFile;
-  /** The files that it reads, nearest first. */
+  /** The files that the build reads. Those in its own folder come first. */
   readonly paths: readonly string[];
 }
 
@@ -67,16 +67,18 @@ export class Declaration {
   #rendered: Rendered;
 
   /**
-   * `undefined` unless the object is a manifest in the stack's commit, or comes from a kustomization
-   * there. The output of an ApplicationSet or a chart has no text of its own.
-   *
+   * Returns `undefined` unless the HelmRelease or Application is a manifest in the stack's commit, or comes
+   * from a kustomization there. The output of an ApplicationSet or a chart has no text to edit.
    * @throws {AgentError}
    */
   static async open(request: Request, draft: DraftCommit): Promise<Declaration | undefined> {
     const found = await findBuild(request);
     if (found === undefined) return undefined;
     const outputs = await draft.renderRaw([found.file], undefined, found.options);
-    const rendered = describe(await draft.parse(outputs, found.options), request.setup.config);
+    const rendered = findRenderedValues(
+      await draft.parse(outputs, found.options),
+      request.setup.config,
+    );
     if (rendered === undefined) return undefined;
     const folder = folderOf(found.file.path);
     const paths = [...new Set([found.file.path, ...outputs.accessedPaths])].toSorted(
@@ -119,8 +121,8 @@ export class Declaration {
       if (triedTexts.has(edit.text)) continue;
       triedTexts.add(edit.text);
       const objects = await this.#draft.render([file], edit, options);
-      const after = describe(objects, this.#request.setup.config);
-      if (after === undefined || !isExact(before, after, change)) continue;
+      const after = findRenderedValues(objects, this.#request.setup.config);
+      if (after === undefined || !changesOnlyValues(before, after, change)) continue;
       this.#draft.acceptEdit(edit);
       this.#rendered = after;
       return edit;
@@ -203,7 +205,7 @@ async function findBuild({
   return file && { setup, options, file };
 }
 
-function describe(
+function findRenderedValues(
   objects: readonly ParsedManifest[] | undefined,
   { name, parent }: StackConfig,
 ): Rendered | undefined {
@@ -212,7 +214,7 @@ function describe(
   return inline && { ...inline, objects };
 }
 
-function isExact(before: Rendered, after: Rendered, change: TextChange): boolean {
+function changesOnlyValues(before: Rendered, after: Rendered, change: TextChange): boolean {
   function withoutValues({ objects, object, steps }: Rendered): readonly ParsedManifest[] {
     const body = withChange(object.body, { kind: "set", steps, value: null });
     return objects.map((each) =>

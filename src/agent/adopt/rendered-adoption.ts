@@ -274,11 +274,11 @@ function textOf(candidate: SourceEdit | TextChange): string {
   return "text" in candidate ? candidate.text : JSON.stringify(candidate);
 }
 
-/** A candidate as the stack renders it: with an edited file, or with other inline values. */
+/** A candidate edit, ready to be rendered: an edited file, or Helm settings with changed inline values. */
 interface Trial {
   readonly edit?: SourceEdit;
   readonly helm: HelmSettings;
-  /** Puts it into the draft, or returns why there is no file for it. */
+  /** Adds the edit to the draft commit, or returns why no file can be edited. */
   readonly accept: () => Promise<SourceEdit | UnadoptedReason>;
 }
 
@@ -289,7 +289,7 @@ interface EditContext {
   readonly draft: DraftCommit;
   readonly sharedFiles: SharedFiles;
   readonly declaration: Declaration | undefined;
-  /** Set if an object of this tool declares the stack. */
+  /** Set if the stack is declared by an object of Flux or Argo CD. */
   readonly tool: ToolName | undefined;
 }
 
@@ -376,7 +376,7 @@ async function readValues(
 ): Promise<ChartValues | undefined> {
   const path = posix.join(folderOf(chartFile.path), VALUES_TEMPLATE.path);
   const { published } = chartFile;
-  // The printed values are no object, which a post-renderer would reject.
+  // The template's output is not a Kubernetes object, so a post-renderer would reject it.
   const settings = { helm: { ...draft.helm, postRenderers: [] } };
   const { files } = await (published === undefined
     ? draft.renderRaw([chartFile], { ...VALUES_TEMPLATE, path }, settings)

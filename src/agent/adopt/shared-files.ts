@@ -56,7 +56,7 @@ export class SharedFiles {
     this.#otherStacks = otherStacks;
     this.#otherPaths = otherStacks.flatMap((other) => {
       const { name, parent, source, applicationSet } = other;
-      // Neither reads the files in its path.
+      // An ApplicationSet or a stack with placeholder settings does not read the files in its path.
       if (applicationSet !== undefined || hasPlaceholderSettings(other)) return [];
       const path = normalizeFolder(source.path);
       // A parent leaves out the folders of its children.
@@ -112,7 +112,10 @@ export class SharedFiles {
     return false;
   }
 
-  /** Whether another stack starts from this file. A kustomization hides the files below it. */
+  /**
+   * Whether another stack selects this file directly. A file below a kustomization is not selected: it is
+   * read only through that kustomization.
+   */
   #isSelected(file: string): boolean {
     const hidingFolders = ancestorsOf(file).filter(
       (folder) =>

@@ -64,7 +64,7 @@ interface PlanBasis {
   readonly scope: ApplySetScope;
   /** The configured stacks when planning began. */
   readonly stacks: StackSet;
-  /** The history of rollouts to store before the steps, if they change it. */
+  /** Returns the new rollout history if the steps change it. It is stored before the steps run. */
   readonly rollouts?: () => Promise<string | undefined>;
 }
 
@@ -145,7 +145,8 @@ export class Executor {
     const { source, state } = this.#dependencies;
     if (isLeader()) await state.read();
     if (!isLeader() || !state.allowsWrites) return NOTHING_SENT;
-    // The revision that is being rendered may undo a pending change or prune, but not a revert.
+    // While a new revision is rendering, send only reverts: that revision may undo a pending change or
+    // prune.
     const onlyReverts = source.isRendering;
     function mayWrite(): boolean {
       const isCurrent = onlyReverts ? source.isRendering : source.isCurrent(plan.revision);

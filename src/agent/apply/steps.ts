@@ -70,8 +70,8 @@ export async function executeSteps(
 }
 
 /**
- * Removes the annotation of each fulfilled request, after the object's write. A crash between the two
- * only repeats the revert.
+ * Removes the annotation of each completed revert request, after the object's write. A crash between the
+ * two only repeats the revert.
  */
 export async function acknowledgeRevertRequests(
   objects: readonly ObjectPlan[],

@@ -120,7 +120,7 @@ export class ClusterCache {
   readonly #routineUpdates: RoutineUpdates;
   readonly #catalogue: AssociationIndex;
   readonly #responses = new ResponseCache();
-  readonly #pods = new PodIndex();
+  readonly #podIndex = new PodIndex();
   readonly #observations = new Map<ObjectKey, Observation>();
   readonly #rolloutStatuses = new Map<ObjectKey, RolloutStatus>();
   readonly #referringKeys = new Set<ObjectKey>();
@@ -452,7 +452,7 @@ export class ClusterCache {
         this.#namedRefs.keys(),
         this.#observations.keys(),
         this.#edits.keys(),
-        this.#pods.keys,
+        this.#podIndex.keys,
         this.#references.keys,
       );
       for (const watch of this.watches.all) {
@@ -464,7 +464,7 @@ export class ClusterCache {
     this.#dirtyKeys.clear();
     this.#needsResync = false;
     for (const key of keys) {
-      for (const workload of this.#pods.update(key, this.watches)) keys.add(workload);
+      for (const workload of this.#podIndex.update(key, this.watches)) keys.add(workload);
       for (const dependent of this.#relatedObjects.dependentsOf(key)) keys.add(dependent);
     }
     for (const key of keys) {
@@ -534,7 +534,7 @@ export class ClusterCache {
 
   #refreshRolloutStatus(key: ObjectKey): boolean {
     const object = this.#findLive(key);
-    const { pods, replicaSets } = this.#pods.track(key, object, this.#setup.rules.versionPaths);
+    const { pods, replicaSets } = this.#podIndex.track(key, object, this.#setup.rules.versionPaths);
     const related = this.#relatedObjects.track(key, object && this.relatedOf(key, object));
     const resource = object && { object, namespaces: this.#namespacesOf(object) };
     const owned = this.#ownedObjects.track(key, resource, this.#findLive);

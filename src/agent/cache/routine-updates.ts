@@ -10,15 +10,16 @@ import type { WorkQueue } from "../runtime/work-queue.ts";
 /** How long a routine status update may wait for a pass. */
 const WAIT_MS = 5_000;
 
-/** `rollouts` has the objects as the last pass saw them. */
+/** `rollouts` holds the rollout status of each object as of the last pass. */
 interface Parts extends Pick<Snapshot, "rollouts" | "memos"> {
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly isInSync: () => boolean;
 }
 
 /**
- * Collects the status updates that leave an object healthy and its stack in sync, so that a stream
- * of them shares one pass. Any earlier pass takes them too, so no plan is made from older data.
+ * Collects the status updates that leave an object healthy and its stack in sync, so that a stream of them
+ * shares one pass. A pass that starts sooner for another reason processes them too, so no plan uses stale
+ * data.
  */
 export class RoutineUpdates {
   readonly #rules: StackSetup["rules"];

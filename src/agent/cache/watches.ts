@@ -47,7 +47,10 @@ export class Watches {
     return [...this.#watches.values()];
   }
 
-  /** Shows the listener each version of an object, even one that the next pass will not see. */
+  /**
+   * Calls the listener with every watched version of an object, even one that is replaced before the next
+   * pass.
+   */
   listen(onObject: (object: JsonObject) => void): void {
     this.#onObject = onObject;
   }

@@ -53,9 +53,9 @@ export class ChildStacks {
   readonly #reportedRollouts = new Map<string, RolloutRecord | undefined>();
   #slots: Slots | undefined;
   readonly #lookup: StackLookup;
-  readonly #totals: PruneTotals;
-  /** Open while a parent runs. */
-  #states: StateWatch | undefined;
+  readonly #pruneTotals: PruneTotals;
+  /** The watch of all state ConfigMaps. It is open while a parent runs. */
+  #stateWatch: StateWatch | undefined;
 
   constructor(
     running: (name: string) => RunningStack | undefined,
@@ -69,10 +69,10 @@ export class ChildStacks {
       tree: () => this.#tree,
       index: () => this.#memos.call(indexTree, this.#tree),
       relayOf: (name) => this.#relays.get(name),
-      stateOf: (name) => this.#states?.stateOf(name),
-      endedJobs: () => this.#states?.endedJobs,
+      stateOf: (name) => this.#stateWatch?.stateOf(name),
+      endedJobs: () => this.#stateWatch?.endedJobs,
     };
-    this.#totals = new PruneTotals(this.#lookup);
+    this.#pruneTotals = new PruneTotals(this.#lookup);
   }
 
   /** The result of the last `expand`. */
@@ -90,7 +90,7 @@ export class ChildStacks {
         memos: this.#memos,
         declarationsOf: ({ name }) => this.#relays.get(name)?.declarations,
         isStarting: ({ name }) => this.#relays.get(name)?.hasStarted !== true,
-        states: this.#states?.owners,
+        states: this.#stateWatch?.owners,
         previous,
       });
     const tree = build(this.#tree);
@@ -98,14 +98,14 @@ export class ChildStacks {
     // after a rejection.
     const hasRejected = [...tree.children.values()].some(({ rejected }) => rejected.length > 0);
     this.#tree = hasRejected ? build(tree) : tree;
-    this.#totals.requeueWaiters(undefined);
+    this.#pruneTotals.requeueWaiters(undefined);
     for (const map of [this.#relays, this.#reportedStates, this.#reportedRollouts]) {
       for (const name of map.keys()) if (!this.#tree.byName.has(name)) map.delete(name);
     }
     return this.#tree.stacks;
   }
 
-  /** The slots that all children share. */
+  /** The semaphore that limits how many children render and plan a new commit at once. */
   slotsOf(clock: ClockPort): Slots {
     this.#slots ??= new Slots(PASS_LIMITS, (...timer) => clock.after(...timer));
     return this.#slots;
@@ -113,7 +113,7 @@ export class ChildStacks {
 
   /** The recorded owner of each stack name, at least as recent as the last `expand`. */
   get states(): StateWatch["owners"] | undefined {
-    return this.#states?.owners;
+    return this.#stateWatch?.owners;
   }
 
   /**
@@ -127,7 +127,7 @@ export class ChildStacks {
     }
   }
 
-  /** Requeues the stacks below this one that still report that they wait for its manual sync. */
+  /** Requeues the descendants of `ancestor` whose status still says that they wait for a manual sync. */
   requeueManual(ancestor: string): void {
     for (const stack of this.#tree.stacks) {
       const child = descendsFrom(stack, ancestor) ? this.#running(stack.name) : undefined;
@@ -151,12 +151,12 @@ export class ChildStacks {
 
   /** Stops watching the states of children. */
   close(): void {
-    this.#states?.stop();
-    this.#states = undefined;
+    this.#stateWatch?.stop();
+    this.#stateWatch = undefined;
   }
 
   memberOf(setup: StackSetup, stack: RunningStack): FamilyMember {
-    return new FamilyMember({ setup, stack, lookup: this.#lookup, totals: this.#totals });
+    return new FamilyMember({ setup, stack, lookup: this.#lookup, totals: this.#pruneTotals });
   }
 
   relayOf(parent: string): CommitRelay {
@@ -186,8 +186,9 @@ export class ChildStacks {
   }
 
   /**
-   * A stack that has yet to read its first commit, and may declare the AppProject `default`. Unlike
-   * any other project, that one need not be in Git, so its absence does not hold an Application.
+   * Names a parent that has not read its first commit yet, and so may still declare the AppProject
+   * `default`. Unlike other projects, `default` need not be in Git, so its absence alone does not hold an
+   * Application.
    */
   findProjectDeclarer(stack: StackConfig): string | undefined {
     const { toolObjects } = this.#tree;
@@ -233,10 +234,10 @@ export class ChildStacks {
       onActivated: async () => {
         if (!declaresChildren(config)) return;
         if (this.onChange !== undefined && this.#running(config.name) === stack) {
-          this.#states ??= new StateWatch({ agentNamespace, ports }, (name) =>
+          this.#stateWatch ??= new StateWatch({ agentNamespace, ports }, (name) =>
             this.#onOwnerChanged(name),
           );
-          await this.#states.listed;
+          await this.#stateWatch.listed;
         }
         await this.relayOf(config.name).follow(stack, ports.source);
       },
@@ -261,13 +262,16 @@ export class ChildStacks {
       [
         ...rejected,
         ...this.#findRemovalBlockers(parent, stacks),
-        ...[this.#states?.problem].filter((each) => each !== undefined),
+        ...[this.#stateWatch?.problem].filter((each) => each !== undefined),
       ],
       children && listConversionWarnings(children),
     );
   }
 
-  /** The children that a parent's rollouts cover. A standby child has the records of its leader. */
+  /**
+   * The children that are included in a parent's rollouts. A child that another replica leads has that
+   * replica's records.
+   */
   listRollouts(parent: StackConfig): readonly ChildRollout[] {
     const { stacks = [] } = this.#tree.children.get(parent.name) ?? {};
     return stacks
@@ -280,7 +284,10 @@ export class ChildStacks {
       });
   }
 
-  /** Has a child's ancestors store their rollouts before it begins its own. @throws {ClusterError} */
+  /**
+   * Makes a child's ancestors store their rollouts before the child begins its own.
+   * @throws {ClusterError}
+   */
   async recordAbove({ parent }: StackConfig, beginning: Beginning): Promise<void> {
     if (parent === undefined) return;
     await this.#running(parent.name)?.rollouts.cover(parent.sharesCommit ? [beginning] : []);
@@ -307,7 +314,7 @@ export class ChildStacks {
    * its parent's times, so that it does not look stuck.
    */
   healthOf(config: StackConfig, { errors, health, isIdle }: RunningStack): StackHealth {
-    // One outage raises one alert, for the parent.
+    // The parent already reports the failed fetch. Hide it here, so that one outage raises one alert.
     if (errors.get("source")?.code === "held-by-parent") {
       return { ...health, isFetchFailing: false };
     }
@@ -319,9 +326,12 @@ export class ChildStacks {
     return { ...health, fetchedAtMs, passEndedAtMs: Math.max(passEndedAtMs, health.passEndedAtMs) };
   }
 
-  /** Requeues the stacks whose prunes wait for this one, and its parent if its summary or rollout has changed. */
+  /**
+   * Call it when a stack's status changes. It requeues the stacks whose prunes wait for that stack, and the
+   * parent if the stack's summary or rollout has changed.
+   */
   onStatus(child: StackConfig): void {
-    this.#totals.requeueWaiters(rootNameOf(child));
+    this.#pruneTotals.requeueWaiters(rootNameOf(child));
     if (child.parent === undefined) return;
     const state = this.#stateOf(child);
     const rollout = this.#running(child.name)?.rollouts.records[0];
@@ -346,7 +356,7 @@ export class ChildStacks {
    */
   #isRecordedAsDeclared(name: string): boolean {
     const { parent } = this.#tree.byName.get(name) ?? {};
-    const owner = this.#states?.owners.get(name) ?? "foreign";
+    const owner = this.#stateWatch?.owners.get(name) ?? "foreign";
     if (owner === "foreign" || owner.parent !== parent?.name) return false;
     return parent.isRemoved !== true && !this.#lookup.index().hasFormerParents;
   }
@@ -359,7 +369,10 @@ export class ChildStacks {
   }
 }
 
-/** A pass that began before the child got its commit has not assessed it. */
+/**
+ * The child's status, or `undefined` if it comes from a pass that began before the child's newest commit or
+ * manual sync.
+ */
 function currentStatusOf(child: RunningStack): StackStatus | undefined {
   return child.status.tip === child.source.tip && !hasMissedSync(child) ? child.status : undefined;
 }

@@ -51,15 +51,15 @@ export class CommitRelay {
   readonly #parts: RelayParts;
   #declarations: Declarations | undefined;
   /**
-   * The pinned commit, or the newest valid tip. It is never a revision that the parent fell back to,
-   * which a child may be ahead of.
+   * The parent's pinned commit, or its newest valid tip. It is never an older revision that the parent fell
+   * back to, because a child may already be ahead of that revision.
    */
   #commit = "";
   #pin: PassedPin = {};
-  /** The commit of each child that has asked for one. */
-  readonly #tips = new Map<string, string>();
+  /** The commit of each child that has called `findTip`. */
+  readonly #tipsByChild = new Map<string, string>();
   /** The children that wait for the parent to have a valid tip. */
-  readonly #held = new Set<string>();
+  readonly #heldChildren = new Set<string>();
   /** The last invalid tip that the children were notified of. */
   #rejectedTip = "";
   readonly #refreshQueue = pLimit(1);
@@ -107,31 +107,38 @@ export class CommitRelay {
     });
   }
 
-  /** The commit that a child should be at. `undefined` until it has asked for one. */
+  /** The commit that a child should be at. `undefined` until the child has called `findTip`. */
   tipOf(child: string): string | undefined {
-    return this.#tips.get(child);
+    return this.#tipsByChild.get(child);
   }
 
-  /** Call it whenever the parent may have activated or rejected a commit. Calls must not overlap. */
+  /**
+   * Passes the parent's declarations, commit and pin on to its children. Call it whenever the parent may
+   * have activated or rejected a commit. Calls must not overlap.
+   */
   async follow(parent: RunningStack, source: SourcePort): Promise<void> {
     const { active, target: tip, isTipRejected } = parent.source;
     const isValid = isTipActive(parent);
     const isNew = tip !== "" && tip !== this.#commit && tip !== this.#rejectedTip;
-    const step =
+    const commitChanges =
       (isValid && tip !== this.#commit) || (isTipRejected && isNew)
         ? await this.#readChanges(tip, source)
         : undefined;
     if (this.#parts.running(this.#name) !== parent || parent.source.active !== active) return;
     if (isValid) [this.#commit, this.#rejectedTip] = [tip, ""];
-    // After a restart of the parent, the revision that it falls back to may be older than ours.
+    // A restarted parent may fall back to an older revision, whose declarations must not replace the
+    // current ones.
     const isNewest = active !== undefined && (isValid || this.#declarations === undefined);
     this.#declare(isNewest ? active.declarations : this.#declarations, hasFailed(parent));
-    if (step !== undefined) this.#forwardCommit(step, isValid);
+    if (commitChanges !== undefined) this.#forwardCommit(commitChanges, isValid);
     if (this.isAtTip) this.#requeueHeld();
     this.#forwardPin(parent.source.pins.passed, isValid);
   }
 
-  /** The rules of a rollback last for as long as the children stay at its commit. */
+  /**
+   * Passes the parent's pin (a rollback or a closed window) on to the children, and requeues them if it
+   * changed. The rules of a rollback last for as long as the children stay at its commit.
+   */
   #forwardPin(passed: PassedPin, isValid: boolean): void {
     const previous = this.#pin;
     const rollback = passed.rollback && previous.rollback;
@@ -154,18 +161,21 @@ export class CommitRelay {
   async findTip(child: string): Promise<string> {
     await this.refresh();
     if (!this.isAtTip) {
-      this.#held.add(child);
+      this.#heldChildren.add(child);
       throw this.#explainHold();
     }
-    this.#held.delete(child);
+    this.#heldChildren.delete(child);
     // A child without a tip has just started or become the leader, and may have missed commits.
     const isFollowing = (this.#parts.running(child)?.source.tip ?? "") !== "";
-    const tip = (isFollowing ? this.#tips.get(child) : undefined) ?? this.#commit;
-    this.#tips.set(child, tip);
+    const tip = (isFollowing ? this.#tipsByChild.get(child) : undefined) ?? this.#commit;
+    this.#tipsByChild.set(child, tip);
     return tip;
   }
 
-  /** Makes the parent fetch and activate its tip. Callers share the next run, never one that has begun. */
+  /**
+   * Makes the parent fetch and activate its tip. Concurrent callers share one queued fetch, but never one
+   * that has already begun, which could miss a newer commit.
+   */
   async refresh(): Promise<void> {
     this.#queuedRefresh ??= this.#refreshQueue(async () => {
       this.#queuedRefresh = undefined;
@@ -173,7 +183,7 @@ export class CommitRelay {
       await parent?.source.fetch();
       if (this.#parts.running(this.#name) !== parent) return;
       await parent?.source.activate().catch((error: unknown) => {
-        // The parent's own pass reports it.
+        // The parent's own pass reports API errors.
         if (!(error instanceof ClusterError)) throw error;
       });
     });
@@ -195,48 +205,50 @@ export class CommitRelay {
 
   #declare(declarations: Declarations | undefined, hasParentFailed: boolean): void {
     const isFirst = !this.#hasStarted && (declarations !== undefined || hasParentFailed);
-    if (!isFirst && areSame(this.#declarations, declarations)) return;
+    if (!isFirst && areSameDeclarations(this.#declarations, declarations)) return;
     this.#hasStarted = true;
     this.#declarations = declarations;
     this.#parts.onDeclarationsChanged();
   }
 
   /** Gives a valid commit to the children that it touches. An invalid one makes them report that they are held. */
-  #forwardCommit(step: CommitChanges, isValid: boolean): void {
-    if (!isValid) this.#rejectedTip = step.commit;
+  #forwardCommit(commitChanges: CommitChanges, isValid: boolean): void {
+    if (!isValid) this.#rejectedTip = commitChanges.commit;
     const sameCommitChildren = new Map(
       this.#parts.sameCommitChildren().map((each) => [each.name, each]),
     );
-    for (const name of this.#tips.keys()) {
+    for (const name of this.#tipsByChild.keys()) {
       const config = sameCommitChildren.get(name);
       const child = this.#parts.running(name);
-      if (config === undefined || child === undefined) this.#tips.delete(name);
-      else if (!this.#isTouched(config, step)) continue;
+      if (config === undefined || child === undefined) this.#tipsByChild.delete(name);
+      else if (!this.#isTouched(config, commitChanges)) continue;
       else if (isValid) {
-        this.#tips.set(name, step.commit);
-        child.source.observeTip(step.commit);
+        this.#tipsByChild.set(name, commitChanges.commit);
+        child.source.observeTip(commitChanges.commit);
       } else child.source.fetchTrigger.fire();
     }
   }
 
-  /** Whether a commit concerns a child, or a stack below it, which gets its commits through the child. */
-  #isTouched({ name, children }: StackConfig, step: CommitChanges): boolean {
+  /**
+   * Whether a commit concerns a child or one of its descendants, which get their commits through the child.
+   */
+  #isTouched({ name, children }: StackConfig, commitChanges: CommitChanges): boolean {
     const child = this.#parts.running(name);
     const active = child?.source.active;
     // Until the child has rendered its tip, it is unknown which files it depends on.
     if (child === undefined || active === undefined) return true;
-    if (active.desired.revision !== this.#tips.get(name)) return true;
-    if (step.changes?.touches(active.footprint ?? ["."]) !== false) return true;
-    if (needsCommit(child, step)) return true;
+    if (active.desired.revision !== this.#tipsByChild.get(name)) return true;
+    if (commitChanges.changes?.touches(active.footprint ?? ["."]) !== false) return true;
+    if (needsCommit(child, commitChanges)) return true;
     if ((children?.folders.length ?? 0) > 0) return true;
     const relay = this.#parts.relayOf(name);
     if (relay === undefined) return false;
-    return relay.#parts.sameCommitChildren().some((each) => relay.#isTouched(each, step));
+    return relay.#parts.sameCommitChildren().some((each) => relay.#isTouched(each, commitChanges));
   }
 
   #requeueHeld(): void {
-    for (const name of this.#held) this.#parts.running(name)?.source.fetchTrigger.fire();
-    this.#held.clear();
+    for (const name of this.#heldChildren) this.#parts.running(name)?.source.fetchTrigger.fire();
+    this.#heldChildren.clear();
   }
 
   #explainHold(): SourceError {
@@ -256,15 +268,15 @@ export class CommitRelay {
  * Whether a child needs a commit that changes none of its files. With pending prunes it needs every
  * commit, because a prune confirmation names the parent's tip, as the request for a manual sync does.
  */
-function needsCommit({ state, status }: RunningStack, step: CommitChanges): boolean {
+function needsCommit({ state, status }: RunningStack, commitChanges: CommitChanges): boolean {
   return (
     status.orphans.some((each) => each.action !== "keep" || receiverOf(each) !== undefined) ||
-    (step.hasTrailer && !status.inSync) ||
-    state.current?.content.requestedSync === step.commit
+    (commitChanges.hasTrailer && !status.inSync) ||
+    state.current?.content.requestedSync === commitChanges.commit
   );
 }
 
-function areSame(a: Declarations | undefined, b: Declarations | undefined): boolean {
+function areSameDeclarations(a: Declarations | undefined, b: Declarations | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
   return (
     a.isComplete === b.isComplete &&

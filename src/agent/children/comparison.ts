@@ -14,7 +14,7 @@ const CONCURRENCY = 4;
 interface Commits extends CompareOptions {
   readonly before: string;
   readonly after: Checkout;
-  /** The parent's active revision, which has declared the running children. */
+  /** The parent's active revision, which declares the children that are running now. */
   readonly active: Checkout | undefined;
 }
 
@@ -47,7 +47,8 @@ export async function compareChildren(
   }
   const tree = await source.readRepositoryTree(before);
   const changes = new TreeChanges(tree, await source.readRepositoryTree(revision));
-  // A child's footprint is that of the active commit, and may have grown since.
+  // A child's footprint (the paths that it reads) is known only for the active commit. A change between
+  // that commit and `before` may have added paths.
   const earlier = new TreeChanges(await source.readRepositoryTree(active.desired.revision), tree);
   const activeDeclared = declarationsByName(active);
   const changed = [...declared].flatMap(([name, each]) => {

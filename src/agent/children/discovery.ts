@@ -10,8 +10,7 @@ import { Memos } from "../../core/model/base/memoize.ts";
 
 /**
  * Finds all children once, level by level, for work outside a running agent.
- *
- * @param read Checks out a parent. It returns `undefined` if that fails.
+ * @param read Checks out a parent, and returns `undefined` if that fails.
  */
 export async function discoverChildren(
   {
@@ -21,21 +20,24 @@ export async function discoverChildren(
   read: (parent: StackConfig) => Promise<Declarations | undefined>,
   concurrency = 1,
 ): Promise<StackTree> {
-  const known = new Map<string, Declarations | undefined>();
+  const declarationsByParent = new Map<string, Declarations | undefined>();
   const memos = new Memos();
   for (;;) {
     const tree = buildStackTree({
       configured: stacks,
       agentNamespace: agent.namespace,
       memos,
-      declarationsOf: ({ name }) => known.get(name),
+      declarationsOf: ({ name }) => declarationsByParent.get(name),
     });
-    const unread = tree.stacks.filter((each) => declaresChildren(each) && !known.has(each.name));
+    const unread = tree.stacks.filter(
+      (each) => declaresChildren(each) && !declarationsByParent.has(each.name),
+    );
     if (unread.length === 0) return tree;
-    // An invalid declaration may only lack a source that a valid one is about to provide.
+    // Read the valid parents first: an invalid declaration may only lack a source that one of them
+    // declares.
     const valid = unread.filter(({ parent }) => parent?.invalid === undefined);
     await pLimit(concurrency).map(valid.length > 0 ? valid : unread, async (parent) => {
-      known.set(parent.name, await read(parent));
+      declarationsByParent.set(parent.name, await read(parent));
     });
   }
 }

@@ -7,7 +7,10 @@ import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
-/** How long an outcome is remembered after its stack has dropped it, for the stack that gets the Job. */
+/**
+ * How long a Job's outcome is kept after it leaves its stack's state, so that a stack that takes over the
+ * Job can find it.
+ */
 const RETENTION_MS = 3_600_000;
 
 interface Entry {
@@ -23,7 +26,7 @@ interface Entry {
  */
 export class EndedJobs {
   readonly #clock: Pick<ClockPort, "now">;
-  /** By stack: the stored text that was last read. */
+  /** The `endedJobs` text that was last read from each stack's state. */
   readonly #texts = new Map<string, string>();
   /** By object key. */
   readonly #entries = new Map<string, Entry>();

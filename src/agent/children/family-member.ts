@@ -82,7 +82,7 @@ export class FamilyMember {
   }
 
   /**
-   * Call it after the leader has recorded a pass.
+   * Continues the removal of a child. Call it after the leader has recorded a pass.
    * @param stacks The set of stacks when planning began.
    * @throws {ClusterError}
    */

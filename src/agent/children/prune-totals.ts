@@ -16,7 +16,7 @@ import {
 import { explainUnreadyReplacement, findReplacements } from "./replacements.ts";
 import type { RunningStack } from "./running-stack.ts";
 
-/** What a stack's last complete plan adds to the prune limit of its root. */
+/** What a stack's last complete plan counts towards the prune limit of its root (its top-level ancestor). */
 interface PruneCount {
   readonly revision: string;
   readonly orphans: number;
@@ -45,7 +45,7 @@ const TRANSIENT_ERRORS: ReadonlySet<string> = new Set(["throttled", "conflict"])
 export class PruneTotals {
   readonly #lookup: StackLookup;
   readonly #counts = new WeakMap<RunningStack, PruneCount>();
-  /** For each removed child, as of its last pass. */
+  /** The stacks that seem to replace each removed child, as of that child's last pass. */
   readonly #replacements = new WeakMap<StackConfig, readonly string[]>();
   readonly #waiters = new Map<string, Waiter>();
 
@@ -53,7 +53,10 @@ export class PruneTotals {
     this.#lookup = lookup;
   }
 
-  /** It takes time in proportion to the root's stacks, so call it only for a stack that may prune. */
+  /**
+   * Describes the prunes of the other stacks under the same root. It visits all of them, so call it only
+   * for a stack that may prune.
+   */
   describe(config: StackConfig): FamilyPrunes {
     if (config.parent?.isRemoved === true) {
       this.#replacements.set(config, findReplacements(config, this.#lookup));
@@ -163,8 +166,8 @@ export class PruneTotals {
   }
 
   /**
-   * `undefined` while the stack is about to plan. A broken stack counts as having no orphans, so that
-   * the others need not wait for it.
+   * A stack's orphans and members, or `undefined` while it is about to plan. A broken stack counts as
+   * having no orphans, so that the others need not wait for it.
    */
   #countOf({ name, parent }: StackConfig): Omit<PruneCount, "revision"> | undefined {
     const stack = this.#lookup.running(name);

@@ -30,9 +30,12 @@ interface TreeIndex {
   readonly parents: readonly StackConfig[];
   /** Whether a stack waits for the state ConfigMaps of its former children to be deleted. */
   readonly hasFormerParents: boolean;
-  /** For each stack, a child or a dependent, which must be removed before it. */
+  /** For each stack, one child or dependent that must be removed before it. */
   readonly dependents: ReadonlyMap<string, string>;
-  /** For each stack, a dependent that is not below it, and so depends on its children too. */
+  /**
+   * For each stack, one dependent that is not its descendant. Such a dependent also depends on the stack's
+   * children.
+   */
   readonly outsideDependents: ReadonlyMap<string, string>;
 }
 
@@ -88,7 +91,10 @@ function findDependent(child: StackConfig, lookup: StackLookup): string | undefi
   );
 }
 
-/** The dependent that a removed child would wait for until the rollback ends, because it has data. */
+/**
+ * Names a dependent of the removed child that a rollback keeps because it has data. The child's removal
+ * would wait for that dependent until the rollback ends.
+ */
 export function findKeptDependent(child: StackConfig, lookup: StackLookup): string | undefined {
   const name = findDependent(child, lookup);
   const dependent = name === undefined ? undefined : lookup.running(name);
@@ -137,7 +143,8 @@ function explainPossibleDeclaration(
     .slice(0, ancestors.findIndex((each) => each.parent?.isRemoved !== true) + 1)
     .find((each) => lookup.relayOf(each.name)?.isAtTip !== true);
   const otherParent = lookup.index().parents.find((each) => {
-    // Its files are searched instead, and hold the prunes of the objects that they may concern.
+    // Do not wait for a failed Flux or Argo CD stack. Its files are searched instead, and a match holds the
+    // prune of the object concerned.
     const running = each.parent?.tool && lookup.running(each.name);
     if (running && hasFailed(running)) return false;
     const relay = lookup.relayOf(each.name);

@@ -23,11 +23,10 @@ export interface RemovalPass {
 }
 
 /**
- * Takes the next step of a child's removal. Before the prunes, it records the Secrets that stay with
- * its data, as it does for a child that is only replaced. After them, it releases the kept objects, and
- * then deletes the drift report, the inputs Secret and the state. Each step follows from what is
- * stored, so another replica can take over at any point.
- *
+ * Takes the next step of a child's removal. Before the prunes, it records the Secrets that are kept with
+ * the child's data; this is also done for a child that is only replaced. After the prunes, it releases the
+ * kept objects, and then deletes the drift report, the inputs Secret and the state. Each step follows from
+ * what is stored, so another replica can take over at any point.
  * @throws {ClusterError}
  */
 export async function continueRemoval(
@@ -42,7 +41,8 @@ export async function continueRemoval(
   function mayWrite(): boolean {
     return pass.mayWrite() && state.allowsWrites && source.isCurrent(plan.revision);
   }
-  // The kept orphans of a stack that only observes for now are still to be pruned.
+  // A stack that is temporarily in observe mode keeps its orphans, but will prune them later. Do not
+  // release them.
   if (snapshot.rules.observesBecause !== undefined && plan.orphans.length > 0) return;
   await releaseToolObjects(setup, { plan, snapshot, mayWrite });
   if (!(await recordKeptSecrets({ plan, snapshot, mayWrite }, stack))) return;
@@ -60,12 +60,12 @@ function mayRemove({ family }: Snapshot): boolean {
   return family?.removal !== undefined && (family.removal.hold ?? family.unplanned) === undefined;
 }
 
-/** What a rollback keeps stays managed, because the commit that declares the child may return. */
+/** Objects that a rollback keeps stay managed, because the commit that declares the child may return. */
 function isKeptByRollback({ orphans }: Plan, { isRollback }: Snapshot): boolean {
   return isRollback === true && orphans.length > 0;
 }
 
-/** A stack that follows a rollback is never in sync. */
+/** Whether the prunes are done. A stack in a rollback is never in sync, so a complete rollout counts too. */
 function isPruned({ ownStatus: { inSync, rollback, rollout } }: RunningStack): boolean {
   return inSync || (rollback !== undefined && rollout === "complete");
 }
@@ -117,7 +117,8 @@ function removeReport(
 function mayDeleteState({ config }: StackSetup, { state }: RunningStack): boolean {
   // A kind leaves the inventory only after a fresh list has shown that it has no member.
   const isEmpty = state.current?.content.scope.kinds.length === 0;
-  // A child that has moved away is found through this stack until its state names the new parent.
+  // Keep the state while a former child's state still names this stack as its parent: that child is found
+  // through it.
   return isEmpty && config.parent?.hasFormerChildren !== true;
 }
 
@@ -143,8 +144,8 @@ function mayRelease(plan: Plan, snapshot: Snapshot, lookup: StackLookup): boolea
   if ([...earlierManifests.keys()].some((key) => earlierManifests.get(key) === "unreachable")) {
     throw new ClusterError("unreachable", "the modes of its objects cannot be read from Git");
   }
-  // A successor that is in sync takes over nothing more. It never takes over a hook that has
-  // already run.
+  // Wait until each stack that receives orphans is in sync, not until it has them all: it never takes over
+  // a hook that has already run.
   const isMoving = [...findMoves(plan, snapshot).values()].some((name) => {
     const { ownStatus, source } = lookup.running(name) ?? {};
     return ownStatus?.inSync !== true || ownStatus.revision !== source?.tip;

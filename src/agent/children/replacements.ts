@@ -51,7 +51,10 @@ function indexNames(manifests: readonly Manifest[], stack: string): ReadonlySet<
   return new Set(manifests.flatMap(({ id }) => namesOf(id, stack)));
 }
 
-/** A chart prefixes its objects with the release, which is named after the stack. */
+/**
+ * The object's name, as it is and without the stack's name. A chart prefixes names with the Helm release,
+ * which is named after the stack.
+ */
 function namesOf(id: ObjectId, stack: string): readonly string[] {
   return [id.name, id.name.replace(`${stack}-`, "*")].map((name) => `${kindKey(id)}/${name}`);
 }

@@ -17,8 +17,9 @@ import { EndedJobs } from "./ended-jobs.ts";
 const FIRST_LIST_MS = 10_000;
 
 /**
- * Tracks the owner of each stack name in the cluster, from one watch of the ConfigMaps in the
- * agent's namespace. It has no label selector, because a ConfigMap without labels takes a name too.
+ * Tracks the owner of each stack name in the cluster, from one watch of the ConfigMaps in the agent's
+ * namespace. The watch has no label selector, because an unrelated ConfigMap can occupy the name of a state
+ * ConfigMap too.
  */
 export class StateWatch {
   readonly endedJobs: EndedJobs;

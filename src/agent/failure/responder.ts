@@ -39,22 +39,22 @@ interface Parts extends RevertParts {
 }
 
 /** The stalls of one rollout that this leader has seen. */
-interface Watched extends Pick<FailedRollout, "records" | "stalled"> {
+interface TrackedStalls extends Pick<FailedRollout, "records" | "stalled"> {
   readonly clock: StallClock;
 }
 
 /**
- * Carries out `onFailure`. A stack responds only to stalls of its own objects and health checks, so
- * the smallest unit that has failed goes back. Its configured stack opens the pull request.
+ * Carries out `onFailure`. A stack responds only to stalls of its own objects and health checks, so only
+ * the failed child is rolled back, not its parent. The top-level stack opens the revert pull request.
  */
 export class FailureResponder {
   readonly #parts: Parts;
   readonly #timer: Timer;
   readonly #revert: RevertPublisher | undefined;
-  #watched: Watched | undefined;
+  #trackedStalls: TrackedStalls | undefined;
   #actsAtMs: number | undefined;
   #term: number | undefined;
-  #announced = "";
+  #announcedState = "";
 
   constructor(stack: Omit<Parts, "registry">, registry: Parts["registry"]) {
     const { elector, errors, queue, rollouts, setup, source, state } = stack;
@@ -84,7 +84,9 @@ export class FailureResponder {
     return setup.config.onFailure?.rollback === true && !isRolledBack;
   }
 
-  /** A child shows its configured stack's pull request only while it has failed itself. */
+  /**
+   * A child shows the revert pull request of its top-level stack only while the child itself has a failure.
+   */
   #describeRevert(failure: Failure | undefined): Pick<Revert, "pullRequest" | "noPullRequest"> {
     const { registry, setup } = this.#parts;
     if (setup.config.onFailure?.pullRequest !== true) return {};
@@ -105,7 +107,7 @@ export class FailureResponder {
     const { elector, queue, setup, state } = this.#parts;
     if (setup.config.onFailure === undefined && !state.current?.content.failure) return;
     if (!isLeader() || this.#term !== elector.term) {
-      [this.#watched, this.#actsAtMs, this.#term] = [undefined, undefined, elector.term];
+      [this.#trackedStalls, this.#actsAtMs, this.#term] = [undefined, undefined, elector.term];
     }
     if (isLeader()) {
       await this.#respond(snapshot, status, isLeader);
@@ -115,7 +117,7 @@ export class FailureResponder {
     if (!dequal([onFailure, revertPullRequest], [status.onFailure, status.revertPullRequest])) {
       queue.requestPass();
     }
-    this.#announce();
+    this.#requeueReaders();
   }
 
   async settle(): Promise<void> {
@@ -134,10 +136,10 @@ export class FailureResponder {
   async #respond(snapshot: Snapshot, status: StackStatus, isLeader: () => boolean): Promise<void> {
     const { queue, rollouts, setup, source, state } = this.#parts;
     const { name, onFailure: { pullRequest, rollback } = {}, parent } = setup.config;
-    const isOn = (pullRequest === true || rollback === true) && parent?.isRemoved !== true;
+    const isEnabled = (pullRequest === true || rollback === true) && parent?.isRemoved !== true;
     this.#actsAtMs = undefined;
-    if (!isOn || this.#hasRecovered(snapshot, status)) {
-      this.#watched = undefined;
+    if (!isEnabled || this.#hasRecovered(snapshot, status)) {
+      this.#trackedStalls = undefined;
       if (this.#stored.failure === undefined) return;
       const cleared = { failure: undefined, rolledBack: undefined };
       await state.write(({ failure }) =>
@@ -155,7 +157,8 @@ export class FailureResponder {
         { ...failed, stack: name, hasChildren: declaresChildren(setup.config), snapshot, obstacle },
         parseFailure(newest.failure),
       );
-      // One write, so that a crash can neither lose nor repeat the rollback.
+      // Store the failure and the rollback in one write, so that a crash can neither lose nor repeat the
+      // rollback.
       return {
         failure: updateFailure(newest.failure, response.stored),
         rollouts: rollouts.storedText(newest),
@@ -165,7 +168,10 @@ export class FailureResponder {
     if (isWritten) queue.requestPass();
   }
 
-  /** A rollback is no recovery, because Git is still wrong. */
+  /**
+   * Whether the tip has rolled out. A completed rollback does not count, because Git still has the failed
+   * commit.
+   */
   #hasRecovered({ isRollback }: Snapshot, status: StackStatus): boolean {
     const { source, state } = this.#parts;
     return (
@@ -178,26 +184,30 @@ export class FailureResponder {
   }
 
   /** The newest rollout, if one of the stack's own objects has been stalled for long enough. */
-  #findFailed({ isRollback, nowMs }: Snapshot, status: StackStatus): Watched | undefined {
-    const previous = this.#watched;
-    const watched = isRollback === true ? previous : this.#watch(status, nowMs);
-    this.#watched = isRollback === true ? undefined : watched;
-    const isKnown = watched?.records[0].number === this.#stored.failure?.number;
+  #findFailed({ isRollback, nowMs }: Snapshot, status: StackStatus): TrackedStalls | undefined {
+    const previous = this.#trackedStalls;
+    const trackedStalls = isRollback === true ? previous : this.#trackStalls(status, nowMs);
+    this.#trackedStalls = isRollback === true ? undefined : trackedStalls;
+    const isRecorded = trackedStalls?.records[0].number === this.#stored.failure?.number;
     // A user who rolls back a stalled rollout has decided that it failed.
-    if (isRollback === true) return isKnown ? undefined : watched;
-    const dueAtMs = watched?.clock.dueAtMs;
+    if (isRollback === true) return isRecorded ? undefined : trackedStalls;
+    const dueAtMs = trackedStalls?.clock.dueAtMs;
     if (dueAtMs === undefined) return undefined;
-    if (dueAtMs <= nowMs || isKnown) return watched;
+    if (dueAtMs <= nowMs || isRecorded) return trackedStalls;
     this.#actsAtMs = dueAtMs;
     this.#timer.set(dueAtMs - nowMs, () => this.#parts.queue.requestPass());
     return undefined;
   }
 
-  #watch({ healthChecks = [], objects }: StackStatus, nowMs: number): Watched | undefined {
+  #trackStalls(
+    { healthChecks = [], objects }: StackStatus,
+    nowMs: number,
+  ): TrackedStalls | undefined {
     const { rollouts, setup } = this.#parts;
     const [newest, ...earlier] = rollouts.records;
     if (newest?.outcome !== "failed" || newest.trigger === "rollback") return undefined;
-    const previous = this.#watched?.records[0].number === newest.number ? this.#watched : undefined;
+    const previous =
+      this.#trackedStalls?.records[0].number === newest.number ? this.#trackedStalls : undefined;
     const isLate = nowMs >= Date.parse(newest.start) + setup.rules.progressDeadlineMs;
     const reason = isLate ? "ProgressDeadlineExceeded" : "HealthCheckFailed";
     const unready = [
@@ -227,13 +237,13 @@ export class FailureResponder {
     return (status.hotfixes?.length ?? 0) > 0 ? "a hot-fix is active" : undefined;
   }
 
-  /** Requeues the stacks that read this one's state, whichever replica has changed it. */
-  #announce(): void {
+  /** Requeues the stacks that read this stack's stored failure, whichever replica changed it. */
+  #requeueReaders(): void {
     const { registry, setup, state } = this.#parts;
     const { failure = "", rollback = "" } = state.current?.content ?? {};
     const text = failure === "" ? "" : failure + rollback;
-    if (text === this.#announced) return;
-    this.#announced = text;
+    if (text === this.#announcedState) return;
+    this.#announcedState = text;
     const readers = setup.config.parent ? [rootNameOf(setup.config)] : this.#stored.revert?.stacks;
     for (const name of readers ?? []) registry.get(name)?.queue.requestPass();
   }

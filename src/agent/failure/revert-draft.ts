@@ -22,7 +22,7 @@ import type { RegisteredStack } from "../stacks/registry.ts";
 import type { LocalStacks } from "../stacks/tip-state.ts";
 import { type Tree, TrialRenderer } from "./trial-renderer.ts";
 
-/** The most renders of one stack in the search for the files that matter. */
+/** The maximum number of trial renders of one stack in the search for the files to restore. */
 const TRIALS_MAX = 200;
 
 /** A commit and its files. */
@@ -31,7 +31,7 @@ interface Commit {
   readonly tree: Tree;
 }
 
-/** A search for the files that make part of a stack's render what it was at the good commit. */
+/** A search for the files to restore so that part of a stack renders as it did at the last good commit. */
 interface Search {
   readonly good: Commit;
   /** Whether a tree renders that part as the good commit does. */
@@ -66,7 +66,10 @@ export class RevertDraft {
     return this.#files;
   }
 
-  /** The running stacks that read a restored file, without the parents that only declare with it. */
+  /**
+   * The running stacks that read a restored file. Parents are left out, because they only read declarations
+   * from it.
+   */
   findReaders(): readonly string[] {
     const changes = new TreeChanges([...this.#tip.tree.values()], [...this.#tree.values()]);
     return [this.#root.config, ...this.#root.stacksOnBranch()].flatMap((config) => {
@@ -79,9 +82,8 @@ export class RevertDraft {
   }
 
   /**
-   * Restores a stack's files, and what declares it.
-   *
-   * @returns why nothing was restored, if so.
+   * Restores a stack's files and its declaration to `commit`.
+   * @returns the reason if nothing was restored.
    * @throws {AgentError}
    */
   async restore(name: string, commit: string): Promise<string | undefined> {
@@ -89,7 +91,7 @@ export class RevertDraft {
     try {
       const good = { commit, tree: await readTree(this.#root, commit) };
       const stack = this.#running(name);
-      const isShared = await this.#restoreOwn(stack, good);
+      const isShared = await this.#restoreOwnFiles(stack, good);
       await this.#restoreDeclaration(stack.setup.config, good);
       if (isShared || differingPaths(tree, this.#tree).length > 0) return undefined;
       throw new Unrestorable(`its files are the same as in ${shortCommit(commit)}`);
@@ -103,20 +105,24 @@ export class RevertDraft {
     }
   }
 
-  /** @returns whether the stack reads a file that was restored for an earlier one. */
-  async #restoreOwn(stack: RegisteredStack, good: Commit): Promise<boolean> {
+  /**
+   * Restores the files that the stack renders.
+   * @returns whether one of them was already restored for another stack.
+   */
+  async #restoreOwnFiles(stack: RegisteredStack, good: Commit): Promise<boolean> {
     const { config } = stack.setup;
     const renderer = this.#rendererOf(stack);
     const [before, after] = [await renderer.render(good.tree), await renderer.render(this.#tree)];
     const footprint = [...before.footprint, ...after.footprint];
     const paths = this.#pathsIn(footprint, config, good);
     const isShared = paths.some((path) => this.#files.has(path));
-    // A parent's folder also holds declarations, and the repository's root holds anything.
+    // Restore only the files that change the render: a parent's folder also holds declarations, and the
+    // repository's root holds unrelated files.
     if (declaresChildren(config) || footprint.includes(".")) {
       await this.#restoreNeeded(paths, searchFor(good, renderer, before, objectsOf));
     } else {
-      // Unchanged files are included, because an entry does not show the executable bit.
-      this.#accept(
+      // Restore unchanged files too, because a tree entry does not show a change of the executable bit.
+      this.#restoreFiles(
         paths.filter((path) => footprint.some((each) => isWithin(path, each))),
         good,
       );
@@ -124,7 +130,10 @@ export class RevertDraft {
     return isShared;
   }
 
-  /** Goes up the lineage for as long as the declaration refers to documents that were not found. */
+  /**
+   * Restores the documents that declare a child. It starts at the parent, and moves on to the next ancestor
+   * while the declaration refers to documents that have not been found.
+   */
   async #restoreDeclaration(child: StackConfig, good: Commit): Promise<void> {
     let refs: readonly DocumentRef[] = [declarationRefOf(child)];
     for (const name of child.parent?.lineage.toReversed() ?? []) {
@@ -137,7 +146,7 @@ export class RevertDraft {
       function select(content: Content): readonly ParsedManifest[] {
         return findDeclaringDocuments(wanted, documentsOf(content)).found;
       }
-      // Without a document at the good commit, restoring would remove the child.
+      // Skip a declaration that did not exist at the good commit, because restoring would remove the child.
       if (select(before).length > 0) {
         const paths = this.#pathsIn([...before.footprint, ...after.footprint], config, good);
         await this.#restoreNeeded(paths, searchFor(good, renderer, before, select));
@@ -148,12 +157,13 @@ export class RevertDraft {
     }
   }
 
-  /** Restores as few of the files as the search needs, and of each as few documents. */
+  /** Restores as few files as `search` needs, and as few YAML documents as possible in each file. */
   async #restoreNeeded(paths: readonly string[], search: Search): Promise<void> {
     const { good, isRestored } = search;
     const tree = this.#tree;
     const changed = new Set(differingPaths(tree, good.tree));
-    // A file that refers to another can be left as it is only if that one is.
+    // Try to leave out added files first, then changed files, then deleted files. The order matters
+    // because files refer to each other: a deleted file is needed while a restored file lists it.
     function rank(path: string): number {
       return Number(good.tree.has(path)) + Number(!tree.has(path));
     }
@@ -164,14 +174,17 @@ export class RevertDraft {
     if (!(await isRestored(withEntries(tree, candidates, good.tree)))) {
       throw new Unrestorable(`${shortCommit(good.commit)} no longer renders as it did`);
     }
-    const needed = await shrink(candidates, async (kept) =>
+    const needed = await findSufficientSubset(candidates, async (kept) =>
       isRestored(withEntries(tree, kept, good.tree)),
     );
-    this.#accept(needed, good);
+    this.#restoreFiles(needed, good);
     for (const path of needed) await this.#keepOtherDocuments(path, tree, search);
   }
 
-  /** One file may declare several stacks. The documents of the others stay as they are in `newer`. */
+  /**
+   * Restores only the needed documents of a file, which may declare several stacks. The other documents
+   * stay as in `newer`.
+   */
   async #keepOtherDocuments(
     path: string,
     newer: Tree,
@@ -188,7 +201,7 @@ export class RevertDraft {
       this.#texts.set(oid, text);
       return new Map(this.#tree).set(path, { path, kind: "file", oid });
     };
-    const needed = await shrink(merge.changed, async (kept) =>
+    const needed = await findSufficientSubset(merge.changed, async (kept) =>
       isRestored(treeWith(merge.restore(kept))),
     );
     if (needed.size === merge.changed.length) return;
@@ -203,12 +216,15 @@ export class RevertDraft {
     return this.#texts.get(entry.oid) ?? readEditable(this.#root.ports.source, entry.oid);
   }
 
-  #accept(paths: Iterable<string>, good: Commit): void {
+  #restoreFiles(paths: Iterable<string>, good: Commit): void {
     this.#tree = withEntries(this.#tree, paths, good.tree);
     for (const path of paths) this.#files.set(path, { from: good.commit });
   }
 
-  /** The files of either commit in a footprint, without those of stacks in folders below the stack's. */
+  /**
+   * The files of either commit under the `footprint` paths, except those of other stacks in subfolders of
+   * this stack.
+   */
   #pathsIn(footprint: readonly string[], config: StackConfig, good: Commit): readonly string[] {
     const own = normalizeFolder(config.source.path);
     const nested = this.#root.stacksOnBranch().flatMap(({ source, parent, applicationSet }) => {
@@ -296,8 +312,11 @@ function searchFor(
   };
 }
 
-/** Drops items by halves while `holds` stays true. It must be true for all of them together. */
-async function shrink(
+/**
+ * Finds a small subset of `items` for which `holds` is true, by bisection. `holds` must be true for the
+ * full set.
+ */
+async function findSufficientSubset(
   items: readonly string[],
   holds: (kept: ReadonlySet<string>) => Promise<boolean>,
 ): Promise<ReadonlySet<string>> {

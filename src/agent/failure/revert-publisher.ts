@@ -28,7 +28,7 @@ import { RevertDraft } from "./revert-draft.ts";
 
 /** The most stacks whose files one pull request restores. Each takes several renders. */
 const STACKS_MAX = 20;
-/** The most commits and stacks that the state names. */
+/** The maximum number of commits, and of stacks, in the stored record of a revert. */
 const STORED_MAX = 100;
 
 export interface RevertParts
@@ -56,9 +56,9 @@ export function findRevertObstacle(setup: StackSetup, failure: Failure): string 
  */
 export class RevertPublisher {
   readonly #parts: RevertParts;
-  #request: BranchPullRequest | undefined;
+  #pullRequest: BranchPullRequest | undefined;
   /** Why the last attempt found no file to restore. */
-  #noFiles: string | undefined;
+  #noFilesReason: string | undefined;
 
   constructor(parts: RevertParts) {
     this.#parts = parts;
@@ -68,37 +68,39 @@ export class RevertPublisher {
   async update(isLeader: () => boolean): Promise<void> {
     const { setup, source, state } = this.#parts;
     const { revert: stored } = parseFailure(state.current?.content.failure);
-    const isOn = setup.config.onFailure?.pullRequest === true;
-    if (!isOn && stored === undefined) return;
-    const failed = isOn ? this.#listFailed() : [];
-    const next = isOn ? this.#advance(stored, failed) : undefined;
+    const isEnabled = setup.config.onFailure?.pullRequest === true;
+    if (!isEnabled && stored === undefined) return;
+    const failed = isEnabled ? this.#listFailed() : [];
+    const next = isEnabled ? this.#nextRecord(stored, failed) : undefined;
     if (!dequal(next, stored)) {
       // The branch is stored before it is pushed, so that a later leader closes its pull request.
       await state.write(({ failure }) =>
         isLeader() ? { failure: updateFailure(failure, { revert: next }) } : {},
       );
     }
-    const request = this.#requestOf(next);
+    const request = this.#pullRequestOf(next);
     if (next === undefined || request === undefined || !isLeader()) return;
-    const covered = failed.filter(({ commit }) => !next.settled.includes(commit));
-    if (!next.stacks.every((name) => this.#isKnown(name))) request.watch();
+    const unsettledFailures = failed.filter(({ commit }) => !next.settled.includes(commit));
+    if (!next.stacks.every((name) => this.#isReadOrRemoved(name))) request.watch();
     else if (this.#hasRecovered(next, failed)) request.close(RECOVERY_COMMENT);
     else {
       const { tip } = source;
-      request.propose(JSON.stringify([tip, covered]), async () => this.#build(tip, covered));
+      request.propose(JSON.stringify([tip, unsettledFailures]), async () =>
+        this.#build(tip, unsettledFailures),
+      );
     }
   }
 
   async settle(): Promise<void> {
-    await this.#request?.settle();
+    await this.#pullRequest?.settle();
   }
 
   stop(): void {
-    this.#request?.stop();
+    this.#pullRequest?.stop();
   }
 
-  /** The state after this pass. */
-  #advance(stored: Revert | undefined, failed: readonly FailedStack[]): Revert | undefined {
+  /** The record of the revert pull request that should be stored after this pass. */
+  #nextRecord(stored: Revert | undefined, failed: readonly FailedStack[]): Revert | undefined {
     const known = [...(stored?.commits ?? []), ...(stored?.settled ?? [])];
     const eligible = failed.filter(({ obstacle }) => obstacle === undefined);
     const added = eligible.filter(({ commit }) => !known.includes(commit));
@@ -107,35 +109,38 @@ export class RevertPublisher {
     if (first !== undefined && (stored === undefined || this.#isFinished(stored))) {
       return {
         branch: incidentBranchOf(this.#parts.setup, `revert-${shortCommit(first.commit)}`),
-        commits: bounded(commits),
-        stacks: bounded(added.map(({ stack }) => stack)),
-        settled: bounded(known),
+        commits: limitForStorage(commits),
+        stacks: limitForStorage(added.map(({ stack }) => stack)),
+        settled: limitForStorage(known),
       };
     }
-    return stored && this.#follow(stored, failed, commits);
+    return stored && this.#updateRecord(stored, failed, commits);
   }
 
   #isFinished(stored: Revert): boolean {
-    return ["merged", "closed"].includes(this.#requestOf(stored)?.current?.state ?? "");
+    return ["merged", "closed"].includes(this.#pullRequestOf(stored)?.current?.state ?? "");
   }
 
-  /** Adds the newly failed `commits`, and what the forge says. `undefined` once nothing is left to do. */
-  #follow(
+  /**
+   * Adds the newly failed `commits` and the pull request's state to the record. Returns `undefined` once
+   * the stacks have recovered and the pull request is no longer open.
+   */
+  #updateRecord(
     stored: Revert,
     failed: readonly FailedStack[],
     commits: readonly string[],
   ): Revert | undefined {
-    const { current, isDone = false } = this.#requestOf(stored) ?? {};
+    const { current, isDone = false } = this.#pullRequestOf(stored) ?? {};
     if (this.#hasRecovered(stored, failed) && isDone && current?.state !== "open") return undefined;
-    // A new commit belongs to this pull request only if that is known not to be closed.
+    // Wait until the forge has been read, so that a new commit is not added to a closed pull request.
     if (current === undefined) return stored;
     const stacks = failed.flatMap(({ commit, obstacle, stack }) =>
       obstacle !== undefined || stored.settled.includes(commit) ? [] : stack,
     );
     return {
       branch: stored.branch,
-      commits: bounded([...stored.commits, ...commits]),
-      stacks: bounded([...stored.stacks, ...stacks]),
+      commits: limitForStorage([...stored.commits, ...commits]),
+      stacks: limitForStorage([...stored.stacks, ...stacks]),
       settled: stored.settled,
       ...this.#describe(current),
     };
@@ -144,7 +149,8 @@ export class RevertPublisher {
   #describe(
     current: NonNullable<BranchPullRequest["current"]>,
   ): Pick<Revert, "pullRequest" | "noPullRequest"> {
-    if (current.state === "none") return this.#noFiles ? { noPullRequest: this.#noFiles } : {};
+    if (current.state === "none")
+      return this.#noFilesReason ? { noPullRequest: this.#noFilesReason } : {};
     const { number, url, state } = current;
     if (state === "open") return { pullRequest: { number, url } };
     return { noPullRequest: `number ${number} was ${state}` };
@@ -152,13 +158,13 @@ export class RevertPublisher {
 
   #hasRecovered({ stacks }: Revert, failed: readonly FailedStack[]): boolean {
     return (
-      stacks.every((name) => this.#isKnown(name)) &&
+      stacks.every((name) => this.#isReadOrRemoved(name)) &&
       !failed.some(({ stack, obstacle }) => obstacle === undefined || stacks.includes(stack))
     );
   }
 
   /** Whether a stack's state has been read, or the stack is gone. */
-  #isKnown(name: string): boolean {
+  #isReadOrRemoved(name: string): boolean {
     const { registry, setup } = this.#parts;
     if (registry.get(name)?.state.current !== undefined) return true;
     if (setup.stacks.current.get(name) !== undefined) return false;
@@ -188,13 +194,13 @@ export class RevertPublisher {
     });
   }
 
-  #requestOf(revert: Revert | undefined): BranchPullRequest | undefined {
-    if (this.#request?.branch !== revert?.branch) {
+  #pullRequestOf(revert: Revert | undefined): BranchPullRequest | undefined {
+    if (this.#pullRequest?.branch !== revert?.branch) {
       this.stop();
-      this.#noFiles = undefined;
-      this.#request = revert && new BranchPullRequest(this.#parts, revert.branch);
+      this.#noFilesReason = undefined;
+      this.#pullRequest = revert && new BranchPullRequest(this.#parts, revert.branch);
     }
-    return this.#request;
+    return this.#pullRequest;
   }
 
   async #build(tip: string, failed: readonly FailedStack[]): Promise<Proposal | undefined> {
@@ -209,7 +215,7 @@ export class RevertPublisher {
       else omitted.push({ stack: each.stack, reason });
     }
     const [first, ...others] = restored;
-    this.#noFiles = first === undefined ? omitted[0]?.reason : undefined;
+    this.#noFilesReason = first === undefined ? omitted[0]?.reason : undefined;
     if (first === undefined) return undefined;
     const sharing = draft
       .findReaders()
@@ -220,6 +226,6 @@ export class RevertPublisher {
   }
 }
 
-function bounded(names: readonly string[]): string[] {
+function limitForStorage(names: readonly string[]): string[] {
   return [...new Set(names)].slice(0, STORED_MAX);
 }

@@ -57,7 +57,7 @@ export class TrialRenderer {
     };
     this.#count += 1;
     const values = variables?.ok === true ? variables.value : undefined;
-    // Failures are cached by commit, and all trials have the same one.
+    // Use an empty failure cache: failures are cached by commit, and all trials use the same commit.
     const cache = { ...this.#options.cache, failures: openSourceCache().failures };
     return readContent(this.#commit, { ...this.#options, cache, source: trial }, values);
   }

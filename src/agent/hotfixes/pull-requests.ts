@@ -33,7 +33,10 @@ interface Entry {
   proposal?: HotfixObservation["proposal"];
 }
 
-/** The pull requests of a stack's hot-fixes. The records decide what happens to them. */
+/**
+ * Opens, updates and closes the pull requests of a stack's hot-fixes, according to the stored hot-fix
+ * records.
+ */
 export class HotfixPullRequests {
   readonly #parts: Parts;
   readonly #entries = new Map<string, Entry>();
@@ -72,7 +75,7 @@ export class HotfixPullRequests {
         goal: "watch",
       };
       this.#entries.set(branch, entry);
-      this.#pursue(entry, record, findEdits(record));
+      this.#updatePullRequest(entry, record, findEdits(record));
     }
   }
 
@@ -89,7 +92,11 @@ export class HotfixPullRequests {
     this.publish([], () => undefined);
   }
 
-  #pursue(entry: Entry, record: HotfixRecord, edits: readonly PlannedDrift[] = []): void {
+  #updatePullRequest(
+    entry: Entry,
+    record: HotfixRecord,
+    edits: readonly PlannedDrift[] = [],
+  ): void {
     const { setup, source } = this.#parts;
     if (record.end !== undefined || record.isWithdrawn === true) {
       entry.goal = "close";
@@ -101,7 +108,8 @@ export class HotfixPullRequests {
         record.untilMs,
         record.reason,
         Object.keys(source.pins.status),
-        // Another commit may allow an edit. It is no reason to push again, which may dismiss reviews.
+        // If no edit could be proposed, try again at each new commit. Otherwise a new commit causes no
+        // push, because a push may dismiss reviews.
         entry.proposal?.paths.length === 0 ? source.desired?.revision : "",
       ]);
       entry.publisher.propose(key, async () => this.#build(entry, record, edits));
@@ -128,7 +136,8 @@ export class HotfixPullRequests {
     if (adoption.edited.length === 0) return undefined;
     const names = { stack: setup.config.name, cluster: setup.clusterName };
     const pin = source.pins.status;
-    // The tip of a child is the commit that its parent is pinned to.
+    // A child's tip is the commit that its parent is pinned to, so an inherited pin also means that it is
+    // behind the branch.
     const isBehind =
       base !== source.tip || (pin.rollback ?? pin.window)?.inheritedFrom !== undefined;
     const texts = renderHotfixPullRequest({ ...names, hotfix, adoption, pin, isBehind });
@@ -136,8 +145,9 @@ export class HotfixPullRequests {
   }
 
   /**
-   * A pinned stack edits its tip, so that the pull request merges cleanly. If the tip changes an
-   * edited field too, a person must choose, and gets that as a conflict.
+   * Plans the edits of Git. A pinned stack bases them on its tip, so that the pull request merges cleanly.
+   * If the tip also changes an edited field, they are based on the active revision, so that the user sees a
+   * merge conflict.
    */
   async #planEdits(
     active: DesiredState,

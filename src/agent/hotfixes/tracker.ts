@@ -35,7 +35,10 @@ type Parts = Omit<PublisherContext, "currentStatus"> & {
   readonly cache: { readonly watches: Pick<Watches, "listen"> };
 };
 
-/** A standby keeps a request that its watch showed for this long, in case the leader stops before storing it. */
+/**
+ * How long a standby replica keeps a hot-fix request from its watch, in case the leader stops before
+ * storing it.
+ */
 const PENDING_MS_MAX = 60_000;
 
 /** Starts and ends the hot-fixes of one stack. The state ConfigMap holds them, and only the leader changes it. */
@@ -44,7 +47,7 @@ export class HotfixTracker {
   readonly #parts: Parts;
   readonly #timer: Timer;
   /** Annotations that are not stored yet, by object. */
-  readonly #pending = new Map<string, { request: AnnotatedRequest; seenAtMs: number }>();
+  readonly #pendingRequests = new Map<string, { request: AnnotatedRequest; seenAtMs: number }>();
   readonly #parse = memoize((state: { readonly hotfixes?: string | undefined }) =>
     parseHotfixes(state.hotfixes),
   );
@@ -94,7 +97,7 @@ export class HotfixTracker {
     }
   }
 
-  /** The input of a plan. Call it after the cache has been read. */
+  /** Returns the hot-fixes that the planner must respect. Call it after the cache has been read. */
   beginPlan(): HotfixView {
     this.#hasNewRequest = false;
     const stored = this.#read();
@@ -114,7 +117,7 @@ export class HotfixTracker {
     for (const { hotfixRequest } of plan?.active ?? []) {
       if (hotfixRequest !== undefined) this.#addPending(hotfixRequest);
     }
-    if (this.#read().records.length + this.#pending.size === 0) return this.stop();
+    if (this.#read().records.length + this.#pendingRequests.size === 0) return this.stop();
     if (isLeader()) {
       const isWritten = await state.write(({ hotfixes = "" }) => {
         const next = serializeHotfixes(this.#advance(parseHotfixes(hotfixes), plan));
@@ -125,9 +128,9 @@ export class HotfixTracker {
     const { records, requests } = this.#read();
     this.pullRequests.publish(isLeader() ? records : [], (each) => findEdits(each, plan));
     const nowMs = this.#now();
-    for (const [id, { request, seenAtMs }] of this.#pending) {
+    for (const [id, { request, seenAtMs }] of this.#pendingRequests) {
       const isOld = nowMs - seenAtMs > PENDING_MS_MAX;
-      if (isOld || !isNewRequest(request, requests)) this.#pending.delete(id);
+      if (isOld || !isNewRequest(request, requests)) this.#pendingRequests.delete(id);
     }
     const atMs = Math.min(...records.map((each) => nextChangeAtMs(each, clock)));
     if (atMs < Infinity) this.#timer.set(Math.max(atMs - nowMs, 0), () => queue.requestPass());
@@ -159,20 +162,21 @@ export class HotfixTracker {
     const clock = this.#clock();
     const { allowSkip } = this.#parts.setup.rules;
     const records = stored.records.map((each) => withExpiry(each, clock, allowSkip));
-    return [...this.#pending.values()].reduce<StoredHotfixes>(
+    return [...this.#pendingRequests.values()].reduce<StoredHotfixes>(
       (before, { request }) => applyAnnotation(before, request, clock.nowMs),
       { ...stored, records },
     );
   }
 
   #isPending({ id, fingerprint, at }: AnnotatedRequest): boolean {
-    const known = this.#pending.get(id)?.request;
+    const known = this.#pendingRequests.get(id)?.request;
     return known?.fingerprint === fingerprint && known.at === at;
   }
 
   #addPending(request: AnnotatedRequest): boolean {
-    if (this.#pending.size >= HOTFIXES_MAX && !this.#pending.has(request.id)) return false;
-    this.#pending.set(request.id, { request, seenAtMs: this.#now() });
+    if (this.#pendingRequests.size >= HOTFIXES_MAX && !this.#pendingRequests.has(request.id))
+      return false;
+    this.#pendingRequests.set(request.id, { request, seenAtMs: this.#now() });
     return true;
   }
 
@@ -199,12 +203,14 @@ function findEdits(
 ): readonly PlannedDrift[] | undefined {
   if (plan === undefined) return undefined;
   const object = plan.objects.find(({ ref }) => objectKey(ref.id) === id);
-  // An object that has left Git is not compared any more. It keeps its edits until it is pruned.
+  // An object that is no longer in Git is not checked for drift, so its edits are unknown until the hot-fix
+  // ends or is merged.
   if (object === undefined) return end === undefined && mergedAtMs === undefined ? undefined : [];
   const edits = object.drifts.filter(({ action, drift }) =>
     end === undefined ? action === "hotfix" : drift.rule === HOTFIX_RULE,
   );
-  // A change may still fail, and the edits that it has are not listed.
+  // While a merged fix is being applied, the plan does not list the object's edits, and the write may still
+  // fail.
   if (object.step?.why === "change" && mergedAtMs !== undefined) return undefined;
   const isChecked = object.step === undefined && object.nextHistory.verified !== undefined;
   return edits.length > 0 || isChecked ? edits : undefined;

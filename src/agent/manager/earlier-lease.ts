@@ -6,7 +6,10 @@ import { warnOnApiError } from "../runtime/errors.ts";
 import { pause } from "../runtime/timers.ts";
 import type { LeaseGroups } from "./lease-group.ts";
 
-/** A group's Lease stays held after the stack has left it, so the wait needs a limit. */
+/**
+ * The longest wait for the earlier Lease. A limit is needed because a group's Lease stays held after the
+ * stack has left the group.
+ */
 const WAIT_MS_MAX = 120_000;
 /** How long a released Lease must stay free, because a standby with the old settings may take it. */
 const FREE_MS = 15_000;
@@ -14,8 +17,8 @@ const POLL_MS = 2_000;
 
 /**
  * A stack's Lease changes when it becomes a child, stops being one, or moves to another root. Replicas
- * learn that at different times, so the stack stays on standby while another holds the earlier Lease.
- *
+ * learn that at different times, so the stack stays on standby while another replica holds the earlier
+ * Lease.
  * @returns once the stack may start. `ended` resolves when it may lead, or the signal aborts.
  */
 export async function yieldToEarlierLease(

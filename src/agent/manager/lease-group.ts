@@ -73,7 +73,7 @@ class LeaseGroup {
   #claimCount = 0;
   /** Set from the first `join` until the last claim leaves. */
   #loop: { readonly abortController: AbortController; readonly started: Promise<void> } | undefined;
-  /** The end of the latest loop, including the release of the Lease. */
+  /** Resolves when the latest renew loop has ended and released the Lease. */
   #ended = Promise.resolve();
 
   /** @param stack Any stack of the group. */

@@ -53,8 +53,8 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
   }
   async function fetch(): Promise<void> {
     if (signal.aborted) return;
-    // A fetch writes nothing, so an agent's stop need not wait for a repository that hangs.
-    // `lockstep sync` does, to report the error.
+    // A fetch writes nothing, so a stopping agent does not wait for a repository that hangs. `lockstep
+    // sync` waits, so that it can report the error.
     await (options.isDone === undefined ? untilAborted(fetchTip(stack), signal) : fetchTip(stack));
   }
   options.signal.addEventListener("abort", stopRun, { once: true });
@@ -62,7 +62,10 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     ? undefined
     : setup.ports.source.watch(() => source.fetchTrigger.fire());
   let stopSchedule: (() => void) | undefined;
-  /** A child that gets its commits from its parent has no timer until it has something else to check. */
+  /**
+   * A child that gets its commits from its parent needs a schedule only to check a chart's version range or
+   * Helm lookups.
+   */
   function startScheduleIfNeeded(): void {
     const hasChecks = hasVersionRange(setup.config.helm.chart) || source.hasLookups;
     if (signal.aborted || (stack.followsParent && !hasChecks)) return;
@@ -168,10 +171,11 @@ async function passLoop(
     await queue.wait();
     timer.stop();
     if (signal.aborted) break;
-    // A pass over a new commit waits for a slot. So does the one that checks its writes, which then
-    // comes after the writes of the other stacks, and covers all events since. A revert does not.
-    const waits = hasApplied || !stack.source.isCurrent(stack.status.revision);
-    const slots: Slots | undefined = waits ? options.slots : undefined;
+    // A pass over a new commit waits for a slot. So does the next pass, which checks its writes: it then
+    // runs after the other stacks' writes, and handles all events since in one go. A pass that only reverts
+    // does not wait.
+    const needsSlot = hasApplied || !stack.source.isCurrent(stack.status.revision);
+    const slots: Slots | undefined = needsSlot ? options.slots : undefined;
     const outcome = await runPass(stack, { ...options, signal, slots });
     if (outcome === undefined) break;
     hasApplied = outcome.steps.some(({ why }) => why === "create" || why === "change");
@@ -199,7 +203,7 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
   }
   timer.set(IN_SYNC_CHECK_MS, check);
   try {
-    return await passInTurn(stack, options);
+    return await passWithSlot(stack, options);
   } finally {
     timer.stop();
     await statusFlush;
@@ -207,14 +211,14 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
 }
 
 /** @returns `undefined` if the stack was stopped while it waited for a slot. */
-async function passInTurn(
+async function passWithSlot(
   stack: Reconciler,
   { signal, slots }: RunOptions,
 ): Promise<PassOutcome | undefined> {
   if (slots === undefined) return stack.pass();
   // Read the state first, so that the stacks that start together share the requests.
   await stack.restore().catch((error: unknown) => {
-    // The pass reports it.
+    // The pass reports API errors.
     if (!(error instanceof ClusterError)) throw error;
   });
   return slots.run(async () => (signal.aborted ? undefined : stack.pass()));

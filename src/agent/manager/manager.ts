@@ -53,12 +53,14 @@ export class StackManager {
   readonly #stacks = new Map<string, ManagedStack>();
   /** The runs that have not ended, including those of changed and removed stacks. */
   readonly #runs = new Map<ManagedStack, Promise<void>>();
-  /** For each name, the end of the stopped runs that may still write its objects or state. */
+  /**
+   * For each stack name, a promise that resolves when no stopped run can still write its objects or state.
+   */
   readonly #lastWrites = new Map<string, Promise<unknown>>();
   readonly #failure = new AbortController();
   readonly #signal: AbortSignal;
   /** The stacks that read a repository themselves. The others get their commits from a parent. */
-  #fetchers: readonly string[] = [];
+  #fetchingStacks: readonly string[] = [];
   #wasReady = false;
   #declared: { readonly configs: readonly StackConfig[]; readonly selected: ReadonlySet<string> } =
     {
@@ -74,7 +76,7 @@ export class StackManager {
     this.#replica = new Replica({
       ...options,
       countReadableSources: () =>
-        this.#fetchers
+        this.#fetchingStacks
           .flatMap((name) => this.#stacks.get(name)?.reconciler ?? [])
           .filter(({ errors, source }) => source.desired !== undefined && !errors.has("source"))
           .length,
@@ -177,7 +179,7 @@ export class StackManager {
       const hasLostStack = previous.all.some(({ name }) => current.get(name) === undefined);
       for (const stack of this.#reconcilers) stack.onStacksChanged(hasLostStack);
     }
-    this.#fetchers = wanted
+    this.#fetchingStacks = wanted
       .filter(({ parent }) => parent?.sharesCommit !== true)
       .map(({ name }) => name);
     this.#replica.setStacks(wanted);

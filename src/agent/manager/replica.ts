@@ -20,7 +20,10 @@ interface ReplicaOptions extends Omit<MembershipOptions, "findGroup"> {
  */
 export class Replica {
   readonly #stackBalancer: StackBalancer;
-  /** Groups are shared out separately, or one replica could lead a parent and the other all its children. */
+  /**
+   * Balances the Leases of groups of children separately, or one replica could lead a parent and another
+   * all its children.
+   */
   readonly #groupBalancer: StackBalancer;
   readonly #options: ReplicaOptions;
   readonly #membership: Membership;
@@ -46,7 +49,10 @@ export class Replica {
     return isGroupLeaseName(leaseName) ? this.#groupBalancer : this.#stackBalancer;
   }
 
-  /** Only the configured stacks identify a replica's peers, because each discovers children in its own time. */
+  /**
+   * Only the configured stacks identify a replica's peers, because replicas discover children at different
+   * times.
+   */
   setStacks(stacks: readonly StackConfig[]): void {
     const configured = stacks.filter(({ parent }) => parent === undefined);
     const names = configured.map(({ name }) => name);

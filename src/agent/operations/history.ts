@@ -20,7 +20,9 @@ interface HistoryRequest {
   readonly mayReadGit: boolean;
 }
 
-type Older = Pick<StackHistory, "incomplete"> & { readonly records: readonly RolloutRecord[] };
+type OlderRollouts = Pick<StackHistory, "incomplete"> & {
+  readonly records: readonly RolloutRecord[];
+};
 
 /**
  * The newest rollouts of a stack. It reads Git only for more than the state holds.
@@ -54,11 +56,11 @@ async function readOlder(
   setup: StackSetup,
   stored: readonly RolloutRecord[],
   { limit, mayReadGit }: HistoryRequest,
-): Promise<Older> {
-  // A cluster that was rebuilt has no records, but its branch does.
+): Promise<OlderRollouts> {
+  // Read the report branch also if the state has no records, because the cluster may have been rebuilt.
   if (stored.length > 0 && limit <= ROLLOUTS_MAX) return { records: [] };
   const hasOlder = (stored[0]?.number ?? 0) > stored.length;
-  function missing(code: string, message: string): Older {
+  function missing(code: string, message: string): OlderRollouts {
     return { records: [], ...(hasOlder && { incomplete: { code, message } }) };
   }
   if (setup.config.reports.history !== true) {

@@ -45,9 +45,8 @@ function changeOf(before: HotfixRecord | undefined, after: HotfixRecord | undefi
 }
 
 /**
- * Waits until an edit is safe. The leader lists a hot-fix only after the writes of every plan that
- * did not know it, and a later leader reads the state first.
- *
+ * Waits until the leader lists the hot-fix, after which an edit is not reverted. The leader lists it only
+ * when all plans made without it have been executed, and a later leader reads the state first.
  * @returns the leader's entry, `no-agent` if there is no leader, or `undefined` after the timeout.
  * @throws {ClusterError}
  */

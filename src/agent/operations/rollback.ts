@@ -14,7 +14,7 @@ import { pause } from "../runtime/timers.ts";
 import { readStatusWithLiveness } from "./status.ts";
 
 const POLL_MS = 500;
-const BELOW_MAX = 5;
+const DESCENDANTS_MAX = 5;
 
 /**
  * Stores a rollback for the leader.
@@ -48,7 +48,7 @@ type RollbackOutcome = Exclude<RollbackDocument["outcome"], "planned">;
 export interface RollbackProgress {
   readonly outcome: RollbackOutcome;
   readonly status: StackStatus;
-  /** After a failure, the first descendants that are not done. Their status has the cause. */
+  /** After a failure, the statuses of the first descendants that have not finished. They show the cause. */
   readonly below: readonly StackStatus[];
 }
 
@@ -75,11 +75,12 @@ export async function followRollback(
       status = (await readStatusWithLiveness(stack)) ?? status;
       const isWatched = (status.watch?.state ?? "unwatched") !== "unwatched";
       const stored = parseRollback(stack.state.current?.content.rollback);
-      const outcome = isSameRequest(stored, rollback) ? assess(status, rollback) : "ended";
+      const outcome = isSameRequest(stored, rollback) ? assessRollback(status, rollback) : "ended";
       if (signal.aborted) break;
       if (isSameRequest(status.rollback, rollback)) onStatus(status);
-      if (outcome !== "in-progress") return await withBelow(stack, { outcome, status });
-      // An agent that was seen may only be restarting.
+      if (outcome !== "in-progress")
+        return await withUnfinishedDescendants(stack, { outcome, status });
+      // Keep waiting if an agent was running earlier, because it may only be restarting.
       if (!isWatched && !hasSeenAgent) return { outcome: "no-agent", status, below: [] };
       hasSeenAgent = true;
     } catch (error) {
@@ -90,7 +91,7 @@ export async function followRollback(
   return { outcome: "in-progress", status, below: [] };
 }
 
-async function withBelow(
+async function withUnfinishedDescendants(
   { setup }: Reconciler,
   { outcome, status }: Omit<RollbackProgress, "below">,
 ): Promise<RollbackProgress> {
@@ -106,7 +107,7 @@ async function withBelow(
       (each) => (each.kind === "present" && readStatus(readStoredState(each.object).status)) || [],
     )
     .filter((each) => rolloutOf(each) !== "complete");
-  return { outcome, status, below: unfinished.slice(0, BELOW_MAX) };
+  return { outcome, status, below: unfinished.slice(0, DESCENDANTS_MAX) };
 }
 
 type Identity = Pick<StoredRollback, "to" | "since">;
@@ -115,12 +116,12 @@ function isSameRequest(a: Identity | undefined, b: Identity): boolean {
   return a?.since === b.since && a.to === b.to;
 }
 
-function assess(status: StackStatus, rollback: StoredRollback): RollbackOutcome {
-  const isSeen = isSameRequest(status.rollback, rollback);
-  const hasBegun = isSeen && status.revision === rollback.to;
+function assessRollback(status: StackStatus, rollback: StoredRollback): RollbackOutcome {
+  const isAcknowledged = isSameRequest(status.rollback, rollback);
+  const hasBegun = isAcknowledged && status.revision === rollback.to;
   if (hasBegun && rolloutOf(status) === "complete") return "rolled-back";
   if (status.suspended !== undefined && status.suspended.manual !== true) return "suspended";
   // The agent cannot read or render the commit.
-  if (isSeen && !hasBegun && status.refusals.some(({ id }) => id === "")) return "failed";
+  if (isAcknowledged && !hasBegun && status.refusals.some(({ id }) => id === "")) return "failed";
   return hasBegun && status.rollout !== undefined && isAtRest(status) ? "failed" : "in-progress";
 }

@@ -47,11 +47,11 @@ export async function readChildStatuses(
   const { ports, rules, stateId } = setup;
   const leases = new Map<string, Observation>();
   const nowMs = ports.clock.now();
-  const own = activeSuspension(state.current?.content, nowMs);
+  const ownSuspension = activeSuspension(state.current?.content, nowMs);
   const top = setup.config.name;
-  /** What the stacks below each one inherit. */
+  /** The suspension that each stack passes on to its descendants. */
   const inherited = new Map([
-    [top, own === undefined ? state.suspension : inheritSuspension(own, top)],
+    [top, ownSuspension === undefined ? state.suspension : inheritSuspension(ownSuspension, top)],
   ]);
   const statuses: StackStatus[] = [];
   for (const { config, live } of children) {
@@ -64,11 +64,11 @@ export async function readChildStatuses(
     leases.set(leaseName, lease);
     const content = readStoredState(live);
     const suspension = activeSuspension(content, nowMs);
-    const above = inherited.get(parent);
-    inherited.set(name, above ?? (suspension && inheritSuspension(suspension, name)));
+    const inheritedSuspension = inherited.get(parent);
+    inherited.set(name, inheritedSuspension ?? (suspension && inheritSuspension(suspension, name)));
     const status = readStatus(content.status) ?? { ...emptyStatus(name), parent };
     const watch = assessWatch({ lease, parent: live, manager: rules.manager, nowMs });
-    statuses.push({ ...withSuspension(status, suspension ?? above), watch });
+    statuses.push({ ...withSuspension(status, suspension ?? inheritedSuspension), watch });
   }
   return statuses;
 }

@@ -71,11 +71,15 @@ export class ManagedSync {
       },
     });
     this.#run = this.#manager.run().finally(() => this.#stop.abort());
-    // `finish` throws the error.
+    // Avoid an unhandled rejection here. `finish` awaits the run and throws its error.
     this.#run.catch(() => undefined);
   }
 
-  /** Starts one of `stacks`. `probe` is the instance that got its Lease, and is closed. */
+  /**
+   * Starts one of `stacks`.
+   * @param probe The reconciler that acquired the stack's Lease. It is closed, and the manager opens a new
+   * one.
+   */
   async start(probe: Reconciler): Promise<void> {
     const { registry, stacks } = this.#options;
     const { config } = probe.setup;

@@ -37,7 +37,7 @@ export interface SyncOptions {
  * @throws {ClusterError} for an API error that affects the whole stack.
  */
 export async function syncStack(stack: Reconciler, given: SyncOptions): Promise<StackStatus> {
-  const options = hidingConfirmed(stack, given);
+  const options = withoutStaleConfirmations(stack, given);
   const holderStatus = await waitForHolder(stack, options);
   if (holderStatus !== undefined) return holderStatus;
   const finalStatus = options.isOnePass ? undefined : await syncUntilSettled(stack, options);
@@ -56,13 +56,13 @@ export async function waitForAgent(
   stack: Reconciler,
   options: SyncOptions,
 ): Promise<StackStatus | undefined> {
-  return waitForHolder(stack, hidingConfirmed(stack, options));
+  return waitForHolder(stack, withoutStaleConfirmations(stack, options));
 }
 
-function hidingConfirmed(stack: Reconciler, given: SyncOptions): SyncOptions {
+function withoutStaleConfirmations(stack: Reconciler, given: SyncOptions): SyncOptions {
   return {
     ...given,
-    // A status from before the confirmation would ask for it again.
+    // Hide a status from before the prune confirmation, which would ask the user to confirm again.
     onStatus: (status, outcome) => {
       if (outcome !== undefined || !isConfirmationPending(stack, status, given)) {
         given.onStatus(status, outcome);

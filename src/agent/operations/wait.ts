@@ -84,12 +84,18 @@ export async function waitForCommit(
   }
 }
 
-/** A pin at the tip holds back the inputs that this commit declares. */
+/**
+ * Whether the stack is pinned at its tip. The commit is then active, but the inputs that it declares are
+ * not applied.
+ */
 function holdsInputs(status: StackStatus): boolean {
   return isPinned(status) && status.revision === status.tip;
 }
 
-/** The commit that was rolled back, or that waits for a window that opens after the deadline. */
+/**
+ * The commit that will not roll out in time: it was rolled back, or waits for a window that opens after the
+ * deadline.
+ */
 function findHeld({ rollback, tip, window }: StackStatus, deadlineMs: number): readonly string[] {
   if (rollback !== undefined) return [rollback.from];
   return window === undefined || Date.parse(window.opensAt) <= deadlineMs ? [] : [tip];

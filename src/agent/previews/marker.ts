@@ -9,7 +9,7 @@ export interface Marker {
    * The paths read by stacks that the pull request adds or redeclares. The fingerprint covers them.
    */
   readonly footprint?: Footprint | undefined;
-  /** The commit status, if a later pipeline may lack it. */
+  /** The commit status, if it may have to be posted again because a later pipeline lacks it. */
   readonly watchedStatus?: PostedStatus | undefined;
 }
 

@@ -118,7 +118,7 @@ export class PreviewPublisher {
       return;
     }
     this.#lastStackState = `${state} ${hasFinished}`;
-    // A round may not run between losing the Lease and winning it back.
+    // Record the lost Lease now, because it may be acquired again before the next round.
     if (!elector.isLeader) this.#wasLeader = false;
     this.#requestRound();
   }
@@ -180,7 +180,7 @@ export class PreviewPublisher {
     if (source.tip === tip) await this.#updateAll(pulls, signal);
   }
 
-  /** Repeats the statuses that a new pipeline may lack. */
+  /** Posts the commit statuses again if a new pipeline may lack them. */
   async #checkStatuses(pulls: readonly OpenPullRequest[], signal: AbortSignal): Promise<void> {
     this.#isPollDue = false;
     for (const pull of pulls) {
@@ -332,7 +332,8 @@ export class PreviewPublisher {
   /** @param inputs `undefined` if the pull request does not affect the stack. */
   #fingerprintOf(head: string, inputs: readonly unknown[] | undefined): string {
     const { config, ports, version } = this.#stack.setup;
-    // Any other setting may be what a preview failed for, such as a host that is not allowed.
+    // Include all other settings, because any of them may have caused a preview to fail, such as a host
+    // that is not allowed.
     const { notifications: _, promote: __, reports: ___, schedule: ____, ...settings } = config;
     return ports.digest(JSON.stringify([head, inputs && [inputs, version, settings]])).slice(0, 32);
   }

@@ -22,7 +22,7 @@ export interface Proposal extends Pick<ProposalChange, "base" | "files" | "messa
   readonly body: string;
 }
 
-/** What the forge says about a branch's pull request. */
+/** The state of a branch's pull request, as last read from the forge. */
 export type PullRequestSighting =
   | { readonly state: "none" }
   | Pick<PullRequest, "state" | "number" | "url">;
@@ -57,9 +57,9 @@ export function incidentBranchOf({ clusterName, config }: StackSetup, subject: s
 }
 
 /**
- * One branch and its one pull request, kept up to date in the background. The branch's name
- * identifies the pull request, so nothing is stored. Once it is merged or closed, no other is opened.
- * Repeating a call sends no request, so every pass may state what it wants.
+ * Keeps one branch and its pull request up to date in the background. The branch's name identifies the pull
+ * request, so nothing is stored. Once it is merged or closed, no other is opened. Repeating a call sends no
+ * request, so every pass may call `propose`, `close` or `watch`.
  */
 export class BranchPullRequest {
   readonly branch: string;
@@ -96,17 +96,17 @@ export class BranchPullRequest {
    * @param build Returns `undefined` if there is nothing to propose. May throw an `AgentError`.
    */
   propose(key: string, build: () => Promise<Proposal | undefined>): void {
-    this.#pursue({ kind: "propose", key, build });
+    this.#setGoal({ kind: "propose", key, build });
   }
 
   /** Closes the pull request if it is open. */
   close(comment: string): void {
-    this.#pursue({ kind: "close", key: "", comment });
+    this.#setGoal({ kind: "close", key: "", comment });
   }
 
   /** Follows the pull request without changing it. */
   watch(): void {
-    this.#pursue({ kind: "watch", key: "" });
+    this.#setGoal({ kind: "watch", key: "" });
   }
 
   /** Reads the forge at once, unless it is failing. */
@@ -126,7 +126,7 @@ export class BranchPullRequest {
     this.#clearError();
   }
 
-  #pursue(goal: Goal): void {
+  #setGoal(goal: Goal): void {
     this.#isDue ||= !isSameGoal(goal, this.#goal);
     this.#goal = goal;
     if (this.#failureCount === 0) this.#start();
@@ -151,7 +151,7 @@ export class BranchPullRequest {
   async #deliver(ports: PullRequestPorts, goal: Goal): Promise<void> {
     const { queue, setup } = this.#parts;
     const found = await ports.forge.findPullRequest({ head: this.branch, base: ports.base.branch });
-    this.#see(found);
+    this.#recordState(found);
     const isReached = isSameGoal(goal, this.#reachedGoal);
     const isFinal = found !== undefined && found.state !== "open";
     if (goal.kind === "close" && found?.state === "open") await this.#close(ports, found, goal);
@@ -166,7 +166,7 @@ export class BranchPullRequest {
     this.#reachedGoal = goal;
     this.#clearError();
     if (!isReached) queue.requestPass();
-    // A user may merge or close it without a webhook.
+    // Keep polling, because a user may merge or close the pull request without a webhook.
     if (this.#current?.state === "open") {
       this.#schedule(Math.min(setup.config.reports.everyMs, POLL_MS_MAX));
     }
@@ -180,7 +180,8 @@ export class BranchPullRequest {
     const branch = branchOf(this.branch);
     const tip = await branch.findTip();
     if (tip?.isOurs === false) {
-      // The pull request is now that user's, and our text may no longer describe it.
+      // A user has pushed to the branch. Leave the pull request alone, because our text may no longer
+      // describe it.
       if (open !== undefined) return;
       throw takenBranchError(this.branch);
     }
@@ -196,15 +197,15 @@ export class BranchPullRequest {
     this.#assertLeader();
     if (open === undefined) {
       this.#needsLabels = labels.length > 0;
-      this.#see(
+      this.#recordState(
         await forge.createPullRequest({ head: this.branch, base: base.branch, ...content }),
       );
     } else await updateContent(forge, open, content);
   }
 
   /**
-   * A comment cannot be posted exactly once, so it is posted at most once, and the reason also goes
-   * into the body.
+   * Closes the pull request. The comment is posted at most once and may be lost in a crash, so the reason
+   * also goes into the body.
    */
   async #close(
     { forge }: PullRequestPorts,
@@ -218,11 +219,11 @@ export class BranchPullRequest {
       await forge.updatePullRequest(open.number, { title: open.title, body });
     }
     await forge.closePullRequest(open.number);
-    this.#see({ ...open, state: "closed" });
+    this.#recordState({ ...open, state: "closed" });
     await forge.comment(open.number, comment);
   }
 
-  #see(found: PullRequest | undefined): void {
+  #recordState(found: PullRequest | undefined): void {
     const seen: PullRequestSighting =
       found === undefined
         ? { state: "none" }
@@ -233,12 +234,12 @@ export class BranchPullRequest {
   }
 
   #assertLeader(): void {
-    if (!this.#parts.elector.isLeader || this.#isStopped) throw new Abandoned();
+    if (!this.#parts.elector.isLeader || this.#isStopped) throw new AbandonedAttempt();
   }
 
   #handleError(error: unknown): void {
     this.#isDue = true;
-    if (error instanceof Abandoned) return;
+    if (error instanceof AbandonedAttempt) return;
     if (!(error instanceof AgentError)) throw error;
     if (this.#isStopped) return;
     const { errors, queue, setup } = this.#parts;
@@ -272,7 +273,7 @@ export class BranchPullRequest {
 }
 
 /** Ends an attempt after the Lease was lost, or the publisher was stopped. */
-class Abandoned extends Error {}
+class AbandonedAttempt extends Error {}
 
 function isSameGoal(goal: Goal, other: Goal | undefined): boolean {
   return goal.kind === other?.kind && goal.key === other.key;

@@ -45,7 +45,7 @@ export class HistoryBranch {
       const first = unread + 1;
       const paths = Array.from({ length }, (_, at) => pagePaths(this.#location, first + at).json);
       const files = await this.#branch.readFiles(paths);
-      // Someone has deleted the older pages.
+      // The older pages were deleted from the branch.
       if (files.size === 0) break;
       lines = [...paths.flatMap((path) => parseRollouts(files.get(path))), ...lines];
       records = mergeRollouts(lines);
@@ -53,7 +53,10 @@ export class HistoryBranch {
     return records.slice(0, limit);
   }
 
-  /** It also looks for the next page, so that a wrong index never causes one to be overwritten. */
+  /**
+   * Reads the last page. It also checks for a later page, so that a wrong index never causes a page to be
+   * overwritten.
+   */
   async #readLastPage(): Promise<HistoryPage> {
     const index = indexPath(this.#location);
     const firstNumber = parseIndex((await this.#branch.readFiles([index])).get(index));

@@ -16,7 +16,7 @@ import { HistoryBranch } from "./history-branch.ts";
 
 const RETRY_MS = 30_000;
 
-/** With this many waiting, rollouts are committed before `reports.every` has passed. */
+/** When this many rollouts are waiting, they are committed before `reports.every` has passed. */
 const BATCH_MAX = UNREPORTED_MAX / 5;
 
 export interface HistoryContext extends Omit<PublisherContext, "currentStatus" | "state"> {
@@ -39,7 +39,9 @@ export class HistoryPublisher {
   #delivery: Promise<void> | undefined;
   #committedAtMs = -Infinity;
   #retryAtMs = 0;
-  /** A command that only reads a stack flushes it too, and must write nothing. */
+  /**
+   * False until a pass is recorded. A read-only command also calls `flush`, which must then write nothing.
+   */
   #hasRecordedPass = false;
 
   constructor(context: HistoryContext) {
@@ -58,7 +60,7 @@ export class HistoryPublisher {
     if (this.isDelivering) return;
     const count = this.#waitingCount;
     if (count === 0) {
-      // Another leader may have reported them.
+      // Clear an earlier error, because another leader may have committed the rollouts.
       if (this.#context.state.current !== undefined) errors.clear("history");
       return;
     }
@@ -101,7 +103,10 @@ export class HistoryPublisher {
     const { records } = rollouts;
     try {
       const links = linksOf(config, stacks.current.get(rootNameOf(config)) ?? config);
-      const commit = await openHistoryBranch(setup).append(await this.#hide(records), links);
+      const commit = await openHistoryBranch(setup).append(
+        await this.#hidePrivateValues(records),
+        links,
+      );
       if (commit !== undefined) {
         this.#committedAtMs = ports.clock.now();
         ports.log.debug("rollout history committed", { stack: config.name, commit });
@@ -117,8 +122,12 @@ export class HistoryPublisher {
     }
   }
 
-  /** Versions and causes may quote variables, also earlier values of them. @throws {ClusterError} */
-  async #hide(records: readonly RolloutRecord[]): Promise<readonly RolloutRecord[]> {
+  /**
+   * Hides private values in the records, whose versions and causes may quote current or earlier values of
+   * variables.
+   * @throws {ClusterError}
+   */
+  async #hidePrivateValues(records: readonly RolloutRecord[]): Promise<readonly RolloutRecord[]> {
     const { setup, source } = this.#context;
     const { inputs } = source;
     if (!setup.config.reports.values) return records.map((each) => hideInRollout(each));

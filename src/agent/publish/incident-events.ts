@@ -13,8 +13,9 @@ import type { ClusterEvent } from "../../ports/cluster-port.ts";
 export type ObjectEvent = Omit<ClusterEvent, "regarding"> & { readonly id: string };
 
 /**
- * The Events for objects that a rollback has applied, and for hot-fixes that begin, are extended or
- * end. There are none for a whole stack, because the roles allow Events only beside its objects.
+ * The Events for objects that a rollback has applied, and for hot-fixes that begin, are extended or end.
+ * There are no Events for a whole stack, because the generated roles allow Events only in the namespaces of
+ * its objects.
  */
 export function findIncidentEvents(
   previous: StackStatus,

@@ -16,7 +16,7 @@ import type { PublisherContext } from "./context.ts";
 import { Outbox } from "./outbox.ts";
 
 /** The events whose message names the commit's subject. */
-const ABOUT_A_COMMIT: readonly Notification["event"][] = [
+const EVENTS_WITH_SUBJECT: readonly Notification["event"][] = [
   "rolled-out",
   "stalled",
   "commit-rejected",
@@ -39,13 +39,16 @@ interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "queu
  */
 export class Notifier {
   readonly #parts: Parts;
-  readonly #changes: StateChanges;
+  readonly #stateChanges: StateChanges;
   readonly #outbox: Outbox;
-  readonly #deadline: Timer;
-  #count = 0;
+  readonly #deadlineTimer: Timer;
+  #notificationCount = 0;
   /** The leadership term in which `notified` was read. */
   #restoredTerm: number | undefined;
-  /** Whether it reported an outage without the Lease, which no other replica can know of. */
+  /**
+   * Whether this replica reported an outage while it lacked the Lease. That is not stored, so no other
+   * replica knows of it.
+   */
   #hasUnstoredOutage = false;
   #isPassRecorded = false;
   #rejectedTip: { readonly commit: string; readonly subject: string } | undefined;
@@ -55,21 +58,24 @@ export class Notifier {
   constructor(parts: Parts) {
     const { config, ports } = parts.setup;
     this.#parts = parts;
-    this.#deadline = new Timer(ports.clock);
+    this.#deadlineTimer = new Timer(ports.clock);
     this.#outbox = new Outbox(parts, () => this.#store());
-    this.#changes = new StateChanges({
+    this.#stateChanges = new StateChanges({
       deadlineMs: config.gates.progressDeadlineMs,
       reportsRollouts: config.parent?.sharesCommit !== true,
       digest: ports.digest,
     });
   }
 
-  /** To be written together with the status. Empty while another process's value is not read. */
+  /**
+   * The state keys to write together with the status. Empty until `notified` has been read in this
+   * leadership term, so that the previous leader's value is not overwritten.
+   */
   get storedFields(): Pick<StoredState, "notified"> {
     if (!this.#hasReceivers) return { notified: "" };
     if (this.#restoredTerm !== this.#parts.elector.term) return {};
-    const { notified } = this.#changes;
-    const count = this.#count === 0 ? undefined : this.#count;
+    const { notified } = this.#stateChanges;
+    const count = this.#notificationCount === 0 ? undefined : this.#notificationCount;
     return { notified: serializeNotified({ ...notified, count, outbox: this.#outbox.pending }) };
   }
 
@@ -77,14 +83,17 @@ export class Notifier {
     const { elector } = this.#parts;
     if (!this.#hasReceivers || !elector.isLeader) return;
     const stored = parseNotified(content.notified);
-    // After a lost connection, this process knows more than it could store, unless another has led.
-    const isAhead = this.#restoredTerm !== undefined && this.#count >= (stored?.count ?? 0);
+    // After a lost connection, this process may have sent notifications that it could not store. Keep its
+    // record, unless another leader has sent more.
+    const isAhead =
+      this.#restoredTerm !== undefined && this.#notificationCount >= (stored?.count ?? 0);
     this.#restoredTerm = elector.term;
     if (isAhead) return;
-    const { outage } = this.#changes.notified;
-    this.#changes.restore(stored, status && this.#view(status));
-    if (this.#hasUnstoredOutage) this.#changes.restore({ ...this.#changes.notified, outage });
-    this.#count = Math.max(this.#count, stored?.count ?? 0);
+    const { outage } = this.#stateChanges.notified;
+    this.#stateChanges.restore(stored, status && this.#view(status));
+    if (this.#hasUnstoredOutage)
+      this.#stateChanges.restore({ ...this.#stateChanges.notified, outage });
+    this.#notificationCount = Math.max(this.#notificationCount, stored?.count ?? 0);
     this.#outbox.replace(stored?.outbox ?? []);
   }
 
@@ -92,17 +101,20 @@ export class Notifier {
   async publish(drift: readonly DriftStatus[] | undefined): Promise<void> {
     if (!this.#hasReceivers) return;
     await this.#readRejectedTip();
-    // A conflict drops the cached state, which would look like the end of a suspension.
+    // A write conflict clears the cached state. Read it again, or a suspended stack would be reported as
+    // resumed.
     const { elector, state } = this.#parts;
     while (state.current === undefined) await state.read();
     if (!elector.isLeader) return;
     this.#isPassRecorded = true;
     this.#hasUnstoredOutage = false;
     const view = this.#view();
-    // A suspended stack skips its reverts, so its passes leave the drift to the next one.
+    // A suspended stack does not revert drift, so also report the drift that is still open.
     const unreverted = view.status.drift.filter(({ action }) => action === "open");
     const isSuspended = view.status.suspended !== undefined;
-    this.#send(this.#changes.next(view, drift && isSuspended ? [...drift, ...unreverted] : drift));
+    this.#send(
+      this.#stateChanges.next(view, drift && isSuspended ? [...drift, ...unreverted] : drift),
+    );
   }
 
   /** Reports a pass that `publish` was not called for: it threw, was incomplete, or had no Lease. */
@@ -112,15 +124,16 @@ export class Notifier {
     this.#isPassRecorded = false;
     if (wasRecorded || !this.#hasReceivers) return;
     if (elector.otherHolder !== undefined) return this.#standBy();
-    // No replica can hold the Lease while the API server is down, so the last leader speaks.
-    if (!elector.isLeader && setup.config.parent !== undefined) return this.#deadline.stop();
+    // No replica can hold the Lease while the API server is down, so a top-level stack reports the outage
+    // without the Lease. A child does not.
+    if (!elector.isLeader && setup.config.parent !== undefined) return this.#deadlineTimer.stop();
     const status = currentStatus();
     const hasError = status.refusals.some(({ service }) => service === "cluster");
     const noLease = { id: "", code: "no-lease", message: "cannot acquire the stack's Lease" };
     const view = this.#view(
       elector.isLeader || hasError ? status : { ...status, refusals: [noLease] },
     );
-    const changes = this.#changes.nextOutage(view);
+    const changes = this.#stateChanges.nextOutage(view);
     this.#hasUnstoredOutage ||= changes.length > 0;
     this.#send(changes);
     if (hasError) this.#store();
@@ -133,7 +146,7 @@ export class Notifier {
   }
 
   stop(): void {
-    this.#deadline.stop();
+    this.#deadlineTimer.stop();
     this.#outbox.stop();
   }
 
@@ -146,14 +159,14 @@ export class Notifier {
     if (this.#hasUnstoredOutage) this.#send([{ event: "recovered", summary, details: [] }]);
     this.#hasUnstoredOutage = false;
     this.#restoredTerm = undefined;
-    this.#changes.restore(undefined);
-    this.#deadline.stop();
+    this.#stateChanges.restore(undefined);
+    this.#deadlineTimer.stop();
   }
 
   #view(status = this.#parts.currentStatus()): StackView {
     const { registry, rollouts, setup, state } = this.#parts;
     const nowMs = setup.ports.clock.now();
-    const errorsAbove = (setup.config.parent?.lineage ?? []).flatMap(
+    const ancestorErrors = (setup.config.parent?.lineage ?? []).flatMap(
       (name) => registry.get(name)?.status.refusals.filter(({ id }) => id === "") ?? [],
     );
     return {
@@ -163,18 +176,18 @@ export class Notifier {
       rollsBack: setup.config.onFailure?.rollback === true,
       hasFailed: parseFailure(state.current?.content.failure).failure !== undefined,
       isObserved: ["observe", "off"].includes(setup.config.parent?.modeMax ?? setup.config.mode),
-      failingAbove: errorsAbove.map(({ service }) => service),
+      failingAbove: ancestorErrors.map(({ service }) => service),
       nowMs,
     };
   }
 
   #send(changes: readonly Change[]): void {
     const { queue, setup } = this.#parts;
-    this.#count += changes.length;
+    this.#notificationCount += changes.length;
     this.#outbox.add(changes.map((each) => this.#describe(each)));
-    const { dueAtMs } = this.#changes;
-    if (dueAtMs === undefined) this.#deadline.stop();
-    else this.#deadline.set(dueAtMs - setup.ports.clock.now(), () => queue.requestPass());
+    const { dueAtMs } = this.#stateChanges;
+    if (dueAtMs === undefined) this.#deadlineTimer.stop();
+    else this.#deadlineTimer.set(dueAtMs - setup.ports.clock.now(), () => queue.requestPass());
   }
 
   #describe({ event, commit: ownCommit, details, ...others }: Change): Notification {
@@ -183,7 +196,7 @@ export class Notifier {
     const { subject = "" } =
       [...rollouts.records, this.#rejectedTip].find((each) => each?.commit === commit) ?? {};
     const { secrets } = source.inputs;
-    const hasSubject = subject !== "" && ABOUT_A_COMMIT.includes(event);
+    const hasSubject = subject !== "" && EVENTS_WITH_SUBJECT.includes(event);
     return {
       time: new Date(setup.ports.clock.now()).toISOString(),
       event,
@@ -195,7 +208,10 @@ export class Notifier {
     };
   }
 
-  /** A rejected commit has no rollout to take its subject from. */
+  /**
+   * Reads the subject of a rejected tip from Git, because a rejected commit has no rollout record to take
+   * it from.
+   */
   async #readRejectedTip(): Promise<void> {
     const { currentStatus, setup } = this.#parts;
     const { tip: commit, problems } = currentStatus();
@@ -207,7 +223,10 @@ export class Notifier {
     this.#rejectedTip = { commit, subject: message.split("\n", 1).join("") };
   }
 
-  /** Writes `notified` at once, in the background. After an error, the next write of the status does. */
+  /**
+   * Writes `notified` at once, in the background. If this write fails, it is saved with the next status
+   * write.
+   */
   #store(): void {
     this.#writes = this.#writes.then(async () => this.#write());
   }

@@ -11,7 +11,7 @@ const LINK_WAIT_MS = 10_000;
 const SETTLE_MS = 1_500;
 const PENDING_MAX = 100;
 /** The events that link to the revert pull request if it is open. */
-const ABOUT_A_FAILURE: ReadonlySet<string> = new Set(["stalled", "blocked", "rollback"]);
+const FAILURE_EVENTS: ReadonlySet<string> = new Set(["stalled", "blocked", "rollback"]);
 
 interface Parts extends Pick<PublisherContext, "setup" | "currentStatus"> {
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder" | "term">;
@@ -36,7 +36,7 @@ export class Outbox {
     return [...this.#deliveries.keys(), ...this.#unsent];
   }
 
-  /** Takes over what an earlier leader has left. The next `add` sends it. */
+  /** Takes over the notifications that an earlier leader did not deliver. The next `add` sends them. */
   replace(notifications: readonly Notification[]): void {
     const running = new Set([...this.#deliveries.keys()].map(keyOf));
     this.#unsent = notifications.filter((each) => !running.has(keyOf(each)));
@@ -44,8 +44,9 @@ export class Outbox {
 
   add(notifications: readonly Notification[]): void {
     const all = [...this.#unsent, ...notifications].slice(-PENDING_MAX);
-    // That message is about to be sent with the same link.
-    const linked = all.findLast(({ event }) => ABOUT_A_FAILURE.has(event));
+    // A pending failure notification will link to the same pull request, so mark `revert-proposed` as a
+    // repetition of it.
+    const linked = all.findLast(({ event }) => FAILURE_EVENTS.has(event));
     this.#unsent = all.map((each) =>
       linked && each.event === "revert-proposed" ? { ...each, repeats: [linked.event] } : each,
     );
@@ -63,7 +64,10 @@ export class Outbox {
     abortController.abort();
   }
 
-  /** What is delivered from now on stays in the stored outbox. */
+  /**
+   * Stops the timer. A notification that is delivered later stays in the stored outbox, and may be sent
+   * again.
+   */
   stop(): void {
     this.#isStopped = true;
     this.#timer.stop();
@@ -88,16 +92,16 @@ export class Outbox {
   async #deliver(notification: Notification, url: string | undefined): Promise<void> {
     const { elector, setup } = this.#parts;
     const { term } = elector;
-    let isLeft = false;
+    let wasLeftToNextLeader = false;
     function isLeftToNextLeader(): boolean {
-      isLeft = !elector.isLeader && elector.term !== term;
-      return isLeft;
+      wasLeftToNextLeader = !elector.isLeader && elector.term !== term;
+      return wasLeftToNextLeader;
     }
     const linked = url === undefined ? notification : { ...notification, url };
     await sendToAll(setup.ports.receivers ?? [], linked, isLeftToNextLeader);
     this.#deliveries.delete(notification);
-    // This process may be the next leader too.
-    if (isLeft) this.#unsent = [...this.#unsent, notification];
+    // Keep an abandoned notification, because this process may become the leader again.
+    if (wasLeftToNextLeader) this.#unsent = [...this.#unsent, notification];
     else if (!this.#isStopped) this.#onDelivered();
   }
 
@@ -113,7 +117,7 @@ export class Outbox {
       const isExpected = hotfix !== undefined && root.reports.pullRequest !== undefined;
       return { isExpected, url: hotfix?.pullRequest?.url };
     }
-    if (!ABOUT_A_FAILURE.has(event)) return { isExpected: false, url };
+    if (!FAILURE_EVENTS.has(event)) return { isExpected: false, url };
     // The pull request for a failure opens when `onFailure` acts, which is also when it rolls back.
     const { pullRequest, after = Infinity } = config.onFailure ?? {};
     const isDue = event === "stalled" ? after < LINK_WAIT_MS : rollback?.automatic === true;

@@ -95,7 +95,7 @@ export class Promoter {
     while (!signal.aborted) {
       const commit = this.#parts.currentStatus().revision;
       const isPending = commit !== "" && !(isDone(this.#status) && this.#status?.commit === commit);
-      const isInCharge = this.#followStacks();
+      const isInCharge = this.#updateRequiredStacks();
       if (!elector.isLeader || !isInCharge) this.#healthyPeriod = undefined;
       else if (isPending) {
         const outcome = await this.#check(target, commit);
@@ -110,10 +110,11 @@ export class Promoter {
   }
 
   /**
-   * Updates the required stacks. Time that was observed with other ones does not count.
-   * @returns whether this stack is the first of those that are promoted together, and acts for them.
+   * Updates the stacks that must be healthy, and restarts the healthy period if they changed.
+   * @returns whether this stack is the first of those that are promoted together, and so promotes for all
+   * of them.
    */
-  #followStacks(): boolean {
+  #updateRequiredStacks(): boolean {
     const { config, stacks } = this.#parts.setup;
     const promotedStacks = stacks.current.findPromotedTogether(config);
     const isInCharge = promotedStacks[0]?.name === config.name;
@@ -170,7 +171,8 @@ export class Promoter {
     const otherStatuses = await Promise.all(
       this.#requiredStacks.map(async (stack) => {
         const { status } = await otherStacks.readStatus(stack);
-        // A child stays at the last commit that touched it. Its parent's `rollout` covers the rest.
+        // Do not expect a child at this commit: it stays at the last commit that touched it. Its parent's
+        // `rollout` shows whether it is up to date.
         const isAtCommit = stack.parent === undefined && haveSameCommits(stack, setup.config);
         return { status, expectedCommit: isAtCommit ? commit : status.revision };
       }),
@@ -289,7 +291,7 @@ function findObstacle(status: StackStatus, commit: string): string | undefined {
 function findRolloutObstacle(status: StackStatus): string | undefined {
   const stack = `stack ${status.name}`;
   if (status.rollout === "incomplete") return `${stack} is not rolled out and healthy`;
-  // Its health may be due to the edits, which the commit does not have.
+  // The stack may be healthy only because of the hot-fix's edits, which are not in the commit.
   if (status.hotfixes?.some(({ edits = 0 }) => edits > 0)) return `${stack} has a live hot-fix`;
   if (status.rollout === "pruning") return `${stack} has not finished pruning`;
   const isSkipped =

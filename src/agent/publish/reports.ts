@@ -22,7 +22,10 @@ import { Timer } from "../runtime/timers.ts";
 import type { PublisherContext } from "./context.ts";
 import { type HistoryContext, HistoryPublisher } from "./history.ts";
 
-/** A stored queue without entries, which records that a child's last report says "drift found". */
+/**
+ * An empty stored queue. It records that a child's last report says "drift found", so that the report is
+ * closed later.
+ */
 const OPEN_REPORT_MARK = "[]";
 
 const BACKOFF: Backoff = { firstMs: 30_000 };
@@ -62,7 +65,10 @@ export class ReportPublisher {
   #isFlushing = false;
   /** Whether the queue is from an earlier run, which may have masked fewer values. */
   #isRestored = false;
-  /** Whether the branch may have a report that must be closed. A child without one never reads it. */
+  /**
+   * Whether the branch may have a report that must be closed. A child without such a report does not read
+   * the branch.
+   */
   #mayHaveOpenReport: boolean;
   /** Set once a removed child has begun to delete its report. Nothing is published after that. */
   #removal: "running" | "ended" | undefined;

@@ -40,7 +40,7 @@ interface Parts {
  */
 export class HealthChecks {
   readonly #parts: Parts;
-  #passed: DesiredState | undefined;
+  #passedState: DesiredState | undefined;
   #started: { readonly content: string; readonly atMs: number } | undefined;
   #unmet: readonly HealthCheckStatus[] = [];
 
@@ -61,7 +61,7 @@ export class HealthChecks {
   async update({ plan, snapshot }: PlannedPass, isSinglePass: boolean): Promise<void> {
     const { desired, digest, memos } = snapshot;
     const { config, ports, rules } = this.#parts.setup;
-    if (config.gates.healthChecks === undefined || this.#passed === desired) return;
+    if (config.gates.healthChecks === undefined || this.#passedState === desired) return;
     if (!plan.objects.every(({ phase }) => FINAL_PHASES.has(phase))) {
       this.#unmet = [];
       return;
@@ -76,7 +76,7 @@ export class HealthChecks {
       send: async () => this.#read(desired, isSinglePass),
     })) ?? [{ target: "gates.healthChecks", message: "they are being read", isProgressing: true }];
     this.#unmet = unmet.map((each) => ({ ...each, isProgressing: each.isProgressing && !isLate }));
-    if (unmet.length === 0) [this.#passed, this.#started] = [desired, undefined];
+    if (unmet.length === 0) [this.#passedState, this.#started] = [desired, undefined];
   }
 
   async #read(desired: DesiredState, isSinglePass: boolean): Promise<readonly HealthCheckStatus[]> {
@@ -130,7 +130,8 @@ export class HealthChecks {
     if (other === undefined) {
       return { target, message: "no stack has this name", isProgressing: true };
     }
-    // A parent's rollout already includes that of its children, so either would wait for itself.
+    // Skip the stack itself, its ancestors and its descendants. A parent's rollout includes its children's,
+    // so such a check would wait for itself.
     if (isPartOf(other, config.name) || isPartOf(config, name)) return undefined;
     if (stacks.current.withDependencies([other]).some((each) => each.name === config.name)) {
       const message = "it depends on this stack; remove the check or its dependsOn";

@@ -5,8 +5,8 @@ import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { Recorder } from "./recorder.ts";
 
 /**
- * How long a stack that is not in sync must be at rest before its sync ends. A child that waited for
- * another one needs a moment to notice that it may continue.
+ * How long a stack that is not in sync must make no progress before its manual sync ends. A child that
+ * waited for another child needs a moment to notice that it may continue.
  */
 const REST_MS = 5_000;
 
@@ -62,7 +62,7 @@ export class ManualSync {
     if (!status.inSync && nowMs < this.#restEndsAtMs) return false;
     this.#restEndsAtMs = undefined;
     const commit = state.current?.content.requestedSync;
-    // `lockstep sync` prints the stored status as soon as the request is gone.
+    // Store the status first, because `lockstep sync` prints it as soon as the request is removed.
     await recorder.flush();
     return state.write(({ requestedSync }) =>
       isLeader() && requestedSync === commit ? { requestedSync: undefined } : {},

@@ -46,7 +46,7 @@ import { StatusTracker } from "./status-tracker.ts";
  */
 const RETRY_MS = 5_000;
 
-/** The most plans in one pass. */
+/** The maximum number of plans in one pass. */
 const PLANS_MAX = 4;
 
 export interface PassOutcome {
@@ -301,8 +301,8 @@ export class Reconciler {
   }
 
   /**
-   * Requests a pass if the configured stacks have changed in a way that may concern this one. A
-   * stack that waits for nothing does no work.
+   * Requests a pass if the configured stacks have changed in a way that may concern this one. Any other
+   * stack gets no pass.
    */
   onStacksChanged(hasLostStack: boolean): void {
     const { status } = this;
@@ -477,8 +477,8 @@ export class Reconciler {
   }
 
   /**
-   * Activates a revision and plans it. What the plan finds in the cluster may call for another
-   * revision of the Helm release, which is then planned instead.
+   * Activates a revision and plans it. If the plan shows that the Helm release needs another revision
+   * number, that revision is rendered and planned instead.
    */
   async #plan(
     isLeader: () => boolean,

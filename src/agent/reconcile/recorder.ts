@@ -96,7 +96,7 @@ export class Recorder {
     const storedFights = planning.history.storedFights;
     await state.write((newest) =>
       elector.isLeader
-        ? this.#unlessUntouched(newest, { ...storedFights, ...this.#storedFields(newest) })
+        ? this.#keepStoredCommit(newest, { ...storedFights, ...this.#storedFields(newest) })
         : {},
     );
     planning.history.markStored(storedFights);
@@ -126,7 +126,8 @@ export class Recorder {
       endedJobs: history.endedJobs,
     };
     const fights = pass && history.storedFights;
-    // Children are many, so the passes that follow a child's new commit share one write.
+    // There may be many children, so limit their writes: the write before a new commit's steps also starts
+    // the rate limit.
     if (setup.config.parent !== undefined && state.writeAheadCount !== this.#writeAheadCount) {
       this.#writeAheadCount = state.writeAheadCount;
       this.#writtenAtMs = clock.now();
@@ -145,7 +146,7 @@ export class Recorder {
     }
     const isWritten = await state.write((newest) =>
       isLeader()
-        ? this.#unlessUntouched(newest, {
+        ? this.#keepStoredCommit(newest, {
             ...urgentFields,
             ...fights,
             ...this.#storedFields(newest),
@@ -158,10 +159,11 @@ export class Recorder {
   }
 
   /**
-   * A child starts at its parent's tip, which may be many commits after the last one that touched
-   * it. If it is in sync at both, and nothing else differs, the stored commit stays.
+   * Keeps the stored commit of a child if only the commit would change. A child starts at its parent's tip,
+   * which may be many commits after the last one that touched it, and a restart should not rewrite its
+   * state.
    */
-  #unlessUntouched(stored: StoredState, changes: Partial<StoredState>): Partial<StoredState> {
+  #keepStoredCommit(stored: StoredState, changes: Partial<StoredState>): Partial<StoredState> {
     const status = this.#parts.currentStatus();
     const { revision } = stored;
     if (this.#parts.setup.config.parent?.sharesCommit !== true || !status.inSync) return changes;

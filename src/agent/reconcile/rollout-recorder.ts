@@ -57,15 +57,15 @@ interface Parts {
 }
 
 /**
- * Keeps the history of a stack's rollouts in its state. A beginning is stored before the writes that
- * it describes. An outcome can be observed again, so it waits for the next write of the status.
+ * Keeps the history of a stack's rollouts in its state. The start of a rollout is stored before its first
+ * write. Its outcome can be observed again after a crash, so it is stored with the next status write.
  */
 export class RolloutRecorder {
   readonly #parts: Parts;
   #parsed: { readonly text: string; readonly records: Records } = { text: "", records: [] };
-  /** A history that is not stored yet. It holds only while the stored one is `base`. */
+  /** A history that is not stored yet. It is valid only while the stored history equals `base`. */
   #unstored: { readonly base: string; readonly text: string } | undefined;
-  /** The last commit that was fully rolled out. Only its inputs can make it roll out again. */
+  /** The last commit that was fully rolled out. Only a change of its inputs can make it roll out again. */
   #doneCommit = "";
   readonly #memos = new Memos();
   readonly #coverQueue = pLimit(1);
@@ -81,7 +81,7 @@ export class RolloutRecorder {
     return this.#parsed.records;
   }
 
-  /** The history to write over a state. */
+  /** The history to write in place of that in `stored`. */
   storedText(stored: StoredState | undefined): string {
     const { rollouts = "" } = stored ?? {};
     return this.#unstored?.base === rollouts ? this.#unstored.text : rollouts;
@@ -92,29 +92,35 @@ export class RolloutRecorder {
     this.#doneCommit = status && rolloutOf(status) === "complete" ? status.revision : "";
   }
 
-  /** The history to store before the plan's steps; `undefined` if the stored one will do. */
+  /** The history to store before the plan's steps, or `undefined` if the stored one needs no change. */
   async prepare({ plan, snapshot }: PlannedPass): Promise<string | undefined> {
     const { records } = this;
     const children = this.#parts.children.listRollouts(this.#parts.setup.config);
-    const own = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];
+    const ownChanges = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];
     const isPlain = snapshot.isRollback !== true && !declaresChildren(this.#parts.setup.config);
-    if (own.length === 0 && isPlain) return undefined;
+    if (ownChanges.length === 0 && isPlain) return undefined;
     const origin = this.#origin(snapshot);
     const isSame = hasSameContent(records[0], origin);
     const begins =
-      (own.length > 0 && !isSame) || (await this.#isDue(origin, listSharedRollouts(children)));
+      (ownChanges.length > 0 && !isSame) ||
+      (await this.#beginsWithoutWrites(origin, listSharedRollouts(children)));
     if (!begins && !isSame) return undefined;
     const begun = begins ? await this.#beginAfterAncestors(records, origin) : records;
-    const next = addChanges(begun, [...own, ...findChildChanges(children, begun)], this.#mask);
+    const next = addChanges(
+      begun,
+      [...ownChanges, ...findChildChanges(children, begun)],
+      this.#mask,
+    );
     return next === records ? undefined : this.#serialize(next);
   }
 
   /**
-   * Stores the rollout that a child is about to begin its part of, because the child's pass may be
-   * ahead of this stack's. A leader on another replica follows once it sees the child's record.
+   * Stores this stack's rollout before a child begins its part of it, because the child's pass may run
+   * first. If another replica leads this stack, that replica stores the rollout once it sees the child's
+   * record.
    * @throws {ClusterError}
    */
-  async cover(below: readonly Beginning[]): Promise<void> {
+  async cover(childRollouts: readonly Beginning[]): Promise<void> {
     const { elector, source, state } = this.#parts;
     await this.#coverQueue(async () => {
       const { desired, pins } = source;
@@ -125,7 +131,7 @@ export class RolloutRecorder {
       const { records } = this;
       const base = state.current?.content.rollouts;
       const origin = this.#origin({ desired, isRollback: pins.isRollback });
-      if (!(await this.#isDue(origin, below))) return;
+      if (!(await this.#beginsWithoutWrites(origin, childRollouts))) return;
       const rollouts = this.#serialize(await this.#beginAfterAncestors(records, origin));
       await state.write((newest) => (mayWrite() && newest.rollouts === base ? { rollouts } : {}));
     });
@@ -138,10 +144,10 @@ export class RolloutRecorder {
     const manualRepairs = findManualRepairs(status, { previous, records, people });
     if (manualRepairs.length === 0 || snapshot.isRollback === true) return status;
     const origin = this.#origin(snapshot);
-    const isProven = records.some(
+    const hasSucceededBefore = records.some(
       (each) => each.outcome === "succeeded" && hasSameContent(each, origin),
     );
-    return isProven ? status : { ...status, manualRepairs, inSync: false };
+    return hasSucceededBefore ? status : { ...status, manualRepairs, inSync: false };
   }
 
   /** Notes the outcome that a pass of the leader shows. @param status Without the children. */
@@ -160,19 +166,22 @@ export class RolloutRecorder {
       children.listRollouts(setup.config),
       records,
     );
-    const begun = await this.#findSubject(records, snapshot, progress);
+    const begun = await this.#findDescribedRecords(records, snapshot, progress);
     if (begun === undefined) return;
     if (progress.isDone) this.#doneCommit = status.revision;
     const next = endRollout(
       begun,
-      { ...this.#withOrigin(progress, begun), now: this.#now },
+      { ...this.#withFirstFailure(progress, begun), now: this.#now },
       this.#mask,
     );
     if (next !== records) this.#unstored = { base, text: this.#serialize(next) };
   }
 
-  /** After `resume`, the newest commit may have nothing to do with the failure. */
-  #withOrigin(progress: Progress, records: Records): Progress {
+  /**
+   * Names the commit that first failed in the cause. After `lockstep resume`, the newest commit may be
+   * unrelated to the failure.
+   */
+  #withFirstFailure(progress: Progress, records: Records): Progress {
     if (progress.cause === undefined || declaresChildren(this.#parts.setup.config)) return progress;
     const first = findFirstFailure(records);
     if (first === undefined) return progress;
@@ -181,10 +190,10 @@ export class RolloutRecorder {
   }
 
   /**
-   * The history whose newest rollout `progress` describes. A revision that is done without a write
-   * gets a record if it is the first one, or replaces one that did not succeed.
+   * Returns the history whose newest rollout `progress` describes. A revision that is complete without any
+   * write gets a record only if it is the stack's first, or follows a rollout that did not succeed.
    */
-  async #findSubject(
+  async #findDescribedRecords(
     records: Records,
     snapshot: Snapshot,
     { isDone, cause }: Progress,
@@ -193,7 +202,8 @@ export class RolloutRecorder {
     const [newest] = records;
     if (!isDone && (cause === undefined || newest?.outcome !== "in-progress")) return undefined;
     const origin = this.#origin(snapshot);
-    // The content of a parent does not show that a later commit has repaired a child.
+    // A commit that repairs a child leaves the parent's content unchanged, so compare commits instead of
+    // content.
     const mayBeRepair =
       newest?.outcome === "failed" && children.listRollouts(setup.config).length > 0;
     if (mayBeRepair ? isAt(newest, origin) : hasSameContent(newest, origin)) return records;
@@ -221,21 +231,28 @@ export class RolloutRecorder {
   }
 
   /** Whether a rollout begins although none of the stack's own objects may change. */
-  async #isDue(origin: Origin, below: readonly Beginning[]): Promise<boolean> {
+  async #beginsWithoutWrites(
+    origin: Origin,
+    childRollouts: readonly Beginning[],
+  ): Promise<boolean> {
     const { setup, source } = this.#parts;
     const [newest] = this.records;
     if (this.#isRollbackDue(origin)) return true;
     if (isAt(newest, origin)) return false;
-    if (findChildRollouts(below, origin, newest).length > 0) return true;
+    if (findChildRollouts(childRollouts, origin, newest).length > 0) return true;
     if (newest === undefined || ["observe", "off"].includes(setup.config.mode)) return false;
-    // A declaration takes effect without a write, and its child may follow another repository.
+    // A changed declaration begins a rollout by itself: it takes effect without a write, and its child may
+    // follow another repository.
     if (newest.declarations !== origin.declarations) return true;
     if (source.active?.declarations?.toolObjects?.some(hasSecret) !== true) return false;
     const difference = await source.pins.comparer.compare(newest, origin);
     return typeof difference !== "string" && difference.has(setup.config.name);
   }
 
-  /** A stack's own rollback is recorded even if it changes nothing, because a command waits for it. */
+  /**
+   * Whether a rollback of this stack still needs a record. It gets one even if it changes nothing, because
+   * `lockstep rollback` waits for it.
+   */
   #isRollbackDue(origin: Origin): boolean {
     const [newest] = this.records;
     if (origin.trigger !== "rollback") return false;

@@ -53,8 +53,11 @@ export class StatusTracker {
   readonly #children: Pick<ChildStacks, "findRemovalHold" | "summarize">;
   readonly #summarizer: Pick<StatusSummarizer, "summarize">;
   #current: StackStatus;
-  /** `#current` with the stack's parent and children, and the status that it was made from. */
-  #related: { readonly own: StackStatus; readonly status: StackStatus } | undefined;
+  /**
+   * `status` is `#current` with the stack's parent and children added. `own` is the `#current` that it was
+   * made from.
+   */
+  #withFamily: { readonly own: StackStatus; readonly status: StackStatus } | undefined;
   /** When the objects were last compared with Git. RFC 3339, or empty. */
   #lastSeenAt = "";
 
@@ -70,7 +73,7 @@ export class StatusTracker {
   }
 
   get current(): StackStatus {
-    return this.#related?.own === this.#current ? this.#related.status : this.#relate();
+    return this.#withFamily?.own === this.#current ? this.#withFamily.status : this.#addFamily();
   }
 
   /** The status of the stack's own objects, without its children. */
@@ -78,7 +81,7 @@ export class StatusTracker {
     return this.#current;
   }
 
-  #relate(): StackStatus {
+  #addFamily(): StackStatus {
     const { setup } = this.#parts;
     const own = this.#current;
     const { parent } = setup.config;
@@ -89,9 +92,12 @@ export class StatusTracker {
       parent?.isRemoved === true
         ? withRemoval(related, parent.file, this.#children.findRemovalHold(setup.config))
         : related;
-    const previous = this.#related?.status;
-    this.#related = { own, status: status === own ? own : reuseIfEqual(previous ?? own, status) };
-    return this.#related.status;
+    const previous = this.#withFamily?.status;
+    this.#withFamily = {
+      own,
+      status: status === own ? own : reuseIfEqual(previous ?? own, status),
+    };
+    return this.#withFamily.status;
   }
 
   /** Restores a stored status, so that each condition keeps its start time. */
@@ -208,7 +214,7 @@ export class StatusTracker {
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
       inSync: status.inSync && staleWarnings.length === 0 && this.#isUpToDate(plan.revision),
     });
-    this.#relate();
+    this.#addFamily();
     return summary;
   }
 
@@ -232,7 +238,10 @@ export class StatusTracker {
     return rollouts.withManualRepairs(status, this.#current, snapshot);
   }
 
-  /** The restored fields stay until a revision has been chosen. */
+  /**
+   * Sets the `rollback` and `window` fields. Their restored values are kept until a revision has been
+   * chosen.
+   */
   #withPins(status: StackStatus): StackStatus {
     const { pins } = this.#parts.source;
     const { rollback: _, window: __, ...otherFields } = status;
@@ -244,7 +253,10 @@ export class StatusTracker {
     return status === undefined ? {} : { otherAgent: status };
   }
 
-  /** A preview of a manual stack shows what its sync would do. */
+  /**
+   * The suspension to report. A stack that awaits a manual sync counts as suspended, except in a preview,
+   * which shows what the sync would do.
+   */
   #suspension(isPreview: boolean): StackStatus["suspended"] {
     const { setup, state } = this.#parts;
     const isManual = state.awaitsSync && !isPreview;
@@ -262,7 +274,8 @@ export class StatusTracker {
     if (source.isRendering || source.chart.isProvisional || source.pins.isPending) {
       return { ...fields, reconciling: true };
     }
-    // The commit does not show that the chart is behind, and dependent stacks must wait for it.
+    // A new chart version needs no commit, so report the rollout as incomplete until it is applied.
+    // Dependent stacks must wait for it.
     if (!source.pins.isPinned && (chart?.pending !== undefined || source.chart.isUnresolved)) {
       return { ...fields, rollout: "incomplete" };
     }
@@ -270,7 +283,10 @@ export class StatusTracker {
   }
 }
 
-/** A manual stack that is in sync has nothing to ask for. */
+/**
+ * Removes the "waiting for a manual sync" suspension from a stack that is in sync, because there is nothing
+ * to sync.
+ */
 function withoutIdleManual(status: StackStatus): StackStatus {
   const { suspended, ...otherFields } = status;
   return suspended?.manual === true && status.inSync ? otherFields : status;

@@ -2,7 +2,7 @@ import type { HealthConfig } from "../../core/config/agent-config.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { type HealthRule, type HealthRules, indexByKind } from "../../core/rollout/health-rule.ts";
 
-/** A stack's health rules. Those in CEL count nothing as ready until `load` has compiled them. */
+/** A stack's health rules. A CEL rule reports no object as ready until `load` has compiled it. */
 export class LazyHealthRules implements HealthRules {
   readonly #entries: readonly HealthConfig[];
   #rules: HealthRules;
@@ -32,7 +32,10 @@ export class LazyHealthRules implements HealthRules {
   }
 }
 
-/** The errors in CEL expressions. The configuration's parser cannot wait for the library to load. */
+/**
+ * The errors in CEL expressions. They are checked here because the configuration's parser is synchronous,
+ * and the CEL library is loaded on demand.
+ */
 export async function findCelProblems(
   entries: readonly HealthConfig[],
 ): Promise<readonly Problem[]> {

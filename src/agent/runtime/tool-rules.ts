@@ -8,7 +8,10 @@ import { idOf } from "../../core/model/object/live-object.ts";
 import { kindKey } from "../../core/model/object/object-id.ts";
 import type { StackRules } from "../../core/plan/model/snapshot.ts";
 
-/** Lets a tool's command go on sharing the fields of the Namespace that it has installed. */
+/**
+ * Rules that allow the installer of Flux or Argo CD to keep co-owning the fields of the Namespace that it
+ * created.
+ */
 export function allowInstallers(stack: StackConfig): readonly AllowRule[] {
   return toolsOf(stack)
     .flatMap(({ name }) => AGENTS[name].installer ?? [])
@@ -21,7 +24,10 @@ export function allowInstallers(stack: StackConfig): readonly AllowRule[] {
     }));
 }
 
-/** The rules that keep the way back to Flux or Argo CD open. Empty for a stack that reads neither. */
+/**
+ * The rules that let a user return to Flux or Argo CD later. Empty for a stack that reads the objects of
+ * neither.
+ */
 export function compileToolRules(
   stack: StackConfig,
 ): Pick<StackRules, "tools" | "suspendedInGit" | "pruneBan"> {

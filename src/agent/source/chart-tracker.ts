@@ -36,14 +36,14 @@ interface FailedCheck {
 }
 
 /**
- * Chooses the version of a stack's published chart. A range or moving tag is checked in the background,
- * so that a repository that hangs delays no pass.
+ * Chooses the version of a stack's published chart (one from a Helm or OCI repository). A range or moving
+ * tag is checked in the background, so that a repository that hangs delays no pass.
  */
 export class ChartTracker {
   readonly #setup: Pick<StackSetup, "config" | "ports" | "renderers">;
   readonly #parts: Parts;
   /** The configured chart, if its version is a range. */
-  readonly #ranged: PublishedChart | undefined;
+  readonly #rangedChart: PublishedChart | undefined;
   /** The result of the last successful check. */
   #newestMatch: string | undefined;
   #failure: FailedCheck | undefined;
@@ -57,8 +57,8 @@ export class ChartTracker {
     const { helm } = setup.config;
     this.#setup = setup;
     this.#parts = parts;
-    this.#ranged = hasVersionRange(helm.chart) ? helm.chart : undefined;
-    this.#pinned = { helm, isChecked: this.#ranged === undefined };
+    this.#rangedChart = hasVersionRange(helm.chart) ? helm.chart : undefined;
+    this.#pinned = { helm, isChecked: this.#rangedChart === undefined };
   }
 
   /** Whether the version is provisional, because the first check has not ended. */
@@ -82,7 +82,7 @@ export class ChartTracker {
 
   /** Looks for the newest match of the range, and requests a pass if the result is new. */
   check(): void {
-    const chart = this.#ranged;
+    const chart = this.#rangedChart;
     if (chart === undefined) return;
     this.#runningCheck ??= this.#check(chart).finally(() => {
       this.#runningCheck = undefined;
@@ -97,13 +97,13 @@ export class ChartTracker {
   }
 
   /**
-   * The stack's Helm settings with an exact version: the newest match, but never one below an
-   * applied version that is still in the range. The range stays if neither is known. The result
-   * keeps its identity while the version does.
+   * The stack's Helm settings with an exact chart version: the newest match of the range, but never lower
+   * than an applied version that is still in the range. The range is kept if neither is known. The same
+   * object is returned until the version changes.
    */
   async pin(readApplied: () => Promise<PublishedChart | undefined>): Promise<HelmSettings> {
     const { helm } = this.#setup.config;
-    const chart = this.#ranged;
+    const chart = this.#rangedChart;
     if (chart === undefined) return helm;
     await this.#checkIfDue();
     const floor = keptVersion(chart, await readApplied());
@@ -132,7 +132,7 @@ export class ChartTracker {
       repository,
       name,
       version,
-      ...(this.#ranged && { range: this.#ranged.version }),
+      ...(this.#rangedChart && { range: this.#rangedChart.version }),
       ...(version !== chosen.version && !this.isUnresolved && { pending: chosen.version }),
     };
   }
@@ -141,7 +141,10 @@ export class ChartTracker {
     return this.#newestMatch !== undefined || this.#failure !== undefined;
   }
 
-  /** Starts the first check, or a retry. Only the first is waited for: to its end, if no pass follows. */
+  /**
+   * Starts the first check, or a retry. Only the first check is awaited: briefly in a running agent, and to
+   * its end in a single pass.
+   */
   async #checkIfDue(): Promise<void> {
     const { clock } = this.#setup.ports;
     if (!this.#hasResult || clock.now() >= (this.retryAtMs ?? Infinity)) this.check();
@@ -187,7 +190,7 @@ export class ChartTracker {
   }
 }
 
-/** The digests of a tag have no order. */
+/** Whether one semantic version is lower than another. False for digests, which have no order. */
 export function isLower(version: string, other: string): boolean {
   return [version, other].every((each) => semver.valid(each) !== null) && semver.lt(version, other);
 }

@@ -63,7 +63,7 @@ export interface Checkout {
   readonly unknownKinds: readonly GroupKind[];
   /** The child stacks that the commit declares. */
   readonly declarations?: Declarations;
-  /** If absent, every commit may change the checkout. */
+  /** The repository paths that the checkout read. If absent, any commit may change the checkout. */
   readonly footprint?: Footprint;
 }
 
@@ -143,7 +143,8 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     ...options.cache.declarations.read(content.children, options, secretValues),
     ...options.cache.declarations.readDataObjects(content.objects, options),
     isComplete: unreadable.length + content.children.problems.length === 0,
-    // Each unparsed file of declarations is also one of the unreadable inputs.
+    // List the unparsed files of declarations only if they are the only unreadable inputs. Each is also
+    // counted in `unreadable`.
     ...(unreadable.length === unparsed.length && options.setStack === undefined && { unparsed }),
     unreadable: secretValues.maskMessages(unreadable),
     problems: secretValues.maskMessages(content.children.problems),
@@ -170,7 +171,10 @@ export async function readManifests(
   return assembly.ok ? withDigests(assembly.value.manifests, options) : [];
 }
 
-/** A folder elsewhere does not count, because it is found even if the path is wrong. */
+/**
+ * Whether the stack's path declares children. A child folder outside the path does not count, because it is
+ * found even if the path is wrong.
+ */
 function hasChildrenIn(path: string, { children }: Content): boolean {
   const { documents, toolDocuments, folders } = children;
   return (

@@ -19,8 +19,8 @@ export interface Point {
 }
 
 /**
- * The stacks of a family whose content differs between two points. `pending`: a child is starting.
- * `unknown`: a commit or its inputs cannot be read.
+ * The names of the stack and its descendants whose content differs between two points. `pending`: a child
+ * is starting. `unknown`: a commit or its inputs cannot be read.
  */
 export type Difference = ReadonlySet<string> | "pending" | "unknown";
 
@@ -67,8 +67,8 @@ export class Comparer {
     if (before.commit === after.commit && before.inputs === after.inputs) return NONE;
     const { clock } = this.#setup.ports;
     this.#results ??= new LRUCache({ max: RESULTS_MAX });
-    const known = this.#results.get(key);
-    if (known !== undefined && clock.now() < known.untilMs) return known.difference;
+    const cached = this.#results.get(key);
+    if (cached !== undefined && clock.now() < cached.untilMs) return cached.difference;
     const { inputs } = this.#parts;
     const difference = await this.#compare(
       [before.commit, await inputs.find(before.inputs)],
@@ -93,7 +93,7 @@ export class Comparer {
   async #compare(first: Subject, second: Subject, options: CompareOptions): Promise<Difference> {
     try {
       const after = await this.#render(second);
-      // An invalid commit is never applied.
+      // An invalid commit is never applied, so it changes nothing.
       if (after === "invalid") return NONE;
       const before = await this.#render(
         first,
@@ -102,10 +102,18 @@ export class Comparer {
       if (before === "unknown" || after === "unknown") return "unknown";
       const { name } = this.#setup.config;
       if (before === "invalid") return new Set([name]);
-      const own = haveSameContent(before, after) ? [] : [name, ...findRedeclared(before, after)];
-      const below = await this.#parts.compareChildren(before.desired.revision, after, options);
-      if (typeof below !== "string") return new Set([...own, ...below]);
-      return below === "unknown" && own.length > 0 ? new Set(own) : below;
+      const changedOwn = haveSameContent(before, after)
+        ? []
+        : [name, ...findRedeclared(before, after)];
+      const changedChildren = await this.#parts.compareChildren(
+        before.desired.revision,
+        after,
+        options,
+      );
+      if (typeof changedChildren !== "string") return new Set([...changedOwn, ...changedChildren]);
+      return changedChildren === "unknown" && changedOwn.length > 0
+        ? new Set(changedOwn)
+        : changedChildren;
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       return "unknown";

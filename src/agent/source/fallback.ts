@@ -5,9 +5,9 @@ import type { StoredState } from "../../core/plan/inventory/state-config-map.ts"
 import type { InputOptions, StackInputs } from "./inputs.ts";
 
 /**
- * The inputs with which a stack enforces its recorded revision while its tip cannot be used.
- * `undefined` if the render might differ from what was applied, or has just failed as the tip's.
- *
+ * The inputs with which a stack enforces its recorded revision while its tip cannot be used. `undefined` if
+ * the render might differ from what was applied, or if the same commit and inputs have just failed as the
+ * tip.
  * @throws {ClusterError}
  */
 export async function findFallbackInputs(

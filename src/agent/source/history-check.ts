@@ -116,7 +116,10 @@ export class HistoryCheck {
   }
 }
 
-/** The parent warns of a rewrite. Each child would have to fetch its own old commit. */
+/**
+ * Whether the parent checks for rewritten history on the child's behalf. Otherwise each child would have to
+ * fetch its own old commit.
+ */
 function leavesHistoryToParent({ parent, source }: StackConfig): boolean {
   return parent?.sharesCommit === true && source.mirror !== true;
 }

@@ -44,7 +44,7 @@ export interface Inputs {
 /** How many entries are kept although no rollout refers to them. */
 export const RECENT_ENTRIES_MAX = 10;
 
-/** The recent entries, one for each stored rollout, and the three of a rollback. */
+/** The maximum number of entries: the recent ones, one for each stored rollout, and three for a rollback. */
 const ENTRIES_MAX = 33;
 
 const ID_LENGTH = 20;
@@ -156,7 +156,7 @@ export class InputHistory {
 
   #idOf(inputs: Inputs): string {
     const { helm, kustomize, commonMetadata, variables } = inputs;
-    // As they are stored, so that the id is the same after they are read again.
+    // Normalize the inputs to their stored form, so that the id is the same after they are read again.
     const stored = historySchema.element.parse({ helm, kustomize, commonMetadata, variables });
     const text = canonicalText(z.json().parse(JSON.parse(JSON.stringify(stored))));
     const digest = hasSecrets(inputs) ? this.#openKey() : this.#setup.ports.digest;
@@ -164,8 +164,8 @@ export class InputHistory {
   }
 
   /**
-   * The entries that fit, in their order. After the newest, those that a rollback needs come first,
-   * then the recent ones, then those of older rollouts.
+   * Selects the entries that fit in the Secret, and keeps their order. The priority is: the newest, those
+   * that a rollback needs, the recent ones, and those of older rollouts.
    */
   #retain(entries: readonly Inputs[], keptId?: string): readonly Inputs[] {
     const state = this.#currentState?.();
@@ -208,7 +208,7 @@ export class InputHistory {
     const olderEntries = this.#entries.filter((each) => JSON.stringify(each) !== text);
     const entries = historySchema.parse([inputs, ...olderEntries]);
     const retained = this.#retain(entries);
-    // An entry that is too large to store still serves this process.
+    // If the entry is too large to store, keep it in memory for this process.
     this.#entries = retained.length > 0 ? retained : entries.slice(0, RECENT_ENTRIES_MAX);
     if (this.#accessError !== undefined) throw this.#accessError;
     await this.#store(retained);
@@ -218,7 +218,7 @@ export class InputHistory {
   async keep(inputs: Inputs): Promise<void> {
     const entries = await this.read();
     const id = this.#idOf(inputs);
-    // The first entry counts as applied.
+    // Do not add to an empty history, because the first entry counts as the applied one.
     if (entries.length === 0 || entries.some((each) => this.#idOf(each) === id)) return;
     this.#entries = this.#retain(historySchema.parse([...entries, inputs]), id);
     if (this.#accessError === undefined) await this.#store(this.#entries);

@@ -113,7 +113,7 @@ export class StackInputs {
     return this.#active?.release;
   }
 
-  /** The same release, once it is stored. */
+  /** The Helm release of the active revision, once it is stored. */
   get storedRelease(): ReleaseRevision | undefined {
     return this.#storedRelease;
   }
@@ -167,7 +167,7 @@ export class StackInputs {
     await this.#history.keep({ ...settings, variables: valueOf(variables) });
   }
 
-  /** The inputs with this id, for the cluster as it is now. `undefined` if they are not stored. */
+  /** The inputs with this id, with the cluster's current capabilities. `undefined` if they are not stored. */
   async find(id: string | undefined): Promise<InputOptions | undefined> {
     const current = this.#current;
     if (id === undefined) return this.#optionsOf({ helm: { ...current.helm, chart: undefined } });
@@ -317,8 +317,9 @@ export class StackInputs {
   }
 
   /**
-   * A revision is stored once it counts as applied: with its first write, or at once if it follows
-   * another in a stack that may write. An install by an earlier version of Lockstep is never stored.
+   * The Helm revision to store. A revision is stored once it counts as applied: with its first write, or at
+   * once if an earlier one is stored and the stack may write. An install by an earlier version of Lockstep
+   * is never stored.
    */
   #releaseToStore(
     { release, options }: ActiveInputs,
@@ -329,9 +330,9 @@ export class StackInputs {
     const stored = newest?.release;
     if (isSameRelease(stored, release)) return stored;
     if (release.lookups === undefined) return stored;
-    const isObserved = ["observe", "off"].includes(this.#setup.config.mode);
+    const isObserveMode = ["observe", "off"].includes(this.#setup.config.mode);
     const id = releaseIdOf(this.#setup.config.namespace, options.helm);
-    return hasWrites || (stored && !isObserved)
+    return hasWrites || (stored && !isObserveMode)
       ? toStoredRelease({ ...release, id })
       : (stored ?? null);
   }

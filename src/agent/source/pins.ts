@@ -32,11 +32,14 @@ export interface LoadedRevision extends RenderedInputs {
   readonly revision: Checkout & { readonly message: string };
 }
 
-/** What a parent's pin means for its children. */
+/**
+ * What a parent passes on to its children about its pin: the rollback or closed window that keeps it at an
+ * earlier revision.
+ */
 export interface PassedPin {
-  /** RFC 3339. Set if the parent's revision is that of a rollback. */
+  /** When the rollback was requested, in RFC 3339. Set if the parent's revision is that of a rollback. */
   readonly rolledBackAt?: string | undefined;
-  /** Absent once that rollback has ended, even if the parent cannot move on yet. */
+  /** Absent once that rollback has ended, even if the parent is still at its revision. */
   readonly rollback?: RollbackStatus | undefined;
   /** Set while a window holds changes of these stacks. */
   readonly window?: { readonly status: WindowHoldStatus; readonly stacks: ReadonlySet<string> };
@@ -87,10 +90,12 @@ export class Pins {
   readonly #parts: PinParts;
   readonly #loader: Loader;
   #choice = NO_CHOICE;
-  #passed: PassedPin = {};
+  #passedPin: PassedPin = {};
   #isPreview = false;
-  #previewed: StoredRollback | undefined;
-  #stored: { readonly text: string; readonly rollback?: StoredRollback | undefined } = { text: "" };
+  #previewedRollback: StoredRollback | undefined;
+  #storedRollback: { readonly text: string; readonly rollback?: StoredRollback | undefined } = {
+    text: "",
+  };
   #failure: { readonly key: string; readonly untilMs: number } | undefined;
   readonly #review: RollbackReview;
   readonly #digestContent = memoize(digestContent);
@@ -103,7 +108,7 @@ export class Pins {
     this.#review = new RollbackReview(setup, { ...parts, ...loader, comparer: this.comparer });
   }
 
-  /** Whether the stack itself has chosen another revision than its tip, or none. */
+  /** Whether the stack's own rollback or window keeps it at an earlier revision, or without any revision. */
   get isPinned(): boolean {
     return this.#choice.pin !== undefined;
   }
@@ -123,34 +128,37 @@ export class Pins {
 
   /** Whether the active revision is that of a rollback, of this stack or of an ancestor. */
   get isRollback(): boolean {
-    return this.#passed.rolledBackAt !== undefined;
+    return this.#passedPin.rolledBackAt !== undefined;
   }
 
   get rollback(): RollbackStatus | undefined {
-    return this.#passed.rollback;
+    return this.#passedPin.rollback;
   }
 
   /** Whether a trailer has let the active revision begin outside a window. */
   get overrodeWindow(): boolean {
-    return this.#passed.overrodeWindow === true;
+    return this.#passedPin.overrodeWindow === true;
   }
 
-  /** Whether the windows are closed, so that any work left belongs to a rollout that has begun. */
+  /**
+   * Whether the windows are closed. Any remaining work then belongs to a rollout that began while they were
+   * open.
+   */
   get hasBegun(): boolean {
     return ["held", "unchanged"].includes(this.#choice.window?.kind ?? "");
   }
 
   get passed(): PassedPin {
-    return this.#passed;
+    return this.#passedPin;
   }
 
   get wantsRollback(): boolean {
-    return this.#wanted !== undefined;
+    return this.#requestedRollback !== undefined;
   }
 
   /** Whether a rollback was requested or ended after the last activation. */
   get isOutdated(): boolean {
-    return keyOf(this.#wanted) !== keyOf(this.#choice.rollback);
+    return keyOf(this.#requestedRollback) !== keyOf(this.#choice.rollback);
   }
 
   /** Whether it is not known yet if a window holds a change, because a child is starting. */
@@ -160,7 +168,7 @@ export class Pins {
   }
 
   get status(): Pick<StackStatus, "rollback" | "window"> {
-    const { rollback, window } = this.#passed;
+    const { rollback, window } = this.#passedPin;
     const isHeld = window !== undefined && (this.isPinned || window.stacks.has(this.#name));
     return { ...(rollback && { rollback }), ...(isHeld && { window: window.status }) };
   }
@@ -181,22 +189,28 @@ export class Pins {
       : opensAtMs;
   }
 
-  /** A preview shows the tip, or the rollback that was given to `preview`. */
+  /**
+   * Starts a pass. A preview pass ignores the stored pins, and plans the tip or the rollback that was given
+   * to `preview`.
+   */
   beginPass(isPreview: boolean): void {
     this.#isPreview = isPreview;
   }
 
   /** Makes preview passes plan this rollback, which need not be stored. */
   preview(rollback: StoredRollback | undefined): void {
-    this.#previewed = rollback;
+    this.#previewedRollback = rollback;
   }
 
-  /** @param active Reused if it is the revision to pin. */
+  /**
+   * Decides whether a rollback or a window pins a revision, and loads it.
+   * @param active Reused if it is the revision to pin.
+   */
   async choose(
     newest: LoadedRevision | undefined,
     active: LoadedRevision | undefined,
   ): Promise<Choice> {
-    const rollback = this.#wanted;
+    const rollback = this.#requestedRollback;
     if (rollback !== undefined) {
       const point = { commit: rollback.to, inputs: rollback.toInputs };
       return { rollback, pin: { point, loaded: await this.#load(point, active, true) } };
@@ -211,16 +225,21 @@ export class Pins {
     return { window, pin: { point, loaded: await this.#load(point, active, false) } };
   }
 
-  /** Call it together with the activation. @param isTip Whether `active` is the stack's valid tip. */
+  /**
+   * Puts a choice into effect. Call it when its revision is activated.
+   * @param isTip Whether `active` is the stack's valid tip.
+   */
   adopt(choice: Choice, active: LoadedRevision | undefined, isTip: boolean): void {
     const { pin, rollback, window } = choice;
     this.#choice = choice;
     const parent = this.#parts.parentPin();
     const isAtTip = isTip && pin === undefined;
     const own = rollback && { rolledBackAt: rollback.since, rollback: statusOf(rollback) };
-    const inherited = isAtTip ? this.#inheritRollback(active?.commit) : this.#findLeftover(active);
+    const inherited = isAtTip
+      ? this.#inheritRollback(active?.commit)
+      : this.#findEndedRollback(active);
     const hold = window?.kind === "held" ? describeHold(window) : this.#inheritWindow(parent);
-    this.#passed = {
+    this.#passedPin = {
       ...(own ?? inherited),
       ...(hold && { window: hold }),
       overrodeWindow: window?.kind === "overridden",
@@ -232,7 +251,8 @@ export class Pins {
   }
 
   /**
-   * Ends the stored rollback if the tip calls for it. The first call notes the tip.
+   * Ends the stored rollback if the tip has changed the stack since. The first call records the tip to
+   * compare with.
    * @param rendered The tip's checkout, if it is valid.
    * @returns whether the rollback has ended.
    */
@@ -241,7 +261,7 @@ export class Pins {
     rendered: LoadedRevision | undefined,
     isLeader: () => boolean,
   ): Promise<boolean> {
-    const rollback = this.#wanted;
+    const rollback = this.#requestedRollback;
     if (rollback === undefined || this.isOutdated) return false;
     const next = await this.#review.assess(rollback, tip, rendered);
     if (next === rollback) return false;
@@ -262,14 +282,15 @@ export class Pins {
     return this.#setup.config.name;
   }
 
-  /** A removed child has nothing to return to. */
-  get #wanted(): StoredRollback | undefined {
-    if (this.#isPreview) return this.#previewed;
+  /** The requested rollback. A removed child has none, because it has no revision to return to. */
+  get #requestedRollback(): StoredRollback | undefined {
+    if (this.#isPreview) return this.#previewedRollback;
     if (this.#setup.config.parent?.isRemoved === true) return undefined;
     const content = this.#parts.state.current?.content;
-    const text = content === undefined ? this.#stored.text : (content.rollback ?? "");
-    if (text !== this.#stored.text) this.#stored = { text, rollback: parseRollback(text) };
-    return this.#stored.rollback;
+    const text = content === undefined ? this.#storedRollback.text : (content.rollback ?? "");
+    if (text !== this.#storedRollback.text)
+      this.#storedRollback = { text, rollback: parseRollback(text) };
+    return this.#storedRollback.rollback;
   }
 
   async #decideWindow(newest: LoadedRevision | undefined): Promise<WindowDecision | undefined> {
@@ -293,31 +314,35 @@ export class Pins {
     return { ...window, status: { inheritedFrom: name, ...window.status } };
   }
 
-  /** A child with its own repository follows its parent's rollback only to a commit that it has been at. */
+  /**
+   * The parent's rollback, if this child follows it. A child with its own repository follows it only to a
+   * commit that the child has rolled out before.
+   */
   #inheritRollback(commit: string | undefined): PassedPin | undefined {
     const { rolledBackAt, rollback } = this.#parts.parentPin() ?? {};
     const { parent } = this.#setup.config;
     if (rolledBackAt === undefined || parent === undefined) return undefined;
     if (!parent.sharesCommit) {
       const records = parseRollouts(this.#parts.state.current?.content.rollouts);
-      const isKnown = records.some(
+      const wasRolledOut = records.some(
         (each) =>
           each.commit === commit && (each.start <= rolledBackAt || each.trigger === "rollback"),
       );
-      if (!isKnown) return undefined;
+      if (!wasRolledOut) return undefined;
     }
     const inheritedFrom = rollback?.inheritedFrom ?? parent.name;
     return { rolledBackAt, rollback: rollback && { ...rollback, inheritedFrom } };
   }
 
   /**
-   * A stack that cannot move on after a rollback has ended keeps its rules. It would otherwise run
-   * the old hooks, and prune the data that the rollback has kept.
+   * Keeps the rules of an ended rollback while the stack is still at its revision. The stack would
+   * otherwise run the old hooks, and prune the data that the rollback kept.
    */
-  #findLeftover(active: LoadedRevision | undefined): PassedPin | undefined {
+  #findEndedRollback(active: LoadedRevision | undefined): PassedPin | undefined {
     const [newest] = parseRollouts(this.#parts.state.current?.content.rollouts);
-    const isLeftover = newest?.trigger === "rollback" && newest.commit === active?.commit;
-    return isLeftover ? { rolledBackAt: newest.start } : undefined;
+    const isAtRolledBackRevision =
+      newest?.trigger === "rollback" && newest.commit === active?.commit;
+    return isAtRolledBackRevision ? { rolledBackAt: newest.start } : undefined;
   }
 
   /** `undefined` if the revision is unavailable, which becomes the stack's error. */

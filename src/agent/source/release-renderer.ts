@@ -95,7 +95,10 @@ export class ReleaseRenderer {
     return rendered.release?.outputDigest === undefined ? this.#accept(rendered) : rendered;
   }
 
-  /** Checks out a commit as the release's next revision, so that the number makes no two commits differ. */
+  /**
+   * Checks out a commit for a comparison. Every commit is rendered as the release's next revision, so that
+   * the revision number causes no difference.
+   */
   async checkOutToCompare(commit: string, inputs: InputOptions): Promise<CheckOutResult> {
     const { result } = await this.#checkOut(commit, inputs, async (key) => {
       const baseline = await this.#readBaseline(key, inputs);
@@ -132,8 +135,8 @@ export class ReleaseRenderer {
   }
 
   /**
-   * Renders the same revision again if someone has edited a value that the chart keeps by looking
-   * it up. Returns `undefined` if there is no such edit, or if the output stays the same.
+   * Renders the same revision again if a user has edited a value that the chart preserves with `lookup`.
+   * Returns `undefined` if there is no such edit, or if the output stays the same.
    */
   async followEdits(
     release: ReleaseRevision,
@@ -210,7 +213,10 @@ export class ReleaseRenderer {
     };
   }
 
-  /** For a release that is still rendered without `lookup`: tries the lookups of its next revision. */
+  /**
+   * For a release that is still rendered without `lookup`, runs the lookups of its next revision, so that
+   * denied ones cause a warning in advance.
+   */
   async #probeLookups(
     commit: string,
     inputs: InputOptions,

@@ -123,7 +123,10 @@ function checkKey(source: ValuesReference & Source): readonly Problem[] {
   return [{ where, what: `this source of values has no key ${valuesKey}`, expected }];
 }
 
-/** @param secrets Is given the text's secret values, at the latest while the text is merged. */
+/**
+ * Reads the text of one `valuesFrom` entry.
+ * @param secrets Collects the text's secret values. Some are added only later, when the text is merged.
+ */
 function readText(
   source: ValuesReference & Source,
   secrets: Set<string>,
@@ -138,7 +141,7 @@ function readText(
   if (found.state !== "present" || !Object.hasOwn(found.data, valuesKey)) return undefined;
   const { data, secrets: contained = [] } = found;
   const text = data[valuesKey] ?? "";
-  // The whole text is encrypted, and may not be decrypted here.
+  // Skip a text that is encrypted as a whole and was not decrypted, because it cannot be parsed as values.
   if (isPlaceholder(text) && targetPath === undefined) return undefined;
   function onValue(value: string | number): string | number {
     const used = unmerged === undefined ? value : hideValue(value);
@@ -150,7 +153,10 @@ function readText(
   return { ...reference, text: unmerged === undefined ? text : hideSecrets(text, contained) };
 }
 
-/** The author of a pull request could otherwise print any ConfigMap. */
+/**
+ * Whether a source's values are treated as secrets. In a preview that includes untrusted ConfigMaps,
+ * because the author of a pull request could otherwise print any of them.
+ */
 function isSecretSource({ id, isInGit }: Source, unmerged: Unmerged | undefined): boolean {
   if (id.kind === "Secret") return true;
   return (

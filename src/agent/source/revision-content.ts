@@ -18,8 +18,8 @@ export function digestContent(manifests: readonly Manifest[], digest: Digest): s
 }
 
 /**
- * The `declarations` of a rollout's record. The digest has no key, so it leaves out the settings of
- * an object that has a secret.
+ * The `declarations` digest of a rollout's record. It is not a keyed digest, so it leaves out the settings
+ * of an object that has a secret.
  */
 export function digestDeclarations(
   { children, toolObjects = [] }: Declarations,
@@ -75,7 +75,10 @@ function toolBodiesOf({ declarations }: Checkout): ReadonlyMap<string, ToolObjec
   return new Map(declarations?.toolObjects?.map(({ id, body }) => [objectKey(id), body]));
 }
 
-/** A digest leaves out generated values, which differ in each render, but also the mode. */
+/**
+ * Compares manifests by digest, which ignores the generated values that differ in each render. The digest
+ * also ignores the mode, so that is compared separately.
+ */
 function isSameManifest(a: Manifest, b: Manifest | undefined): boolean {
   if (a === b || b === undefined) return a === b;
   if (a.digest === undefined || b.digest === undefined) return dequal(a.body, b.body);

@@ -37,8 +37,8 @@ export function originOf({ commit, inputs, inputsId }: Revision, config: StackCo
 }
 
 /**
- * Decides when a rollback ends: once a commit, a declared input or a newer chart changes what the
- * stack renders. A change in the cluster never ends it, and in doubt it stays. Async methods throw
+ * Decides when a rollback ends: once a commit, a declared input or a newer chart changes what the stack
+ * renders. A change in the cluster never ends it, and neither does a failed comparison. Async methods throw
  * `ClusterError`.
  */
 export class RollbackReview {
@@ -83,16 +83,20 @@ export class RollbackReview {
     if (now === undefined) return rollback;
     const first = { commit: tip || rollback.from, inputs: now.inputs };
     const seen: Seen = { ...first, baseline: now, ...rollback.seen };
-    const verdict = rendered && (await this.#judge(rollback, seen, { ...first, baseline: now }));
+    const verdict =
+      rendered && (await this.#decideOutcome(rollback, seen, { ...first, baseline: now }));
     if (verdict === "over") return undefined;
-    const baseline = verdict === "stays" ? advance(seen.baseline, now) : seen.baseline;
+    const baseline = verdict === "stays" ? nextBaseline(seen.baseline, now) : seen.baseline;
     this.#hasNewInputs = rendered?.inputsId !== undefined && now.inputs !== seen.inputs;
     if (dequal(rollback.seen, { ...seen, baseline })) return rollback;
     if (rendered !== undefined && baseline.inputs === now.inputs) await inputs.keep(current);
     return { ...rollback, seen: { ...seen, baseline } };
   }
 
-  /** `undefined` for a child that is about to restart with another declaration. */
+  /**
+   * Identifies the current inputs. `undefined` for a child that is about to restart with another
+   * declaration.
+   */
   async #readBaseline(current: Revision["inputs"]): Promise<InputsBaseline | undefined> {
     const { ancestorPins, inputs } = this.#parts;
     const { config, ports } = this.#setup;
@@ -110,33 +114,39 @@ export class RollbackReview {
     };
   }
 
-  async #judge(
+  async #decideOutcome(
     rollback: StoredRollback,
     seen: Seen,
     tip: Seen,
   ): Promise<"over" | "stays" | "open"> {
-    // With the tip's inputs on both sides, only the commits can make a difference.
-    const isDeclared = hasDeclaredChange(seen.baseline, tip.baseline);
+    // Unless the declared inputs changed, compare both commits with the same inputs, so that a change in
+    // the cluster makes no difference.
+    const isDeclaredChange = hasDeclaredChange(seen.baseline, tip.baseline);
     const isAsSeen = tip.inputs === seen.inputs;
     const from = {
       commit: rollback.from,
-      inputs: isDeclared || isAsSeen ? rollback.fromInputs : tip.inputs,
+      inputs: isDeclaredChange || isAsSeen ? rollback.fromInputs : tip.inputs,
     };
     const sinceFrom = await this.#compare(from, tip);
     this.#isUncompared = sinceFrom === "unknown";
     if (isSame(sinceFrom)) return "stays";
     if (sinceFrom === "pending" || (await this.#mayLag(tip.commit, from.commit))) return "open";
-    const before = { commit: seen.commit, inputs: isDeclared ? seen.baseline.inputs : tip.inputs };
+    const before = {
+      commit: seen.commit,
+      inputs: isDeclaredChange ? seen.baseline.inputs : tip.inputs,
+    };
     const sinceSeen = isChange(sinceFrom) ? await this.#compare(before, tip) : "pending";
-    // The inputs of a tip that was invalid are not stored.
-    if (isChange(sinceSeen) || (sinceSeen === "unknown" && isDeclared)) return "over";
-    if ((isDeclared || isAsSeen) && (await this.#isRestored(rollback, tip))) return "over";
+    // A comparison is `unknown` if the earlier tip was invalid, because its inputs were not stored. A
+    // declared change then ends the rollback.
+    if (isChange(sinceSeen) || (sinceSeen === "unknown" && isDeclaredChange)) return "over";
+    if ((isDeclaredChange || isAsSeen) && (await this.#isRestored(rollback, tip))) return "over";
     return isSame(sinceSeen) ? "stays" : "open";
   }
 
   /** Whether the tip has the content that the stack has returned to. */
   async #isRestored({ to, toInputs }: StoredRollback, tip: Point): Promise<boolean> {
-    // Until the rollback has begun, a window would keep the stack at the rollout that it is leaving.
+    // Do not end a rollback that has not begun: a closed window would then keep the stack at the bad
+    // rollout.
     const [newest] = parseRollouts((await this.#parts.state.read()).content.rollouts);
     if (newest !== undefined && newest.trigger !== "rollback") return false;
     return isSame(await this.#compare({ commit: to, inputs: toInputs }, tip));
@@ -164,18 +174,19 @@ function hasDeclaredChange(before: InputsBaseline, now: InputsBaseline): boolean
   if (before.declared === now.declared) {
     return before.chart !== now.chart && !isOlderChart(before, now);
   }
-  // An ancestor may have rendered a variable from the cluster into the declaration.
+  // A changed declaration does not count if only an ancestor's inputs changed, because the ancestor may
+  // have rendered a variable from the cluster into it.
   const [a, b] = [before.above, now.above];
   return a === undefined || a.declared !== b?.declared || a.inputs === b.inputs;
 }
 
 /** The baseline for the next review, which must see only what changes from now on. */
-function advance(before: InputsBaseline, now: InputsBaseline): InputsBaseline {
+function nextBaseline(before: InputsBaseline, now: InputsBaseline): InputsBaseline {
   const keepsChart = before.declared === now.declared && isOlderChart(before, now);
   return { ...before, ...now, ...(keepsChart && { chart: before.chart }) };
 }
 
-/** A repository may withdraw the version that failed. */
+/** Whether the chart version went down, as when a repository withdraws the version that failed. */
 function isOlderChart(before: InputsBaseline, now: InputsBaseline): boolean {
   return isLower(now.chart ?? "", before.chart ?? "");
 }

@@ -27,8 +27,8 @@ import { ReleaseRenderer, type Rendered } from "./release-renderer.ts";
 import { openSourceCache } from "./render/source-cache.ts";
 
 /**
- * How long the first render may take before the last good revision is rendered beside it. It is
- * longer than for later renders, so that a large stack is not rendered twice at each start.
+ * How long the first render may take before the last good revision is rendered in parallel. It is longer
+ * than for later renders, so that a large stack is not rendered twice at each start.
  */
 const FIRST_RENDER_MS = 10_000;
 
@@ -86,7 +86,7 @@ export class SourceTracker {
     },
   );
   readonly #renderer: ReleaseRenderer;
-  readonly #history: HistoryCheck;
+  readonly #historyCheck: HistoryCheck;
   /** The checkout that passes no longer wait for, because it is slow. */
   #tipRender: TipRender | undefined;
   /** Whether the tip must be checked out again, because a looked-up object may have changed. */
@@ -115,12 +115,13 @@ export class SourceTracker {
     this.#renderer = new ReleaseRenderer(setup, {
       inputs: this.inputs,
       readState: async () => (await parts.state.read()).content,
-      // `#activate` rejects each tip of an invalid declaration. The recorded revision is still enforced.
+      // Ignore an invalid declaration here, so that the recorded revision is still enforced. `#loadNewest`
+      // rejects the tip for it.
       checkOut: async (commit, inputs) =>
         parts.checkOut(commit, { ...this.#optionsOf(inputs), declarationProblems: undefined }),
       readManifests: async (commit, inputs) => parts.readManifests(commit, this.#optionsOf(inputs)),
     });
-    this.#history = new HistoryCheck(setup);
+    this.#historyCheck = new HistoryCheck(setup);
     this.pins = new Pins(setup, parts, {
       inputs: this.inputs,
       renderer: this.#renderer,
@@ -193,7 +194,7 @@ export class SourceTracker {
   reset(): void {
     this.#epoch += 1;
     this.#tip = "";
-    this.#history.reset();
+    this.#historyCheck.reset();
     this.#deactivate();
     this.#renderer.reset();
     this.chart.reset();
@@ -245,12 +246,12 @@ export class SourceTracker {
 
   observeTip(commit: string): boolean {
     if (commit !== this.#unreadableTip) {
-      if (commit !== this.#history.failedCommit) this.#clearError();
+      if (commit !== this.#historyCheck.failedCommit) this.#clearError();
       this.#fetchedAtMs = this.#setup.ports.clock.now();
     }
     if (commit === this.#tip) return false;
     const { config, ports } = this.#setup;
-    // Thousands of children may start at one commit.
+    // Log a child's first commit at debug level, because thousands of children may start at once.
     const level = config.parent !== undefined && this.#tip === "" ? "debug" : "info";
     ports.log[level]("the source points to a new commit", { stack: config.name, commit });
     this.#tip = commit;
@@ -278,7 +279,8 @@ export class SourceTracker {
    */
   async reviewRollback(isLeader: () => boolean): Promise<boolean> {
     const { errors } = this.#parts;
-    // Without a successful check, a version range stays at the version that was rolled back to.
+    // Ignore the tip's checkout until the chart check succeeds: until then, a version range resolves to the
+    // version that was rolled back to.
     const isKnown = !this.chart.isProvisional && !errors.has("chart") && !errors.has("source");
     const rendered = isKnown && this.#isTipRendered() ? this.#newest : undefined;
     return this.pins.review(this.#tip, rendered, isLeader);
@@ -331,13 +333,13 @@ export class SourceTracker {
     const error =
       this.pins.isPinned || this.pins.isRollback
         ? undefined
-        : await this.#history.check(recordedRevision, commit, commit === this.#tip);
+        : await this.#historyCheck.check(recordedRevision, commit, commit === this.#tip);
     if (epoch !== this.#epoch) return false;
     if (error !== undefined) {
       this.#parts.errors.set("source", error);
       return false;
     }
-    const hasFailed = this.#history.failedCommit !== undefined;
+    const hasFailed = this.#historyCheck.failedCommit !== undefined;
     if (hasFailed && this.#unreadableTip === undefined) this.#clearError();
     return true;
   }
@@ -365,7 +367,8 @@ export class SourceTracker {
       this.#rejectedTip = { ...this.#rejectedTip, commit: "", retryAtMs: undefined };
     }
     const epoch = this.#epoch;
-    // A parent passes its commit on at once, even before its own pass has read the state.
+    // Read the state first, so that a stored rollback is known before the parent passes a commit on to its
+    // children.
     if (declaresChildren(this.#setup.config)) await this.#parts.state.read();
     const isStale = await this.#isUnknownKindServed();
     if (isStale && !this.pins.isPinned) await this.#reload();
@@ -373,7 +376,8 @@ export class SourceTracker {
     const wasPinned = this.pins.isPinned;
     const choice = await this.pins.choose(this.#newest, isStale ? undefined : this.#active);
     if (wasPinned && choice.pin === undefined && epoch === this.#epoch) {
-      // The tip's Helm revision follows the pinned one, and its lookups may be old by now.
+      // The pin has ended. Render the tip again, because its Helm revision must follow the pinned one, and
+      // its lookups may be stale.
       this.#newest = this.#active;
       await this.#loadNewest(true);
     }
@@ -405,7 +409,7 @@ export class SourceTracker {
   async #loadFallback(): Promise<void> {
     await this.#tryLoadRecorded();
     if (this.#newest === undefined && this.#tipRender !== undefined) {
-      // There is no drift to revert meanwhile.
+      // Wait for the tip's render: without an active revision there is no drift to revert meanwhile.
       await this.#finishTipRender(this.#tipRender);
     }
   }
@@ -553,7 +557,7 @@ export class SourceTracker {
   }
 
   #clearError(): void {
-    this.#history.clearFailure();
+    this.#historyCheck.clearFailure();
     this.#unreadableTip = undefined;
     if (this.#parts.errors.clear("source")) this.#parts.queue.requestPass();
   }

@@ -48,19 +48,22 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
   const [newest] = parseRollouts((await parts.state.read()).content.rollouts);
   // A trailer covers one rollout, and not later changes of the inputs at the same commit.
   const message = newest?.commit === candidate.commit ? "" : candidate.message;
-  const isCovered = parts.state.ancestorRollouts.some((each) => covers(each, newest, config));
-  const isLeftOut = await wasLeftOut(isCovered, parts.state);
-  const isBegunAbove = candidate.isOverriddenAbove || (isCovered && !isLeftOut);
-  const windows = config.windows?.filter((each) => !isBegunAbove || !each.inheritedFrom);
+  const isInAncestorRollout = parts.state.ancestorRollouts.some((each) =>
+    isStillPendingFor(each, newest, config),
+  );
+  const isLeftOut = await wasLeftOut(isInAncestorRollout, parts.state);
+  const hasBegunInAncestor = candidate.isOverriddenAbove || (isInAncestorRollout && !isLeftOut);
+  const windows = config.windows?.filter((each) => !hasBegunInAncestor || !each.inheritedFrom);
   const verdict = parts.calendar.assess({ ...config, windows }, nowMs, message);
   if (verdict.kind !== "closed") {
     return candidate.isOverriddenAbove ? { kind: "overridden" } : verdict;
   }
-  // Without children, the record's digest saves rendering its commit.
+  // For a stack without children, compare with the digest in the rollout's record, which saves rendering
+  // that commit.
   if (!declaresChildren(config) && newest?.content === candidate.content()) {
     return { kind: "unchanged" };
   }
-  const point = await findBegun(newest, parts);
+  const point = await findBegunRollout(newest, parts);
   const difference = point
     ? await parts.comparer.compare(point, candidate)
     : new Set([config.name]);
@@ -79,16 +82,19 @@ function statusOf(
   return { opensAt, mayOverride, ...(isLeftOut && { wasSuspended: true }) };
 }
 
-/** Whether the stack has been suspended since its windows closed, so that a rollout went on without it. */
-async function wasLeftOut(isCovered: boolean, state: Parts["state"]): Promise<boolean> {
-  if (!isCovered) return false;
+/**
+ * Whether an ancestor's rollout went on without this stack, because it has been suspended since its windows
+ * closed.
+ */
+async function wasLeftOut(isInAncestorRollout: boolean, state: Parts["state"]): Promise<boolean> {
+  if (!isInAncestorRollout) return false;
   const { suspended, window } = (await state.readStatus()) ?? {};
   const isSuspended = [state.suspension, suspended].some((each) => each && !("manual" in each));
   return isSuspended || window?.wasSuspended === true;
 }
 
-/** Whether an ancestor's unfinished rollout has yet to reach the stack. */
-function covers(
+/** Whether an ancestor's unfinished rollout has not reached this stack yet. */
+function isStillPendingFor(
   { outcome, start, held = [] }: RolloutRecord,
   own: RolloutRecord | undefined,
   { name, parent }: Parts["setup"]["config"],
@@ -98,14 +104,18 @@ function covers(
   return (outcome === "in-progress" || isHeld) && start > (own?.start ?? "");
 }
 
-/** The newest begun rollout, at the last commit that has not changed it. */
-async function findBegun(
+/**
+ * The commit and inputs of the newest rollout that has begun. If later commits did not change the stack,
+ * the newest recorded one is used.
+ */
+async function findBegunRollout(
   newest: RolloutRecord | undefined,
   { state, inputs, comparer }: Parts,
 ): Promise<Point | undefined> {
   const { revision } = (await state.read()).content;
   if (newest === undefined) {
-    // A revision is recorded even while all its objects wait, as for another stack.
+    // A revision is recorded even while all its objects are held, for example by another stack. It has not
+    // begun in that case.
     const { objects = [] } = (await state.readStatus()) ?? {};
     const isNew = objects.length > 0 && objects.every((each) => each.appliedRevision === "");
     if (revision === "" || isNew) return undefined;
@@ -115,7 +125,7 @@ async function findBegun(
   if (revision === "" || newest.trigger === "rollback") return newest;
   const recorded = { commit: revision, inputs: newest.inputs };
   const difference = await comparer.compare(newest, recorded);
-  // A force-push may have removed the commit of an old rollout.
+  // The comparison fails if a force-push removed the commit of an old rollout.
   const isLost = difference === "unknown" && newest.outcome === "succeeded";
   return isSame(difference) || (isLost && (await state.readStatus())?.rollout === "complete")
     ? recorded

@@ -34,7 +34,7 @@ export class AgentActivity {
   readonly #timer: Timer;
   /** The open watches, and those that the last update used. */
   #watches = new Map<string, ResourceWatch>();
-  #used = new Map<string, ResourceWatch>();
+  #usedWatches = new Map<string, ResourceWatch>();
   /** By `Kind.group`: the outcome of discovery. */
   readonly #versions = new Map<string, Discovered>();
   #kinds: ReadonlyMap<string, KindActivity> = new Map();
@@ -86,12 +86,12 @@ export class AgentActivity {
 
   readonly #update = (): void => {
     if (!this.isUsed) return;
-    this.#used = new Map();
+    this.#usedWatches = new Map();
     this.#isLoading = false;
     this.#updateAtMs = Infinity;
     const kinds = new Map(this.#facts.controllers.flatMap((each) => this.#readKinds(each)));
-    for (const [key, watch] of this.#watches) if (!this.#used.has(key)) watch.stop();
-    this.#watches = this.#used;
+    for (const [key, watch] of this.#watches) if (!this.#usedWatches.has(key)) watch.stop();
+    this.#watches = this.#usedWatches;
     if (this.#updateAtMs === Infinity) this.#timer.stop();
     else this.#timer.set(this.#updateAtMs - this.#ports.clock.now(), this.#update);
     if (!dequal(kinds, this.#kinds)) {
@@ -106,7 +106,7 @@ export class AgentActivity {
     const workloads = this.#facts.workloadKinds.map((kind) =>
       this.#read({ apiVersion: "apps/v1", kind, labelSelector }),
     );
-    // The Lease also shows a controller without those labels, and one that is still shutting down.
+    // Check the Lease too: it reveals a controller that lacks the usual labels, or is still shutting down.
     const { lease: name } = controller;
     const leases =
       name === undefined
@@ -180,10 +180,10 @@ export class AgentActivity {
     const key = JSON.stringify(part);
     const selection = { namespace: "", name: "", labelSelector: "", ...part };
     const watch =
-      this.#used.get(key) ??
+      this.#usedWatches.get(key) ??
       this.#watches.get(key) ??
       this.#ports.agentCluster.watch(selection, this.#update);
-    this.#used.set(key, watch);
+    this.#usedWatches.set(key, watch);
     const state = watch.state();
     this.#isLoading ||= state.kind === "syncing";
     return state;

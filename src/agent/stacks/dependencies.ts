@@ -26,7 +26,7 @@ const RESULT_TTL_MS = 2_000;
  */
 const NEW_KIND_WAIT_MS = 15_000;
 
-/** How long after its own start a stack waits for one that may declare its project. */
+/** How long after its own start a stack waits for a parent that may declare its AppProject. */
 const PROJECT_WAIT_MS = 120_000;
 
 interface Parts {
@@ -198,7 +198,10 @@ export class StackDependencies {
     }
   }
 
-  /** A rollout that has begun, here or in an ancestor, does not wait for a later change that a window holds. */
+  /**
+   * Hides a dependency's later change that a window holds, if a rollout has already begun in this stack or
+   * an ancestor. That rollout must not wait for the window.
+   */
   #withoutLaterChange(status: StackStatus, tip: string): Pick<Dependency, "status" | "tip"> {
     const { window, ...begun } = status;
     if (window === undefined) return { status, tip };
@@ -210,7 +213,10 @@ export class StackDependencies {
   }
 }
 
-/** Argo CD has no other dependencies between Applications. */
+/**
+ * Whether a dependency comes from a sync wave. Between Argo CD Applications of one root, every dependency
+ * does.
+ */
 function isEarlierWave(dependency: StackConfig, stack: StackConfig): boolean {
   return (
     [dependency, stack].every(({ parent }) => parent?.tool?.name === "argocd") &&
@@ -218,7 +224,10 @@ function isEarlierWave(dependency: StackConfig, stack: StackConfig): boolean {
   );
 }
 
-/** The waits that never end by themselves. Only children have any: the configuration is validated. */
+/**
+ * The waits that never end by themselves: cycles and unknown stacks. Only children can have them, because
+ * the configuration file is validated.
+ */
 function findInvalidWaits(
   stack: StackConfig,
   dependencies: readonly StackConfig[],

@@ -14,7 +14,10 @@ export interface LoadFailure {
    * tenants see it.
    */
   readonly reason: string;
-  /** Absent if it may concern any object. `origin` is the stack whose repository has the files. */
+  /**
+   * Where to search for the objects that the stack may have. Absent if it may have any object. `origin` is
+   * the stack whose repository has the files.
+   */
   readonly search?: { readonly input: SearchInput; readonly origin: StackConfig } | undefined;
 }
 
@@ -29,13 +32,14 @@ export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFa
   if (reason === undefined) {
     return reading.isAtTip ? findUnreadParts(stack, reading, reader) : undefined;
   }
-  // Every child of Flux or Argo CD may declare children, and one of many is often broken.
+  // A broken Flux or Argo CD child does not hold all prunes, although it may declare children: each of them
+  // may, and one of many is often broken.
   const isParent = declaresChildren(stack) && stack.parent?.tool === undefined;
-  return isParent ? { reason } : { reason, search: planSearch(stack, reader) };
+  return isParent ? { reason } : { reason, search: describeSearch(stack, reader) };
 }
 
-/** `undefined` for a configured stack. */
-function planSearch(stack: StackConfig, reader: StackReader): LoadFailure["search"] {
+/** Where to search for the objects of a broken child. `undefined` for a top-level stack. */
+function describeSearch(stack: StackConfig, reader: StackReader): LoadFailure["search"] {
   const parent = reader.parentOf(stack);
   if (stack.parent === undefined || parent === undefined) return undefined;
   const { invalid, isChartOnly, sharesCommit } = stack.parent;
@@ -105,19 +109,19 @@ function searchInputOf(
     ),
     declarations: declarations.map(({ file, spec, object }) => ({
       file,
-      text: JSON.stringify(object === undefined ? spec : findPlaces(object.body)),
+      text: JSON.stringify(object === undefined ? spec : findPathsAndNamespaces(object.body)),
     })),
   };
 }
 
 /** The paths and namespaces in an object of Flux or Argo CD, apart from those in a chart's values. */
-function findPlaces(value: Json | undefined): readonly string[] {
-  if (isJsonList(value)) return value.flatMap(findPlaces);
+function findPathsAndNamespaces(value: Json | undefined): readonly string[] {
+  if (isJsonList(value)) return value.flatMap(findPathsAndNamespaces);
   if (!isJsonObject(value)) return [];
   return Object.entries(value).flatMap(([key, member]) => {
     if (/^(?:values|valuesObject|sourceRef|patches)$/.test(key)) return [];
     const isPlace = typeof member === "string" && /^(?:path|namespace|targetNamespace)$/.test(key);
     // The fixed part of a generator's pattern is the folder to search.
-    return isPlace ? member.replace(/[^/]*[*{].*/s, "") : findPlaces(member);
+    return isPlace ? member.replace(/[^/]*[*{].*/s, "") : findPathsAndNamespaces(member);
   });
 }

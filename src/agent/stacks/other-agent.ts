@@ -17,8 +17,9 @@ interface Shared {
 }
 
 /**
- * Makes a stack observe while Flux or Argo CD still reconciles it, and requeues it when that changes.
- * A configured stack also obeys the object of that tool which declares its folder.
+ * Puts a stack in observe mode while Flux or Argo CD still reconciles it, and requeues it when that
+ * changes. A top-level stack also follows the suspension and prune setting of the Flux or Argo CD object
+ * that declares its folder.
  */
 export class OtherAgent {
   readonly #setup: StackSetup;

@@ -126,12 +126,14 @@ export class OtherStacks {
    * @throws {AgentError}
    */
   async readStatus(stack: StackConfig): Promise<Pick<Dependency, "status" | "hasAgent">> {
-    // Its stored status was reached with the previous settings.
+    // Ignore the stored status of a stack in transition, because it was computed with the previous
+    // settings.
     if (this.#registry.isInTransition(stack.name)) {
       return { status: emptyStatus(stack.name), hasAgent: true };
     }
     const localStack = this.#registry.get(stack.name);
-    // Each replica may have a child at another commit, so the stored one cannot be compared with ours.
+    // Prefer the local status of a child or ancestor. Each replica may have a child at another commit, so
+    // the stored commit cannot be compared with ours.
     const isAncestor = descendsFrom(this.#setup.config, stack.name);
     const prefersLocal = isAncestor || stack.parent !== undefined;
     if (
@@ -198,7 +200,10 @@ export class OtherStacks {
     ];
   }
 
-  /** This stack's orphans may be moving to a child of its own that is not a stack yet. */
+  /**
+   * Why this stack's own children are not fully known. Its orphans may be moving to a child that is not
+   * running yet.
+   */
   #findOwnLoadProblem(): LoadProblem | undefined {
     const { config } = this.#setup;
     if (!declaresChildren(config)) return undefined;

@@ -11,14 +11,14 @@ import { SourceError } from "../../core/model/base/errors.ts";
 import { namespacesIn, type Reach, wordsOf } from "../../core/plan/stacks/reach.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 
-/** A stack with more files or bytes than this is assumed to refer to every object. */
+/** The limits of one search. A stack with more files or bytes is assumed to refer to every object. */
 const FILES_MAX = 2_000;
 const BYTES_MAX = 16 * 1024 * 1024;
 
 /** Files whose words may be paths of further files. */
 const BUILD_FILE = /(?:^|\/)(?:kustomization(?:\.ya?ml)?|Chart\.yaml)$/i;
 
-/** Where the search for a stack's reach begins. */
+/** Where to search for the namespaces and names that a broken stack mentions (its `Reach`). */
 export interface SearchInput {
   readonly commit: string;
   /** Files and folders, from the repository's root. */
@@ -136,7 +136,9 @@ function referencesOf(file: string, text: string): readonly string[] {
   return pathsIn(paths?.join(" ") ?? "", ["."]);
 }
 
-/** Every word as a path from each of the folders. Most of them do not exist. */
+/**
+ * Treats every word of a text as a path relative to each of the folders. Most of these paths do not exist.
+ */
 function pathsIn(text: string, folders: readonly string[]): readonly string[] {
   const candidates = [...new Set(text.match(/[\w./@+-]+/g))];
   return folders.flatMap((folder) =>

@@ -89,9 +89,9 @@ export class StackRegistry {
   /** By stack: the stacks that wait for it. */
   readonly #waiters = new Index<string>();
   /** The stacks that may have secret values which have not been collected. */
-  readonly #uncollected = new Set<string>();
-  readonly #referring = new Set<string>();
-  /** By stack: the progress of each awaited stack at the last requeue. */
+  readonly #stacksWithNewSecrets = new Set<string>();
+  readonly #referringStacks = new Set<string>();
+  /** For each waiting stack, the progress of each awaited stack when the waiter was last requeued. */
   readonly #notifiedProgress = new Map<string, Map<string, string>>();
   readonly #runningPlans = new Map<string, Promise<StackStatus>>();
   readonly #inTransition = new Set<string>();
@@ -116,31 +116,42 @@ export class StackRegistry {
     this.#stacks.set(name, stack);
     stack.pullRequests.exchange.onRegistered(this);
     this.#notifiedProgress.set(name, new Map());
-    this.#uncollected.add(name);
-    this.#referring.add(name);
+    this.#stacksWithNewSecrets.add(name);
+    this.#referringStacks.add(name);
   }
 
   delete(name: string): void {
     this.#setWaits(name, undefined);
-    for (const each of [this.#stacks, this.#notifiedProgress, this.#uncollected, this.#referring]) {
+    for (const each of [
+      this.#stacks,
+      this.#notifiedProgress,
+      this.#stacksWithNewSecrets,
+      this.#referringStacks,
+    ]) {
       each.delete(name);
     }
   }
 
-  /** The stacks with live objects that may refer to others, and those whose running pass may find some. */
+  /**
+   * The stacks with live objects that may refer to objects of other stacks, and those whose running pass
+   * may find such objects.
+   */
   get referringStacks(): ReadonlySet<string> {
-    return this.#referring;
+    return this.#referringStacks;
   }
 
-  /** The callbacks of a stack's source. Every pass begins with an activation, so an idle stack need not be looked at. */
+  /**
+   * The callbacks of a stack's source. Every pass begins with an activation, which marks the stack as
+   * possibly changed, so idle stacks need not be scanned.
+   */
   linkOf(setup: StackSetup, stack: RegisteredStack): ReturnType<ChildStacks["linkOf"]> {
     const link = this.children.linkOf(setup, stack);
     const { name } = setup.config;
     return {
       ...link,
       onActivated: async () => {
-        this.#uncollected.add(name);
-        this.#referring.add(name);
+        this.#stacksWithNewSecrets.add(name);
+        this.#referringStacks.add(name);
         await link.onActivated();
       },
     };
@@ -148,11 +159,11 @@ export class StackRegistry {
 
   /** Collects the secret values that the stacks hold in memory. It sends no request. */
   collectSecrets(): void {
-    for (const name of this.#uncollected) {
+    for (const name of this.#stacksWithNewSecrets) {
       const stack = this.#stacks.get(name);
       if (stack === undefined) continue;
       const { source, cache, isIdle } = stack;
-      if (isIdle) this.#uncollected.delete(name);
+      if (isIdle) this.#stacksWithNewSecrets.delete(name);
       this.secrets.collect(name, {
         values: source.inputs.secretStrings,
         manifests: source.active?.desired.manifests,
@@ -187,7 +198,7 @@ export class StackRegistry {
     this.#setWaits(name, currentWaits);
     const stack = this.#stacks.get(name);
     stack?.pullRequests.exchange.onPassEnded();
-    if (stack?.cache.referringKeys.size === 0) this.#referring.delete(name);
+    if (stack?.cache.referringKeys.size === 0) this.#referringStacks.delete(name);
     const waiters = this.#waiters.get(name);
     if (stack === undefined || waiters.size === 0) return;
     const { source, status, cache } = stack;
@@ -221,7 +232,10 @@ export class StackRegistry {
     });
   }
 
-  /** @returns false if the waiter is being stopped itself, which the transition may be waiting for. */
+  /**
+   * Waits for a stack to finish starting or stopping.
+   * @returns false if `waiter` is being stopped itself, because the transition may be waiting for that.
+   */
   async waitForTransition(name: string, waiter: string, clock: ClockPort): Promise<boolean> {
     const deadlineMs = clock.now() + START_WAIT_MS;
     while (clock.now() < deadlineMs && this.#inTransition.has(name)) {

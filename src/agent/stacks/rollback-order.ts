@@ -17,7 +17,10 @@ const START_WAIT_MS = 15_000;
 export class RollbackOrder {
   readonly #setup: StackSetup;
   readonly #statusOf: (name: string) => StackStatus | undefined;
-  /** Once the wait has ended it does not return, because this stack's rollout may upset its dependents. */
+  /**
+   * The wait for one rollback. Once it is over it does not start again, because this stack's rollout may
+   * make its dependents unready.
+   */
   #wait: { readonly since: string; readonly startMs: number; isOver: boolean } | undefined;
 
   constructor(setup: StackSetup, statusOf: (name: string) => StackStatus | undefined) {
@@ -26,8 +29,8 @@ export class RollbackOrder {
   }
 
   /**
-   * Waits for a dependent that is on its way back, for at most the progress deadline. A stack that
-   * has stalled goes first, because its dependents may need it to become ready.
+   * Waits for a dependent that is still rolling back, for at most the progress deadline. A stalled stack
+   * does not wait, because its dependents may need it to become ready.
    */
   check(rollback: RollbackStatus | undefined, own: StackStatus): readonly StackWait[] {
     const { ports, rules } = this.#setup;
@@ -68,7 +71,9 @@ export class RollbackOrder {
   }
 }
 
-/** Whether a version gate holds the stack, which its dependency may have to open by going first. */
+/**
+ * Whether a version gate holds the stack. Its dependency may then have to roll back first to open the gate.
+ */
 function needsTargetChange({ objects }: StackStatus): boolean {
   return withoutReady(objects).some(({ blockers }) =>
     blockers.some(({ reason }) => reasonInfo(reason).needsTargetChange === true),

@@ -24,7 +24,7 @@ import { openSourceCache } from "../source/render/source-cache.ts";
 import { readStateObject } from "../state/store.ts";
 import type { SecretCollector } from "./secrets.ts";
 
-/** Why a stack's tip has no checkout. Each continues "stack db, ". */
+/** Why a stack's tip has no checkout. Each text is a clause that follows "stack db, " in a message. */
 export const FAULTS = {
   invalid: "whose newest commit is invalid",
   unreadable: "whose repository or chart cannot be read",

@@ -18,9 +18,12 @@ export interface SourceView {
   readonly tip: string;
   /** The last valid checkout. */
   readonly checkout: Checkout | undefined;
-  /** The tip's checkout, while `checkout` is a pinned one. The objects of both are wanted. */
+  /**
+   * The tip's checkout, while `checkout` is a pinned one. The objects of both must not be pruned by other
+   * stacks.
+   */
   readonly upcoming?: Checkout | undefined;
-  /** Whether `checkout` is that of the tip, or else the pinned one. */
+  /** Whether `checkout` is that of the commit that the stack should be at: its tip, or its pinned commit. */
   readonly isAtTip: boolean;
   /** Why the tip has no checkout; `undefined` if it has one, or is still loading. */
   readonly fault: string | undefined;
@@ -106,7 +109,10 @@ export class StackReader {
     return { tip, checkout, isAtTip: isAtTip(localStack), fault: faultOf(localStack) };
   }
 
-  /** An object may be moving to the tip of a pinned stack, which applies it later. */
+  /**
+   * Reads a pinned stack. Its tip is included, because an object may be moving there and be applied when
+   * the pin ends.
+   */
   #readPinned({ name }: StackConfig, localStack: RegisteredStack): SourceView {
     const { source, errors } = localStack;
     const { config } = this.#setup;
@@ -119,7 +125,7 @@ export class StackReader {
       return { tip: target, checkout: active, isAtTip: source.isCurrent(target), fault: undefined };
     }
     const checkout = active ?? atTip;
-    // Its children have not rendered the tip.
+    // The children of a pinned parent have not rendered the tip, so their objects are unknown.
     const isParent = [active, atTip].some((each) => (each?.declarations?.children.length ?? 0) > 0);
     if (isParent) return { tip, checkout, isAtTip: false, fault: FAULTS.pinned };
     const isKnown = atTip !== undefined && !errors.has("source");
@@ -218,7 +224,10 @@ export class StackReader {
     const declarations = new Map<string, Declarations | undefined>();
     const found = new Map<string, StackConfig>();
     const unmanaged = new Set<string>();
-    /** The instance that has these settings already, if any. */
+    /**
+     * Returns the existing `StackConfig` with these settings, if there is one, so that caches keyed by it
+     * stay valid.
+     */
     const intern = (stack: StackConfig): StackConfig => {
       const { name, parent } = stack;
       if (name === config.name) return config;

@@ -19,9 +19,8 @@ interface NamedStack {
 }
 
 /**
- * Keeps a child from using another stack's state, or the inputs that one has left behind. The tree
- * of stacks checks the same with a watch, which may lag, and which a command does not have.
- *
+ * Keeps a child from using another stack's state, or an inputs Secret that another stack left behind. The
+ * tree of stacks makes the same check from a watch, but a watch may lag, and one-off commands have none.
  * @param state The state ConfigMap, freshly read.
  * @throws {ClusterError}
  */
@@ -55,7 +54,7 @@ export async function findNameConflict(
   return conflict && { where: childInfo.file, ...conflict };
 }
 
-/** A stack that cannot read its inputs Secret cannot use it either. */
+/** Reads the inputs Secret. A denied read is no conflict, because the stack cannot use that Secret either. */
 async function readInputs({ cluster, stateId }: NamedStack): Promise<JsonObject | undefined> {
   const inputs = await cluster.read({ id: inputsSecretId(stateId), apiVersion: "v1" });
   if (inputs.kind !== "unreadable") return inputs.kind === "present" ? inputs.object : undefined;

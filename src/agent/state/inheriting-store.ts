@@ -72,14 +72,15 @@ export class InheritingStateStore extends StateStore {
   }
 
   /**
-   * Whether `apply.manual` stops all writes, because no sync of the stack or an ancestor is running.
-   * A rollback is a request too.
+   * Whether `apply.manual` stops all writes, because no sync of the stack or an ancestor is running. An
+   * active rollback allows writes, as `lockstep sync` does.
    */
   get awaitsSync(): boolean {
     const { config, stacks } = this.#setup;
     if (config.apply.manual !== true) return false;
     if (this.#running.get(config.name)?.source.pins.rollback !== undefined) return false;
-    // A request names a commit of its own stack, which this one is at unless another ref lies between.
+    // A sync request names a commit of the stack that stores it. Compare it with this stack's commit,
+    // unless a stack in between follows another repository or ref.
     let subject: StackConfig = config;
     let sharesCommit = true;
     let stack: StackConfig | undefined = config;

@@ -48,7 +48,7 @@ interface ElectorOptions {
 }
 
 /**
- * Decides whether this process may write a stack. Until the first `acquire`, it counts as the
+ * Decides whether this process may write a stack. Until the first `acquire`, the process counts as the
  * leader.
  */
 export class LeaderElector {
@@ -90,9 +90,9 @@ export class LeaderElector {
   }
 
   /**
-   * Leads whenever `group` does, which holds the Lease for several stacks. If it already leads, that
-   * counts as an acquisition, because another process may have written this stack before.
-   *
+   * Makes this elector lead whenever `group` does, which holds one Lease for several stacks. If the group
+   * already leads, that counts as an acquisition, because another process may have written this stack
+   * before.
    * @returns a function that stops following. The last renewal stays valid, as after a release.
    */
   follow(group: LeaderElector): () => void {
@@ -107,7 +107,7 @@ export class LeaderElector {
     };
   }
 
-  /** Does not lead, whoever holds the Lease. @returns a function that ends the suspension. */
+  /** Stops leading, even if this process holds the Lease. @returns a function that ends the suspension. */
   suspend(): () => void {
     this.#isSuspended = true;
     this.#report("lost");

@@ -5,7 +5,7 @@ import { idOf } from "../../core/model/object/live-object.ts";
 import { type ObjectId } from "../../core/model/object/object-id.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 
-/** The most concurrent requests. Reads beyond them wait, and may then share a list. */
+/** The maximum number of concurrent requests. Further reads wait, and may then share a list. */
 const REQUESTS_MAX = 8;
 
 /** From this many waiting reads, one list of the agent's namespace answers them all. */

@@ -120,7 +120,7 @@ export class StateStore {
   async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt += 1) {
       const current = await this.read();
-      // A removed child ends by deleting its state, which must not come back.
+      // A removed child deletes its state as its last step, so do not recreate it.
       if (current.live === undefined && this.#setup.config.parent?.isRemoved === true) return false;
       const changes = change(current.content);
       const child = chooseRecord(this.#setup.config, current.content.child);

@@ -64,7 +64,8 @@ export async function checkOutAllRevisions(
   return {
     ok: true,
     value: {
-      desired: second === undefined ? first.desired : unite(first.desired, second.desired),
+      desired:
+        second === undefined ? first.desired : mergeDesiredStates(first.desired, second.desired),
       declarations: first.declarations,
       lookups: allowedLookups,
       hasHelmRecords: (await readHelmRecord(stack, cluster)) !== undefined,
@@ -72,7 +73,7 @@ export async function checkOutAllRevisions(
   };
 }
 
-function unite(first: DesiredState, second: DesiredState): DesiredState {
+function mergeDesiredStates(first: DesiredState, second: DesiredState): DesiredState {
   return {
     ...first,
     manifests: uniqueBy([...first.manifests, ...second.manifests], ({ id }) => objectKey(id)),

@@ -63,7 +63,8 @@ export async function findOrphans(
   const [currentSetId = "", ...earlierSetIds] = ids.map((id) => applySetId(id, sha256));
   const labelSelector = memberLabelSelector(currentSetId, ...earlierSetIds);
   const recordedKinds = [...new Set(states.flatMap(({ scope }) => scope.kinds))];
-  // A search of every kind for each new child would take thousands of requests.
+  // Use only the recorded kinds for a child, even a new one: searching every kind for each child would take
+  // thousands of requests.
   const kinds =
     states.length > 0 || stack.parent !== undefined
       ? recordedKinds

@@ -81,7 +81,7 @@ export function permissionsOf(
   const { stack, desired } = content;
   const restartRules = desired.manifests.flatMap((each) => configSourceAccess(each, stack));
   // The rules for the agent's own account, even if the stack has a service account.
-  const own = [
+  const agentRules = [
     ...stateAccess(content, agent.namespace, restartRules.length > 0),
     ...childAccess(stack, agent.namespace),
     ...otherAgentAccess(stack),
@@ -108,10 +108,17 @@ export function permissionsOf(
     ...tenantSecretAccess(stack, otherStacks),
   ];
   if (stack.serviceAccount === undefined) {
-    return { agent: toPermissions([...own, ...objectRules], resources), tenant: [] };
+    return { agent: toPermissions([...agentRules, ...objectRules], resources), tenant: [] };
   }
-  own.push({ ...parseKind("ServiceAccount"), ...stack.serviceAccount, verbs: ["impersonate"] });
-  return { agent: toPermissions(own, resources), tenant: toPermissions(objectRules, resources) };
+  agentRules.push({
+    ...parseKind("ServiceAccount"),
+    ...stack.serviceAccount,
+    verbs: ["impersonate"],
+  });
+  return {
+    agent: toPermissions(agentRules, resources),
+    tenant: toPermissions(objectRules, resources),
+  };
 }
 
 /**

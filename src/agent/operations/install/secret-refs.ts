@@ -9,7 +9,10 @@ export function agentSecretAccess(stack: StackConfig): readonly AccessRule[] {
     .map(toRule);
 }
 
-/** Access to those that are read with the stack's account, which include those of its children. */
+/**
+ * Access to the credentials and keys that are read with the stack's service account, including those of its
+ * children.
+ */
 export function tenantSecretAccess(
   stack: StackConfig,
   otherStacks: readonly { readonly stack: StackConfig }[],

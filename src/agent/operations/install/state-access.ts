@@ -58,7 +58,10 @@ export function childAccess(stack: StackConfig, namespace: string): readonly Acc
   ];
 }
 
-/** Access to what shows whether Flux or Argo CD still runs. It may be installed in any namespace. */
+/**
+ * Access to the workloads, objects and Leases that show whether Flux or Argo CD still runs. Either may be
+ * installed in any namespace.
+ */
 export function otherAgentAccess(stack: StackConfig): readonly AccessRule[] {
   if (stack.mode === "off") return [];
   return toolsOf(stack).flatMap(({ name: tool }) => {
@@ -72,8 +75,9 @@ export function otherAgentAccess(stack: StackConfig): readonly AccessRule[] {
 }
 
 /**
- * RBAC has no patterns, so `team-*` becomes any namespace, for a fixed name only. Other patterns
- * would grant too much, and get a rule for each account that a child names.
+ * The rule to impersonate the accounts that match a `namespace/name` pattern. RBAC has no patterns, so a
+ * namespace such as `team-*` becomes any namespace, and only with a fixed name. Other patterns would grant
+ * too much: they get no rule here, and each child gets a rule for the account that it names.
  */
 function impersonationAccess(pattern: string): readonly AccessRule[] {
   const [namespace = "", name = ""] = pattern.split("/");

@@ -17,7 +17,7 @@ interface ExclusiveAccessOptions {
 }
 
 /**
- * Runs `work` when no agent can take the released objects back: while this process holds the Lease,
+ * Runs `work` when no agent can take the released objects over again: while this process holds the Lease,
  * or once the Lease holder ignores them.
  * @param work Must call `assertLeader` before each write.
  * @throws {ClusterError} `conflict` after the time-out, or when the Lease is lost.

@@ -41,7 +41,10 @@ import { type DeclaredBase, hasSecrets, readDeclaredInputs } from "./settings.ts
 
 /** The most stacks that one preview renders. */
 const RENDERED_MAX = 200;
-/** A comment records its footprint. A longer one is replaced with the whole repository. */
+/**
+ * The maximum length of the footprint (the paths that a preview read) in a comment. A longer one is
+ * replaced with the whole repository.
+ */
 const FOOTPRINT_LENGTH_MAX = 1_000;
 
 export interface FamilyResult extends Preview {
@@ -61,8 +64,8 @@ interface Entry extends Pick<StackReview, "name" | "change"> {
 }
 
 /**
- * Previews one pull request for a configured stack and all stacks below it. Its declarations are
- * resolved like merged ones, so they gain no rights.
+ * Previews one pull request for a top-level stack and its descendants. The pull request's declarations are
+ * checked like merged ones, so they gain no extra rights.
  */
 export class FamilyPreview {
   readonly #family: RunningFamily;
@@ -75,7 +78,7 @@ export class FamilyPreview {
   readonly #checkouts = new Map<string, Checkout>();
   readonly #footprint = new Set<string>();
   /** The sources of other repositories, which are closed at the end. */
-  readonly #opened: SourcePort[] = [];
+  readonly #openedSources: SourcePort[] = [];
   /** The stacks after the merge. */
   #tree: StackTree;
   /** The stacks before the merge. Unlike the running ones, they have the same placeholders as `#tree`. */
@@ -96,13 +99,13 @@ export class FamilyPreview {
       const paths = [...this.#footprint];
       const footprint =
         encodeURIComponent(paths.join()).length > FOOTPRINT_LENGTH_MAX ? ["."] : paths;
-      return { ...this.#join(await this.#planAll(signal)), footprint };
+      return { ...this.#combinePreviews(await this.#planAll(signal)), footprint };
     } finally {
-      await Promise.all(this.#opened.map(async (each) => each.close()));
+      await Promise.all(this.#openedSources.map(async (each) => each.close()));
     }
   }
 
-  /** Goes down level by level, because each level declares the next. */
+  /** Renders the affected stacks level by level, because each level declares the next. */
   async #renderDeclared(signal: AbortSignal): Promise<void> {
     const { config } = this.#family.root.setup;
     const { tree } = this.#family;
@@ -112,7 +115,7 @@ export class FamilyPreview {
       for (const stack of level) {
         visited.add(stack.name);
         if (signal.aborted) return;
-        await this.#visit(stack, stack === config ? config : tree.byName.get(stack.name));
+        await this.#addIfAffected(stack, stack === config ? config : tree.byName.get(stack.name));
       }
       // Build twice, because name conflicts are checked against the previous tree.
       if (this.#declarations.size === knownCount) continue;
@@ -124,9 +127,9 @@ export class FamilyPreview {
   }
 
   /**
-   * A child that its parent no longer declares comes last. A parent further down may turn out to
-   * declare it, or to free a name. Until then, the name conflict keeps the child from counting as
-   * removed.
+   * The next stacks to visit. A child that its parent no longer declares is visited last, because a deeper
+   * parent may still declare it or free its name. Until then, the name conflict keeps the child from
+   * counting as removed.
    */
   #findNextLevel(visited: ReadonlySet<string>): StackConfig[] {
     const next = this.#tree.stacks.filter(
@@ -161,7 +164,7 @@ export class FamilyPreview {
     });
   }
 
-  async #visit(stack: StackConfig, running: StackConfig | undefined): Promise<void> {
+  async #addIfAffected(stack: StackConfig, running: StackConfig | undefined): Promise<void> {
     const { name } = stack;
     const change = findChange(running, stack);
     if (change === undefined) return;
@@ -184,7 +187,10 @@ export class FamilyPreview {
     return this.#baseTree.byName.get(running.name) ?? running;
   }
 
-  /** Any commit may repair a render that failed, or add a folder that declares a child. */
+  /**
+   * Records the paths that a stack reads. It records the whole repository if the render failed or folders
+   * declare children, because any commit may then change the result.
+   */
   #addFootprint(stack: StackConfig): void {
     if (!this.#family.isOnBranch(stack)) return;
     const hasFolders = (stack.children?.folders.length ?? 0) > 0;
@@ -192,14 +198,17 @@ export class FamilyPreview {
     for (const path of footprint ?? ["."]) this.#footprint.add(path);
   }
 
-  /** A declaration that is invalid already counts only if the pull request changes the child's files. */
+  /**
+   * Adds a child with an invalid declaration. If it was already invalid, it is added only if the pull
+   * request changes its files.
+   */
   #addInvalid(
     { name, parent }: StackConfig,
     running: StackConfig | undefined,
     change: Entry["change"],
   ): void {
     const { problems = [] } = parent?.invalid ?? {};
-    const isNew = findNew(problems, running?.parent?.invalid?.problems).length > 0;
+    const isNew = findNewProblems(problems, running?.parent?.invalid?.problems).length > 0;
     if (!isNew && !this.#impact.touched.has(name)) return;
     const isHidden = isForeign(this.#tree.byName.get(parent?.name ?? ""), this.#tree);
     const work = { review: reviewOf(problems) };
@@ -262,7 +271,10 @@ export class FamilyPreview {
     return new PreviewPlanner({ setup, baseline, inputs, before, release }, family.ports, source);
   }
 
-  /** `undefined` if the running stack has no secrets, and so its own inputs can be compared. */
+  /**
+   * The running stack's setup and inputs, with placeholders for secrets. `undefined` if it has no secrets,
+   * so that its real inputs can be compared.
+   */
   async #readBase({ stack, source }: Baseline): Promise<DeclaredBase | undefined> {
     const base = this.#baseOf(stack.setup.config);
     if (base === undefined || !hasSecrets(base)) return undefined;
@@ -273,7 +285,7 @@ export class FamilyPreview {
   async #openSource(stack: StackConfig): Promise<SourcePort> {
     if (this.#family.isOnBranch(stack)) return this.#family.sourceOf(stack);
     const source = this.#family.ports.openSource(stack);
-    this.#opened.push(source);
+    this.#openedSources.push(source);
     return source;
   }
 
@@ -323,7 +335,7 @@ export class FamilyPreview {
     return objects.length + orphans.length;
   }
 
-  /** By object, the rendered stack that has it after the merge. */
+  /** Maps each object key to the rendered stack that has the object after the merge. */
   #findOwners(): ReadonlyMap<string, string> {
     return new Map(
       [...this.#checkouts].flatMap(([name, { desired }]) =>
@@ -332,7 +344,7 @@ export class FamilyPreview {
     );
   }
 
-  #join(previews: ReadonlyMap<Entry, Preview>): FamilyResult {
+  #combinePreviews(previews: ReadonlyMap<Entry, Preview>): FamilyResult {
     const owners = this.#findOwners();
     const failing = new Set(
       [...previews].flatMap(([{ name }, { review }]) => (review?.failures.length ? [name] : [])),
@@ -368,7 +380,10 @@ export class FamilyPreview {
       : { review: joinReviews(stacks, this.#merge.head), stacks, isTransient };
   }
 
-  /** An error counts even if the base has it too, because it holds the stack's changes. */
+  /**
+   * Validates `dependsOn`. An error is reported even if the base branch has it too, because it holds the
+   * stack's changes.
+   */
   #checkDependsOn(stack: StackConfig): readonly Problem[] {
     if (stack.dependsOn === undefined || stack.parent?.isRemoved === true) return [];
     const { stacks, children } = this.#tree;
@@ -396,7 +411,7 @@ export class FamilyPreview {
     const [after = [], before] = [this.#tree, this.#family.tree].map(
       ({ children }) => children.get(parent)?.rejected,
     );
-    return findNew(after, before);
+    return findNewProblems(after, before);
   }
 
   /**
@@ -423,7 +438,7 @@ export class FamilyPreview {
   }
 }
 
-/** `undefined` for a stack that an earlier commit has removed. */
+/** What the pull request does to a stack. `undefined` if an earlier commit has already removed the stack. */
 function findChange(
   before: StackConfig | undefined,
   after: StackConfig,
@@ -459,7 +474,10 @@ function describeDeclaration(
 }
 
 /** The errors that the base does not have. Lines move, so locations are not compared. */
-function findNew(problems: readonly Problem[], known: readonly Problem[] = []): readonly Problem[] {
+function findNewProblems(
+  problems: readonly Problem[],
+  known: readonly Problem[] = [],
+): readonly Problem[] {
   const texts = new Set(known.map(({ what }) => what));
   return problems.filter(({ what }) => !texts.has(what));
 }

@@ -14,10 +14,9 @@ interface Origin {
 }
 
 /**
- * The objects that move to another stack, as their present stack renders them. The running manifests
- * are not used for that, because they hold real secrets.
- *
- * @param owners By object, the stack that has it after the merge.
+ * The objects that move to another stack, as their present stack renders them. The running manifests are
+ * not used, because they hold real secrets.
+ * @param owners Maps each object key to the stack that has the object after the merge.
  */
 export async function findMovedObjects(
   origins: readonly Origin[],

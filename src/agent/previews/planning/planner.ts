@@ -174,7 +174,8 @@ export class PreviewPlanner {
       ...(capabilities && { capabilities }),
       ...(helm && { helm }),
       ...(secrets && { secrets }),
-      // A running child with an invalid declaration has the settings of its last valid one.
+      // Ignore the errors of an invalid declaration: a running child keeps the settings of its last valid
+      // one.
       declarationProblems: undefined,
       release: this.#release.next,
       variables,
@@ -241,7 +242,8 @@ export class PreviewPlanner {
 
   async #renderActive(release: CheckOutOptions["release"]): Promise<RenderResult | undefined> {
     const { commit, stack } = this.#subject.baseline ?? {};
-    // A pull request may repair a new version of a published chart that the active revision fails with.
+    // Render with the chart version that was applied. The active revision may fail with a newer version,
+    // which the pull request may fix.
     const { inputs, pins } = stack?.source ?? {};
     const chart = (pins?.isPinned ? inputs?.current : inputs?.applied)?.helm.chart;
     const helm = { ...this.#activeOptions.helm, chart };
@@ -504,7 +506,10 @@ function asValidationError(error: unknown, where: string): Problem {
   return { where, what: error.message, expected: "" };
 }
 
-/** The changes that a pin holds back are not those of a pull request. */
+/**
+ * The desired state that a pull request is compared with. A pinned stack uses its tip, so that the changes
+ * held by the pin are not attributed to the pull request.
+ */
 function baseStateOf({ atTip, desired }: PreviewedStack["source"]): DesiredState | undefined {
   return atTip?.desired ?? desired;
 }

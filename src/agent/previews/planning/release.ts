@@ -39,7 +39,7 @@ export class PreviewRelease {
     return { revision: active.revision, counter, lookups: active.lookups && this.#lookups };
   };
 
-  /** For charts that refuse to upgrade when they cannot look up their passwords. */
+  /** Renders a first install, for charts that refuse to upgrade when they cannot look up their passwords. */
   readonly install = async (): Promise<Release> => ({
     revision: 1,
     counter: this.#active?.counter,

@@ -37,7 +37,10 @@ export interface Impact {
   readonly inputKey: string | undefined;
 }
 
-/** Whether a stack below `root` is still starting or rendering, so that a preview would lack its base. */
+/**
+ * Whether a descendant of `root` is still starting or rendering, so that a preview would have nothing to
+ * compare it with.
+ */
 export function isCatchingUp(root: StackConfig, localStacks: LocalStacks): boolean {
   return (
     declaresChildren(root) &&
@@ -50,7 +53,7 @@ export function isCatchingUp(root: StackConfig, localStacks: LocalStacks): boole
   );
 }
 
-/** A configured stack and its children at one tip, as the base of all previews of a round. */
+/** A top-level stack and its descendants at one tip. All previews of a round are compared with them. */
 export class RunningFamily {
   readonly root: PreviewedStack;
   readonly ports: FamilyPorts;
@@ -134,7 +137,10 @@ export class RunningFamily {
     return this.isOnBranch(stack) && isRemoved !== true && invalid?.hasLastGood !== false;
   }
 
-  /** A footprint does not cover the folders that declare children. */
+  /**
+   * The key of a stack's render inputs, or `undefined` if the merge does not change them. A stack with
+   * child folders is always checked, because its footprint omits those folders.
+   */
   async #computeKey(
     stack: StackConfig,
     merge: Merge,
@@ -190,7 +196,8 @@ export class RunningFamily {
       config.parent.sharesCommit &&
       !this.root.source.isTipRejected &&
       findTipState(config.name, this.ports.localStacks) === "current";
-    // The changes that a rollback or a window holds back are not those of the pull request.
+    // Compare a pinned stack with the tip, so that changes held by a rollback or window are not attributed
+    // to the pull request.
     const isHeld =
       [stack, this.root].some((each) => each.source.pins.isPinned) &&
       this.isOnBranch(config) &&

@@ -11,7 +11,10 @@ import type { InputOptions } from "../../source/inputs.ts";
 
 export type DeclaredInputs = Pick<InputOptions, "helm" | "variables" | "secrets">;
 
-/** A running stack that has secrets, with the placeholders that a pull request's settings get. */
+/**
+ * The setup and inputs of a running stack, with its secrets replaced by the same placeholders as in the
+ * pull request's settings.
+ */
 export interface DeclaredBase {
   readonly setup: StackSetup;
   readonly inputs: DeclaredInputs;
@@ -75,7 +78,10 @@ function markUntrustedAsSecret(
   return { ok: true, value: { ...variables.value, secretNames } };
 }
 
-/** A child's settings for a fingerprint, which is published, and must not let a reader test guesses. */
+/**
+ * A child's settings without secrets, for the preview's fingerprint. The fingerprint is published, and must
+ * not let a reader test guesses of a secret.
+ */
 export function withoutSecrets(stack: StackConfig): unknown {
   const { secrets, dataObjects = [], ...parent } = stack.parent ?? {};
   const contents = dataObjects.flatMap(({ kind, data, secrets: contained }) =>
@@ -84,7 +90,8 @@ export function withoutSecrets(stack: StackConfig): unknown {
   if (secrets === undefined) {
     return dataObjects.length === 0 ? stack : [{ ...stack, parent }, contents];
   }
-  // The key of the render covers the inputs, with placeholders.
+  // Leave out the settings that may hold secrets. The render's input key already covers them, with
+  // placeholders.
   const { helm, kustomize: _, substitute: __, commonMetadata: ___, ...settings } = stack;
   return [{ ...settings, parent }, helm.chart, contents];
 }

@@ -48,7 +48,8 @@ export class MergeBases {
   async #isValidAt(tip: string, known: CachedComparison): Promise<boolean> {
     if (known.tip === tip) return true;
     if (known.commits === undefined) return false;
-    // The forge may have lost the old tip. Any other error recurs in the caller's own comparison.
+    // Ignore errors: the forge may no longer have the old tip, and any other error recurs when the caller
+    // compares the commits.
     const move = await this.#compare(known.tip, tip).catch(() => undefined);
     if (move?.mergeBase !== known.tip || move.commits === undefined) return false;
     const gained = new Set(move.commits);

@@ -15,7 +15,7 @@ export interface Outputs {
   readonly receivers: readonly NotificationPort[];
 }
 
-interface Shared {
+interface SharedOutputs {
   /** The configured stack's settings, which the outputs were opened with. */
   settings: string;
   receivers: readonly NotificationPort[];
@@ -27,16 +27,16 @@ interface Shared {
 /** Gives a configured stack and all stacks below it one report branch and one set of receivers. */
 export class OutputPool {
   readonly #clock: ClockPort;
-  readonly #byRoot = new Map<string, Shared>();
+  readonly #byRoot = new Map<string, SharedOutputs>();
 
   constructor(clock: ClockPort) {
     this.#clock = clock;
   }
 
   /**
-   * The outputs of `stack`. Closing its report branch leaves the pool.
-   *
-   * @param open Opens the outputs of `root`, without a request. @throws {SourceError}
+   * Returns the outputs of `stack`. Closing their report branch removes the stack from the pool.
+   * @param open Opens the outputs of `root`, and sends no request.
+   * @throws {SourceError}
    */
   join(stack: StackConfig, root: StackConfig, open: () => Outputs): Outputs {
     const shared = this.#open(root, open);
@@ -68,7 +68,7 @@ export class OutputPool {
     return outputs;
   }
 
-  #open(root: StackConfig, open: () => Outputs): Shared {
+  #open(root: StackConfig, open: () => Outputs): SharedOutputs {
     const settings = JSON.stringify([root.source, root.reports, root.notifications]);
     const known = this.#byRoot.get(root.name);
     if (known?.settings === settings) return known;
@@ -78,7 +78,7 @@ export class OutputPool {
       known.branch.replace(reportBranch);
       return Object.assign(known, { settings, receivers });
     }
-    const shared: Shared = {
+    const shared: SharedOutputs = {
       settings,
       receivers,
       branch: new SharedReportBranch(reportBranch, this.#clock),

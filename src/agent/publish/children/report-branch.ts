@@ -4,7 +4,7 @@ import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ReportBranchChange, ReportBranchPort } from "../../../ports/report-branch-port.ts";
 import { pause } from "../../runtime/timers.ts";
 
-/** The most reports in one commit or read. */
+/** The maximum number of reports in one commit or read. */
 const BATCH_MAX = 200;
 
 interface Batch<Item, Result> {

@@ -150,7 +150,7 @@ async function planStacks(
   proposals: ProposalList,
 ): Promise<NewestAdoption> {
   const byStack = groupBy(proposals, ({ stack = "" }) => stack);
-  // Read before the first `await`, so that all of them belong to the tip.
+  // Read each stack's desired state before the first `await`, so that all of them belong to the same tip.
   const stacks = [["", context] as const, ...children].map(([name, { setup, source }]) => ({
     stack: { ...context, setup, source, desired: source.desired ?? context.desired },
     drifts: (byStack.get(name) ?? []).map(({ drift }) => drift),
@@ -161,7 +161,7 @@ async function planStacks(
   let deferredCount = 0;
   for (const { stack, drifts } of stacks) {
     const { adoption, deferredCount: count } = await planFiles(stack, drifts, capacity);
-    // Two edits of one file were not verified together, so the second waits.
+    // Two stacks' edits of the same file were not verified together, so defer those of the second stack.
     const isOverlapping = [...adoption.files.keys()].some((path) => editedFiles.has(path));
     deferredCount += count + (isOverlapping ? adoption.edited.length : 0);
     parts.push(isOverlapping ? { refused: adoption.refused } : adoption);

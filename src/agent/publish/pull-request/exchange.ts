@@ -15,8 +15,8 @@ import { findTipState, type LocalStacks } from "../../stacks/tip-state.ts";
 export class ProposalExchange {
   readonly #setup: StackSetup;
   #registry: LocalStacks | undefined;
-  #parsed = new Map<string, ProposalList>();
-  #announced = "";
+  #proposalsByText = new Map<string, ProposalList>();
+  #announcedText = "";
 
   constructor(setup: StackSetup) {
     this.#setup = setup;
@@ -43,14 +43,15 @@ export class ProposalExchange {
       parsed.set(text, parsed.get(text) ?? this.#parse(text));
       found.set(name, parsed.get(text) ?? []);
     }
-    this.#parsed = parsed;
+    this.#proposalsByText = parsed;
     const { tree, states } = this.#localStacks.children;
     const isComplete = family.every(
       (each) => !declaresChildren(each) || tree.children.get(each.name)?.isComplete === true,
     );
     const { current } = this.#setup.stacks;
     const areStatesListed = states?.has(this.#setup.config.name) === true;
-    // A broken parent may declare any child, but one without state has no proposals.
+    // Keep the proposals of a child that may still exist. A broken parent may declare any child, but a
+    // child without a state ConfigMap has no proposals.
     return copyChildProposals(
       proposals,
       found,
@@ -65,7 +66,7 @@ export class ProposalExchange {
     const { config } = this.#setup;
     const text = this.#storedTextOf(rootNameOf(config)) ?? "";
     const copies = this.#parse(text).filter(({ stack }) => stack === config.name);
-    this.#parsed = new Map([[text, copies]]);
+    this.#proposalsByText = new Map([[text, copies]]);
     return applyOutcomes(proposals, copies);
   }
 
@@ -73,8 +74,8 @@ export class ProposalExchange {
   onPassEnded(): void {
     const { config } = this.#setup;
     const text = this.#storedTextOf(config.name);
-    if (text === undefined || text === this.#announced) return;
-    this.#announced = text;
+    if (text === undefined || text === this.#announcedText) return;
+    this.#announcedText = text;
     const readers =
       config.parent === undefined
         ? parseProposals(text).proposals.flatMap(({ stack }) => stack ?? [])
@@ -119,6 +120,6 @@ export class ProposalExchange {
   }
 
   #parse(text: string): ProposalList {
-    return this.#parsed.get(text) ?? parseProposals(text).proposals;
+    return this.#proposalsByText.get(text) ?? parseProposals(text).proposals;
   }
 }

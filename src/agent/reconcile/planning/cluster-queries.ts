@@ -230,7 +230,7 @@ export async function dryRun(
   }
 }
 
-/** Dry-runs a create under a generated name. `clean`: the server accepted it. */
+/** Dry-runs a create under a generated name. */
 async function probe({ ref, body }: QueryOf<"probe">, cluster: ClusterPort): Promise<ProbeResult> {
   try {
     return { kind: "created", object: await cluster.probeCreate({ ref, body }) };

@@ -222,7 +222,10 @@ function toCopy(
   return { ...manifest, body, asApplied: { ...manifest, body: appliedBody } };
 }
 
-/** Finds the owners by the field's value, which is random enough to identify it. */
+/**
+ * Who wrote a generated field. The field managers are found by the field's value, which is random enough to
+ * identify it.
+ */
 function findWriter(
   { manifest, live: [live = {}] }: RenderedObject,
   path: readonly Step[],

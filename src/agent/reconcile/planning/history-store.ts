@@ -93,7 +93,7 @@ export class HistoryStore {
     for (const [id, ended] of endedJobs) this.#update(id, () => ({ ended }));
   }
 
-  /** Adds outcomes from other stacks, for the Jobs that have none. */
+  /** Adds the Job outcomes that other stacks recorded, unless this stack has its own outcome for the Job. */
   mergeEndedJobs(endedJobs: StoredState["endedJobs"]): void {
     if (endedJobs.size === 0) return;
     const own = this.endedJobs;

@@ -104,7 +104,10 @@ export class PlannerState {
    * label-selected watches miss them.
    */
   readonly #unmanagedRefs = new Map<ObjectKey, ObjectRef>();
-  /** The Namespace of `createNamespace` never gets that label. Watching it from the start saves a read. */
+  /**
+   * Finds the Namespace that `createNamespace` adds. It never gets the ApplySet label, so watching it by
+   * name from the start saves a read.
+   */
   readonly #findImplicitRefs = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.flatMap(({ id, apiVersion, isImplicit }) => (isImplicit ? [{ id, apiVersion }] : [])),
   );
@@ -209,7 +212,8 @@ export class PlannerState {
     );
     for (const [key, entry] of findHistoryUpdates(plan, results, snapshot)) {
       this.history.set(key, entry);
-      // An implicit Namespace is never compared, so a restart would only drop its receipt.
+      // Store no receipt for the Namespace that `createNamespace` adds. It is never compared, so a restart
+      // would only drop the receipt.
       this.receipts.update(key, implicitKeys.includes(key) ? undefined : entry);
     }
     for (const { ref, step, drifts } of plan.active) {

@@ -99,8 +99,9 @@ export class ScopedCluster implements ClusterPort {
   }
 
   /**
-   * Warns about kinds that cannot be listed cluster-wide, unless the configuration limits the stack
-   * to some namespaces. With derived roles, every child would give the same warning.
+   * Warns about kinds that cannot be listed cluster-wide, unless the configuration limits the stack to some
+   * namespaces. A child with the agent's rights does not warn, because every child would repeat its
+   * parent's warning.
    */
   findWarnings(): readonly Warning[] {
     if (this.policy.isChildWithAgentRights || this.policy.namespaces.length > 0) return [];

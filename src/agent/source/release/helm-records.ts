@@ -85,7 +85,7 @@ export function warnOfLeftovers(
   return [{ where: "take-over", what }];
 }
 
-/** Leaves out the namespace, as Helm's manifests usually do. */
+/** An object's kind and name. The namespace is left out, because Helm's manifests usually omit it. */
 function nameOf(id: ObjectId): string {
   return `${kindKey(id)}/${id.name}`;
 }

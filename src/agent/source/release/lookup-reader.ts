@@ -29,7 +29,10 @@ export class LookupReader {
     this.#cluster = cluster;
   }
 
-  /** A denial is returned, with the way to allow it. @throws {SourceError} for an outage. */
+  /**
+   * Runs one lookup. A denial is returned, not thrown, and says how to allow the lookup.
+   * @throws {SourceError} for an outage.
+   */
   async read(request: LookupRequest): Promise<Lookup> {
     const { apiVersion, kind, namespace, name } = request;
     const response = await this.#read(request).catch((error: unknown) => {
@@ -119,7 +122,10 @@ export class LookupReader {
     return !isOfAnyAgent && this.#cluster.policy.denyLookup(id, id.namespace !== "") === undefined;
   }
 
-  /** The way to allow a lookup. `install` grants nothing to a stack's own `serviceAccount`. */
+  /**
+   * Tells the user how to allow a lookup. `lockstep install` grants nothing to a stack's own
+   * `serviceAccount`.
+   */
   #describeRule(
     { group, plural }: ServedKind,
     { namespace, name }: Pick<LookupRequest, "namespace" | "name">,

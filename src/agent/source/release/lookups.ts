@@ -13,14 +13,17 @@ import { objectKey } from "../../../core/model/object/object-id.ts";
 import type { LookupPort } from "../../../ports/renderer.ts";
 import type { LookupReader } from "./lookup-reader.ts";
 
-/** The most distinct lookups of one revision. */
+/** The maximum number of distinct lookups in one revision. */
 const LOOKUPS_MAX = 1_000;
 
 export interface LookupOptions {
   readonly reader: Pick<LookupReader, "read" | "isOwn">;
   /** The path that errors point to. */
   readonly where: string;
-  /** Whether a denied lookup finds nothing, as it did before the stack's roles could allow it. */
+  /**
+   * Whether a denied lookup returns nothing instead of failing. This keeps stacks working whose roles
+   * predate support for `lookup`.
+   */
   readonly toleratesDenials: boolean;
   /** Whether to leave out the release's own objects, to reproduce its install. */
   readonly hidesOwnObjects?: boolean;
@@ -76,9 +79,9 @@ export class Lookups implements LookupPort {
 
   /**
    * Repeats the requests. Returns this object if no response has changed.
-   *
-   * @param isApplied Whether the revision may have been applied. Its own objects then stay as they
-   * were before, and so does a named object that has disappeared: it is probably being recreated.
+   * @param isApplied Whether the revision may have been applied. The earlier responses are then kept for
+   * the release's own objects, and for a named object that has disappeared, because it is probably being
+   * recreated.
    */
   async refresh(isApplied: boolean): Promise<Lookups> {
     const responses = await Promise.all(
@@ -118,7 +121,10 @@ export class Lookups implements LookupPort {
     );
   }
 
-  /** The foreign objects of the live response, with the own objects of the earlier one. */
+  /**
+   * Merges two responses: the release's own objects come from the earlier one, and all others from the live
+   * one.
+   */
   #merge(before: Lookup, live: Lookup): Lookup {
     const ownKeys = new Set(live.objects.filter((each) => this.isOwn(each)).map(keyOf));
     if (before.name !== "") {

@@ -15,7 +15,7 @@ import type { ReleaseRevision, StoredRelease } from "./release.ts";
 /** Enough revisions for the applied one, the next one, and a few that failed to render. */
 const CACHED_REVISIONS_MAX = 4;
 
-/** Where the revisions of a release continue from. */
+/** The last known revision of a Helm release, from which the next is numbered. */
 export type Baseline =
   /** Lockstep has applied this revision. Without `lookups`, it predates the tracking of revisions. */
   | ({ readonly kind: "applied" } & StoredRelease)
@@ -98,7 +98,10 @@ export class Revisions {
     return release;
   }
 
-  /** Learns from the cluster which revision is due. @returns whether `release` is that revision. */
+  /**
+   * Uses the live objects to decide which revision number is due.
+   * @returns whether `release` has that number.
+   */
   review(release: ReleaseRevision, baseline: Baseline, snapshot: Snapshot): boolean {
     const { key, revision } = release;
     if (baseline.kind === "applied") {

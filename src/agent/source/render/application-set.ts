@@ -151,7 +151,7 @@ async function runTemplates(
   return chart.readResults(output?.text ?? "");
 }
 
-/** Collects the templates that are waiting, so that one run of Helm serves them all. */
+/** Batches the pending templates, so that one run of Helm renders them all. */
 class Batches {
   readonly #run: (requests: readonly TemplateRequest[]) => Promise<readonly string[]>;
   #open:
@@ -175,7 +175,10 @@ class Batches {
     return (await results)[index] ?? "";
   }
 
-  /** After an error, other generators may still be running. No process may outlive the checkout. */
+  /**
+   * Waits for the last run of Helm. After an error other generators may still be running, and no process
+   * may outlive the checkout.
+   */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#last;

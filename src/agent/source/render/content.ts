@@ -204,7 +204,8 @@ async function selectOwnFiles(
   const selection = isFlat ? await selectWithout(childFolders, settings) : all;
   const { from } = options.children ?? {};
   if (from?.includes("lockstep") !== true) return selection;
-  // Builds are left out, because they may be a child's and need its values.
+  // Parse only plain files to find declared paths. A chart or kustomization may belong to a child, and need
+  // that child's values.
   const { parsed } = await parseSelection(commit, { ...selection, builds: [] }, options, variables);
   const documents = parsed.flatMap(
     (each) => options.cache.declarations.split(objectsOf(each), from).documents,
@@ -214,8 +215,9 @@ async function selectOwnFiles(
 }
 
 /**
- * Whether a configured stack without `source.directory` has its own Application in its folder, and
- * that one reads no subfolders. The stack would otherwise apply files that Argo CD never did.
+ * Whether a top-level stack without `source.directory` has its own Argo CD Application in its folder, and
+ * that Application reads no subfolders. The stack then skips them too, or it would apply files that Argo CD
+ * never did.
  */
 async function hasFlatApplication(
   commit: string,

@@ -77,7 +77,10 @@ export function findDeclaredPaths(
   );
 }
 
-/** If a key of a document without a path is misspelled, any of its values may be the path. */
+/**
+ * The paths that a Stack document may name. If it has no `path` but has a misspelled key, any of its values
+ * may be the path.
+ */
 function possiblePathsOf(document: JsonObject): readonly string[] {
   const { metadata: _, ...body } = document;
   const spec = objectAt(body, "spec");
@@ -88,9 +91,9 @@ function possiblePathsOf(document: JsonObject): readonly string[] {
 }
 
 /**
- * Whether a file that cannot be parsed visibly has only Stack documents, so that the rest of the
- * commit can be applied without it. That is not so if it may name a path below the stack's own,
- * whose files the stack would then take for its own.
+ * Whether a file that cannot be parsed clearly has only Stack documents, so that the rest of the commit can
+ * be applied without it. False if it may name a subfolder of the stack, because the stack would then apply
+ * that child's files as its own.
  */
 export function holdsOnlyDeclarations(text: string, { children, path }: ChildOptions): boolean {
   if (children?.from.includes("lockstep") !== true) return false;
@@ -166,7 +169,10 @@ export function checkDeclarations(
   });
 }
 
-/** An unchanged document or folder gives the same declaration as for the previous commit. */
+/**
+ * Reads and caches declarations. An unchanged document or folder gives the same object as for the previous
+ * commit.
+ */
 export class DeclarationCache {
   readonly #documents = new WeakMap<ParsedManifest, Declaration>();
   #folders = new Map<string, Declaration>();
@@ -196,7 +202,10 @@ export class DeclarationCache {
   readonly #declareToolObject = memoize(declareToolObject);
   readonly #locations = new FieldLocations();
 
-  /** Finds the files and lines that `read` gives to the fields that are not honoured. */
+  /**
+   * Finds the file and line of each Flux or Argo CD field that Lockstep does not honour, for `read` to
+   * report.
+   */
   async locateFields(
     commit: string,
     documents: readonly ParsedManifest[],
@@ -262,7 +271,7 @@ export class DeclarationCache {
         this.#folders.get(each) ?? declareFolder(each, mayCreateNamespace),
       ]),
     );
-    // A document takes the place of the folder that it names.
+    // A Stack document replaces the declaration of the child folder that it names.
     const unnamed = new Map(this.#folders);
     const merged = declared.map((each) => {
       const folder = this.#folders.get(normalizeFolder(declaredPathOf(each) ?? "."));

@@ -5,7 +5,10 @@ import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 
-/** A build that reads more files keeps its own location for the objects in the others. */
+/**
+ * The maximum number of files to search. An object in any further file is reported at the location of its
+ * build.
+ */
 const FILES_MAX = 2_000;
 
 /** Finds where a tool's objects, and the fields that Lockstep does not honour, are written in Git. */

@@ -123,7 +123,10 @@ export async function selectSource(
   };
 }
 
-/** A path whose files are all excluded looks absent, although Git has it. */
+/**
+ * Explains a path whose files are all excluded. It would otherwise be reported as missing, although Git has
+ * it.
+ */
 function explainExcludedPath(
   problems: readonly Problem[],
   stackEntries: readonly TreeEntry[],

@@ -165,7 +165,10 @@ async function runCached(
   });
 }
 
-/** Marks the output of any build, through however many programs the settings have passed. */
+/**
+ * Marks the output of a build as containing the secret values of the settings, whichever programs they
+ * passed through.
+ */
 function withSecrets(file: RenderedFile, secrets: readonly string[]): RenderedFile {
   if (file.isBuilt !== true) return file;
   const all = new Set([...(file.secrets ?? []), ...secrets]);

@@ -87,7 +87,7 @@ async function inspect(
     const decoded = decodeManifest(path, await source.readBytes(entry.oid));
     if (decoded.ok) skippedInputs = await inspectText(path, decoded.value, conventions);
   } catch (error) {
-    // The build reports it.
+    // The kustomize build reports a file that is too large.
     if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
   }
   cache.inspectedFiles.set(key, skippedInputs);

@@ -28,8 +28,8 @@ export function valuesPath(folder: string, reference: string): string {
 }
 
 /**
- * Adds the stack's published chart to its builds, and takes values files out of its manifests.
- * That includes the values of other environments, which would otherwise be rejected for a `kind`
+ * Adds the stack's published chart (`helm.chart`) to its builds, and removes values files from its
+ * manifests. That includes the values of other environments, which would otherwise be rejected for a `kind`
  * key, or hold pruning because they are encrypted or list extra objects.
  */
 export async function withPublishedChart(
@@ -76,7 +76,7 @@ async function isValuesFile({ entry }: SelectedFile, { source, cache }: Options)
     try {
       isValues = holdsValues(decodeText(await source.readBytes(entry.oid)).text);
     } catch (error) {
-      // The renderer of plain files reports it.
+      // The renderer of plain files reports a file that is too large.
       if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
       isValues = false;
     }
