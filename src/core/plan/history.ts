@@ -85,8 +85,8 @@ function recordOrphans(history: ObjectHistory, orphans: readonly ObjectKey[]): O
 }
 
 /**
- * Updates an orphan's history. It keeps a rejected delete until its retry time, and the mode that
- * Git gave the object.
+ * Updates an orphan's history. The history keeps a rejected delete until its retry time, and the mode that Git
+ * gave the object.
  */
 function recordDelete(
   { ref, step }: OrphanPlan,
@@ -160,8 +160,8 @@ function isTransferredButNotApplied(outcome: StepResult | undefined): boolean {
 }
 
 /**
- * Counts a revert. A transfer without its apply counts too, because a client that reacts to each
- * transfer is fighting.
+ * Counts a revert. An ownership transfer whose apply failed counts too, because a client that reacts to each
+ * transfer is in a fight.
  */
 function countReverts(
   { nextHistory, revertedChanges }: ObjectPlan,

@@ -16,7 +16,7 @@ import { findLive, type Snapshot } from "./model/snapshot.ts";
 import { findDataLoss } from "./policy/data-loss.ts";
 import { findUnmatchedRules } from "./result/unmatched-rules.ts";
 
-/** The most warnings in a plan. One rule can produce a warning for every object. */
+/** The maximum number of warnings in a plan. One rule can produce a warning for every object. */
 const WARNINGS_MAX = 200;
 
 /**
@@ -61,7 +61,8 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
       untilMs > snapshot.nowMs ? untilMs : undefined,
     ),
   ];
-  // A renamed child takes over the hook runs of its removed predecessor.
+  // Keep a removed child's hook state unless this plan deletes something. If the child was only renamed, the
+  // new stack takes over those hook runs.
   const keepsHooks =
     snapshot.family?.removal !== undefined && decided.orphans.every(({ step }) => !step);
   return {

@@ -10,7 +10,7 @@ export interface EdgeEndpoint {
   /** Caches health and versions. Every edge to an object needs them, and sync waves create many edges. */
   readonly memos: Memos;
   readonly observation: "present" | "absent" | "unreadable" | "not-served";
-  /** The missing permission, if that is why it is unreadable. */
+  /** The missing permission, if that is why the object is unreadable. */
   readonly missingPermission?: string;
   /** Set exactly when the object is `present`. */
   readonly rollout: RolloutStatus | undefined;
@@ -32,7 +32,7 @@ export interface EdgeEndpoint {
    * a target's lowest version and for a dependent's highest.
    */
   readonly planned?: JsonObject | undefined;
-  /** This pass deletes it, and a later pass creates it again. */
+  /** This pass deletes the object, and a later pass creates it again. */
   readonly isBeingRecreated?: boolean | undefined;
   /**
    * A Job that completed with Git's current spec and was then deleted. It no longer has to exist.
@@ -41,28 +41,28 @@ export interface EdgeEndpoint {
   /** Why a hook has not completed its current run. This overrides its live status. */
   readonly hookVerdict?: Verdict | undefined;
   /**
-   * Set while its operator has not yet reacted to a recent change. The object then waits even if it
-   * looks ready.
+   * Set while the object's operator has not yet reacted to a recent change. Its dependents then wait even if
+   * it looks ready.
    */
   readonly operatorLag?: Verdict | undefined;
-  /** Any failure that it reports is too recent to count, because its operator may still retry. */
+  /** Any failure that the object reports is too recent to count, because its operator may still retry. */
   readonly mayRecover?: boolean | undefined;
-  /** Its uid has changed since Lockstep last applied it. */
+  /** The object's uid has changed since Lockstep last applied it. */
   readonly isRecreated: boolean;
-  /** Its managed fields have drifted and are not reverted yet. */
+  /** The object's managed fields have drifted and are not reverted yet. */
   readonly isDrifted: boolean;
   /**
-   * Its downgrade is held because a dependent runs a higher version. Other dependents then do not
-   * wait for that write, which could deadlock three objects when a status reports only the lowest
-   * version.
+   * The object's downgrade is held because a dependent runs a higher version. Other dependents then do not
+   * wait for that write, which could deadlock three objects when a status reports only the lowest version.
    */
   readonly isDowngradeHeld?: boolean | undefined;
   /**
-   * The error message, if its write was rejected, or it or a connected object failed validation.
+   * The error message, if the object's write was rejected, or if it or an object connected to it in the graph
+   * failed validation.
    */
   readonly error: string | undefined;
   /** The rejection comes from validating Git's manifests, not from the API server. */
   readonly isRejectedInGit?: boolean | undefined;
-  /** The stall message, if it missed its progress deadline or failed permanently. */
+  /** The stall message, if the object missed its progress deadline or failed permanently. */
   readonly stall: string | undefined;
 }

@@ -46,9 +46,9 @@ export interface PreflightInput {
 }
 
 /**
- * Dry-runs each changed object before the first write of a revision. An object that needs another
- * object of the same revision is dry-run once its gates open. A recreatable object is always
- * dry-run again at that point, because a delete must not rely on an earlier result.
+ * Dry-runs each changed object before the first write of a revision. An object that needs another object of
+ * the same revision is dry-run once its gates open. A recreatable object is always dry-run again when its
+ * gates open, because a delete must not rely on an earlier result.
  */
 export function decidePreflight(input: PreflightInput, context: PlanContext): PreflightDecision {
   const { item, write } = input;
@@ -76,8 +76,8 @@ function decideFirstDryRun(input: PreflightInput, context: PlanContext): Preflig
     return WITHOUT_DRY_RUN.deferred;
   }
   const arePrerequisitesApplied = hasPrerequisites(item, context);
-  // Its Namespace or CRD is written earlier in this plan, so it cannot be dry-run before its own
-  // apply.
+  // The object's Namespace or CRD is written earlier in this plan. A dry run would fail until then, so skip
+  // it.
   if (areGatesOpen && !arePrerequisitesApplied) return WITHOUT_DRY_RUN.passed;
   const mustDefer =
     !arePrerequisitesApplied || (!areGatesOpen && isAdmissionChanging(item, context));

@@ -120,7 +120,7 @@ function describeChangedFields(
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])].toSorted();
   const changed = names.filter(
     (name) =>
-      // The fields that the error quotes are the mutable ones.
+      // The error quotes the names of the mutable fields, so leave those out.
       !message.includes(`'${name}'`) && !isJsonEqual(before[name] ?? null, after[name] ?? null),
   );
   return changed.length === 0 ? [] : [`Git changed ${changed.map((n) => `spec.${n}`).join(", ")}`];

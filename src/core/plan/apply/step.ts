@@ -125,14 +125,14 @@ function planOwnershipMoves(
   const owned = unionAll([...ownPathSets, foreignOwned]);
   const dropped = findRemovedPaths(owned, desired.body);
   const removed = differenceSets(dropped, filterUnmanaged(owned, unmanagedPaths));
-  const emptyContainers = findEmptiedContainers(owned, desired.body);
+  const emptiedMapsAndLists = findEmptiedContainers(owned, desired.body);
   const { id } = item.manifest;
   const object = { live, git: desired.created };
   const coOwners = findCoOwners({
     id,
     entries,
     removed,
-    emptyContainers,
+    emptyContainers: emptiedMapsAndLists,
     rules: snapshot.rules,
     object,
   });
@@ -218,7 +218,8 @@ function findMovesFromPreviousTool(
   entries: readonly ManagerEntry[],
   { rules }: Snapshot,
 ): readonly Move[] {
-  // Once Helm's annotations have moved, no rule allows its label any more. So that moves too.
+  // Once Helm's annotations are transferred, no rule allows Helm to own its `managed-by` label. So transfer
+  // the label too.
   const target = { id, git: wanted.body, isSetByGit: rules.tools?.helmRelease !== undefined };
   return entries.filter(isDeployTool).map((entry) => ({
     entry,
@@ -238,8 +239,9 @@ const STRATEGIES: ReadonlyMap<string, { readonly field: string; readonly type: s
 ]);
 
 /**
- * Defaults in the live object that contradict the desired state. Server-side apply removes only what the applier owns,
- * so they would make it fail or undo it. Once they are transferred to Lockstep, the same apply removes them.
+ * Defaults in the live object that contradict the desired state. Server-side apply removes only what the
+ * applier owns, so these defaults would make the apply fail, or would undo its change. Once they are
+ * transferred to Lockstep, the same apply removes them.
  *
  * @param removed The paths that this apply drops.
  */

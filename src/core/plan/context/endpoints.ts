@@ -163,7 +163,8 @@ function describePlannedEndpoint(context: PlanContext, plan: ObjectPlan): Planne
     isDrifted: plan.drifts.some(
       ({ action, drift }) =>
         action !== "ignored" &&
-        // Git's dependents expect Git's version of the target, which a hot-fix may have replaced.
+        // A hot-fix counts as drift only if it changes an image or version, because dependents expect the
+        // version in Git.
         (action !== "hotfix" || /\/(?:image|version)$/.test(drift.path)) &&
         ["changed", "removed", "missing"].includes(drift.class),
     ),
@@ -217,7 +218,7 @@ function isDowngradeHeld(context: PlanContext, plan: ObjectPlan): boolean {
   );
 }
 
-/** Whether a rollback holds the object until a dependent is back. */
+/** Whether a rollback holds the object until one of its dependents has been rolled back. */
 export function waitsForRollback({ blockers }: ObjectPlan): boolean {
   return blockers.some(({ reason }) => reason === "DependentFirst");
 }

@@ -33,16 +33,16 @@ interface ObjectBody {
 function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
   const { desired, members, rules } = context.snapshot;
   const input = { manifests: desired.manifests, associations: rules.associations };
-  const live = [...context.select(selectWithReferences).values()];
+  const referringObjects = [...context.select(selectWithReferences).values()];
   const lastApplied = context.select(selectAppliedWithAfter).values();
-  const orphans = live.flatMap(({ id, body }) => {
+  const orphans = referringObjects.flatMap(({ id, body }) => {
     const key = objectKey(id);
     const isOrphan = members.has(key) && !context.states.has(key);
     return isOrphan ? [{ id, body: withoutForeignOrderAnnotations(body, rules) }] : [];
   });
   const dropped = findDroppedEdges([...lastApplied, ...orphans], input);
   const found = [
-    ...findLiveEdges(live, input),
+    ...findLiveEdges(referringObjects, input),
     ...dropped,
     ...findOtherStackEdges(context),
     ...findUnmanagedEdges(context),
@@ -88,15 +88,21 @@ function findOtherStackEdges({ states, snapshot }: PlanContext): readonly Edge[]
   const { desired, rules, otherStacks } = snapshot;
   return otherStacks.referring().flatMap((otherStack) => {
     const { associations, rollouts, referring } = otherStack;
-    const live: ObjectBody[] = [];
+    const referringObjects: ObjectBody[] = [];
     for (const key of referring ?? rollouts?.keys() ?? []) {
       const object = rollouts?.get(key)?.object;
       if (object === undefined || states.has(key) || !belongsToStack(object, otherStack)) continue;
-      live.push({ id: idOf(object), body: withoutForeignOrderAnnotations(object, rules) });
+      referringObjects.push({
+        id: idOf(object),
+        body: withoutForeignOrderAnnotations(object, rules),
+      });
     }
-    if (live.length === 0) return [];
+    if (referringObjects.length === 0) return [];
     const input = { manifests: desired.manifests, associations };
-    return [...findLiveEdges(live, input), ...findDroppedEdges(live, input)];
+    return [
+      ...findLiveEdges(referringObjects, input),
+      ...findDroppedEdges(referringObjects, input),
+    ];
   });
 }
 
@@ -176,31 +182,34 @@ const AFTER_ANNOTATION_PATH = metadataPath("annotations", CONTROL_KEYS.after);
  * target for ever, or every prune if it is invalid.
  */
 export function withoutForeignOrderAnnotations(
-  live: JsonObject,
+  referringObjects: JsonObject,
   rules: { readonly manager: string; readonly renamedFrom: readonly string[] },
 ): JsonObject {
-  const metadata = objectAt(live, "metadata") ?? {};
+  const metadata = objectAt(referringObjects, "metadata") ?? {};
   const annotations = objectAt(metadata, "annotations") ?? {};
   const orderAnnotations = Object.keys(annotations).filter(isOrderKey);
-  if (orderAnnotations.length === 0) return live;
+  if (orderAnnotations.length === 0) return referringObjects;
   const names = [rules.manager, ...rules.renamedFrom];
   function isOurs(key: string): boolean {
-    const owners = findOwners(live, metadataPath("annotations", key));
+    const owners = findOwners(referringObjects, metadataPath("annotations", key));
     return owners.some((entry) => names.some((name) => isOwnEntry(entry, name)));
   }
   const foreign = new Set(orderAnnotations.filter((key) => !isOurs(key)));
-  if (foreign.size === 0) return live;
-  const kept = Object.entries(annotations).filter(([key]) => !foreign.has(key));
-  return { ...live, metadata: { ...metadata, annotations: Object.fromEntries(kept) } };
+  if (foreign.size === 0) return referringObjects;
+  const ownAnnotations = Object.entries(annotations).filter(([key]) => !foreign.has(key));
+  return {
+    ...referringObjects,
+    metadata: { ...metadata, annotations: Object.fromEntries(ownAnnotations) },
+  };
 }
 
 const WAVE_KEY = "argocd.argoproj.io/sync-wave";
 const GROUP_PREFIX = "kapp.k14s.io/";
 
 /**
- * Whether an edge only orders writes and implies no use, as waves, groups and pod selectors do.
- * Such an edge from an object that stays does not hold a prune. For example, a renamed workload
- * replaces the one that a PodDisruptionBudget selects.
+ * Whether an edge only orders writes and implies no use, as sync waves, kapp change groups and pod selectors
+ * do. Such an edge from an object that stays does not hold a prune. For example, a renamed workload replaces
+ * the one that a PodDisruptionBudget selects.
  */
 export function isOrderOnly(edge: Edge): boolean {
   const { origin } = edge;

@@ -30,7 +30,7 @@ import {
 export interface PlanContext {
   readonly snapshot: Snapshot;
   readonly states: ReadonlyMap<ObjectKey, ObjectState>;
-  /** Git's edges without the informational ones. */
+  /** Git's edges that have a gate to enforce. Informational edges, which are only displayed, are left out. */
   readonly gatedEdges: readonly Edge[];
   /** The gated edges, by dependent. */
   readonly edgesFrom: ReadonlyMap<ObjectKey, readonly Edge[]>;
@@ -39,14 +39,20 @@ export interface PlanContext {
   readonly queries: Map<string, Query>;
   /** By `externalKey`: the external targets that the plan depends on. */
   readonly externalTargets: Map<string, ExternalTarget>;
-  /** What the selector finds among all known objects, sorted by key. The same map is returned until a value changes. */
+  /**
+   * Runs `selector` for every known object, and returns the defined results, sorted by key. The same map is
+   * returned until a value changes.
+   */
   select<Value>(selector: Selector<Value>): ReadonlyMap<ObjectKey, Value>;
   /**
-   * The plans so far that the classifier accepts, in order. With `below`, only those whose group
-   * number is lower.
+   * The plans decided so far that `classify` accepts, in order. With `beforeWave`, only those for which
+   * `classify` returns a lower sync wave.
    */
-  findPlans(classify: PlanClassifier, below?: number): readonly ObjectPlan[];
-  /** A value computed once per plan, as if no object were decided. Its readers are replanned only when it changes. */
+  findPlans(classify: PlanClassifier, beforeWave?: number): readonly ObjectPlan[];
+  /**
+   * Runs `compute` once per plan, as if no object were decided yet. Objects that use the result are replanned
+   * only when it changes.
+   */
   shared<Value>(compute: (context: PlanContext) => Value): Value;
   /**
    * Caches a result under `cacheKey`, for as long as `inputs` keep their identity. They must cover
@@ -56,12 +62,12 @@ export interface PlanContext {
 }
 
 /**
- * Picks a value for one object, before any is decided. It may read that object and the stack's
+ * Picks a value for one object, before any object is decided. A selector may read that object and the stack's
  * rules, but not the time or the desired state of the whole stack.
  */
 export type Selector<Value> = (key: ObjectKey, context: PlanContext) => Value | undefined;
 
-/** Returns `false` to leave a plan out, or `true` or a group number (a sync wave) to accept it. */
+/** Returns `false` to leave a plan out. Returns `true`, or the number of the plan's sync wave, to accept it. */
 export type PlanClassifier = (
   plan: ObjectPlan,
   desired: Pick<DesiredState, "graph">,

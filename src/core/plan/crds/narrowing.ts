@@ -32,7 +32,10 @@ export function findNarrowing(before: JsonObject, after: JsonObject): string | u
   });
 }
 
-/** Settings that must stay the same. None has a default, so a live CRD compares with a manifest. */
+/**
+ * Settings that must stay the same. The API server defaults none of them, so a live CRD can be compared with a
+ * manifest.
+ */
 const SETTINGS: readonly (readonly string[])[] = [
   ["scope"],
   ["names", "kind"],
@@ -81,13 +84,18 @@ function findInSchema(
     if (keyword === "items" || keyword === "additionalProperties") {
       return findInSchema(old[keyword], next[keyword], `${field}[*]`);
     }
-    const [was, is] = [keywordOf(old, keyword), keywordOf(next, keyword)];
-    const isHarmless = isJsonEqual(was, is) || HARMLESS_CHANGES.get(keyword)?.(was, is) === true;
+    const [oldValue, newValue] = [keywordOf(old, keyword), keywordOf(next, keyword)];
+    const isHarmless =
+      isJsonEqual(oldValue, newValue) ||
+      HARMLESS_CHANGES.get(keyword)?.(oldValue, newValue) === true;
     return isHarmless ? undefined : `the ${keyword} rule of ${name}`;
   });
 }
 
-/** A new property restricts its values if the old schema kept unknown fields. */
+/**
+ * Finds a removed or restricted property. If the old schema kept unknown fields, a new property counts too,
+ * because it restricts a field that accepted any value.
+ */
 function findInProperties(old: JsonObject, next: JsonObject, field: string): string | undefined {
   const names = (old[KEEPS_UNKNOWN] === true ? [old, next] : [old]).flatMap((schema) =>
     Object.keys(objectAt(schema, "properties") ?? {}),
@@ -108,31 +116,38 @@ function keywordOf(schema: JsonObject, keyword: string): Json | undefined {
   return isEmpty && keyword !== "default" ? undefined : value;
 }
 
-type IsHarmless = (was: Json | undefined, is: Json | undefined) => boolean;
+type IsHarmless = (oldValue: Json | undefined, newValue: Json | undefined) => boolean;
 
 function forKeywords(keywords: string, isHarmless: IsHarmless): [string, IsHarmless][] {
   return keywords.split(" ").map((keyword) => [keyword, isHarmless]);
 }
 
-/** The changes of a schema keyword after which every valid object stays valid and whole. */
+/** The changes of a schema keyword after which every valid object stays valid and loses no field. */
 const HARMLESS_CHANGES: ReadonlyMap<string, IsHarmless> = new Map([
   ...forKeywords("description title example externalDocs", () => true),
-  ...forKeywords(`nullable ${KEEPS_UNKNOWN}`, (_, is) => is === true),
+  ...forKeywords(`nullable ${KEEPS_UNKNOWN}`, (_, newValue) => newValue === true),
   ...forKeywords(
     "pattern format multipleOf exclusiveMinimum exclusiveMaximum allOf anyOf oneOf not",
-    (_, is) => is === undefined,
+    (_, newValue) => newValue === undefined,
   ),
   ...forKeywords(
     "maximum maxLength maxItems maxProperties",
-    (was, is) => Number(is ?? Infinity) >= Number(was ?? Infinity),
+    (oldValue, newValue) => Number(newValue ?? Infinity) >= Number(oldValue ?? Infinity),
   ),
   ...forKeywords(
     "minimum minLength minItems minProperties",
-    (was, is) => Number(is ?? -Infinity) <= Number(was ?? -Infinity),
+    (oldValue, newValue) => Number(newValue ?? -Infinity) <= Number(oldValue ?? -Infinity),
   ),
-  ["enum", (was, is) => is === undefined || (isJsonList(was) && isSubset(was, listAt(is)))],
-  ["required", (was, is) => isSubset(listAt(is), listAt(was))],
-  ["x-kubernetes-validations", (was, is) => isSubset(rulesOf(is), rulesOf(was))],
+  [
+    "enum",
+    (oldValue, newValue) =>
+      newValue === undefined || (isJsonList(oldValue) && isSubset(oldValue, listAt(newValue))),
+  ],
+  ["required", (oldValue, newValue) => isSubset(listAt(newValue), listAt(oldValue))],
+  [
+    "x-kubernetes-validations",
+    (oldValue, newValue) => isSubset(rulesOf(newValue), rulesOf(oldValue)),
+  ],
 ]);
 
 function rulesOf(validations: Json | undefined): readonly Json[] {

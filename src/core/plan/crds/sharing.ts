@@ -12,7 +12,10 @@ import type { Snapshot, StackRules } from "../model/snapshot.ts";
 import type { OwnedObject, TakeOver } from "../policy/owner.ts";
 import { findNarrowing } from "./narrowing.ts";
 
-/** How a stack treats a chart's CRD that someone else installed or changed. No write narrows it. */
+/**
+ * How a stack treats a chart's CRD that someone else installed or changed. No write may remove or restrict any
+ * part of such a CRD.
+ */
 export interface SharedCrd {
   /** The stack uses the live CRD as it is, and neither writes it nor reports its drift. */
   readonly isReadOnly: boolean;
@@ -24,8 +27,8 @@ export interface SharedCrd {
 type ExistingObject = OwnedObject & { readonly live: JsonObject };
 
 /**
- * Decides what happens to an existing CRD of a chart. Helm never updates one from `crds/`. Lockstep
- * does if it installed the CRD, or if the update only adds to it.
+ * Decides what happens to an existing CRD of a chart. Helm never updates one from `crds/`. Lockstep updates it
+ * if Lockstep installed the CRD, or if the update only adds to it.
  *
  * @returns `undefined` if the object is managed like any other.
  */
@@ -53,7 +56,10 @@ function leaveExisting(manifest: Manifest, live: JsonObject, { memos }: Snapshot
   return readOnly(manifest, memos.call(areEquivalent, live, manifest.body) ? undefined : reason);
 }
 
-/** A CRD in `templates/` that differs from the other stack's is a conflict, as it is under Helm. */
+/**
+ * Handles a CRD that another stack owns. If the CRD is in `templates/` and differs from the live one, this
+ * returns `undefined`, so it is an ownership conflict, as it is under Helm.
+ */
 function shareWithStack(
   manifest: Manifest,
   { live, stack }: { readonly live: JsonObject; readonly stack: string },
@@ -73,9 +79,9 @@ function guardAgainstNarrowing(
   const isOurs = wasAppliedByStack(subject, rules);
   const hasMark = annotationOf(live, CONTROL_KEYS.shared) !== undefined;
   if (isOurs && !hasMark && ownsVersions(live, rules)) return undefined;
-  const lost = memos.call(findNarrowing, live, manifest.body);
-  if (lost !== undefined) {
-    const reason = `someone else installed or changed it, and the chart's copy would remove or restrict ${lost}; to apply that copy, set helm.takeOverCrds: true`;
+  const narrowedPart = memos.call(findNarrowing, live, manifest.body);
+  if (narrowedPart !== undefined) {
+    const reason = `someone else installed or changed it, and the chart's copy would remove or restrict ${narrowedPart}; to apply that copy, set helm.takeOverCrds: true`;
     return readOnly(manifest, reason);
   }
   const isForeign = !isOurs && owner.kind === "nobody";
@@ -94,7 +100,7 @@ function readOnly({ id, location }: Manifest, reason?: string): SharedCrd {
   return { isReadOnly: true, isMarked: false, warnings };
 }
 
-/** Also true under an earlier name of the stack, and after a client removed the labels. */
+/** Whether this stack applied the object, even under an earlier name or before a client removed the labels. */
 function wasAppliedByStack({ live, owner, history }: ExistingObject, rules: StackRules): boolean {
   if (owner.kind === "other") return rules.earlierApplySetIds.has(owner.partOf);
   return owner.kind === "ours" || (history.uid === uidOf(live) && !wasReleased(live));
@@ -102,7 +108,10 @@ function wasAppliedByStack({ live, owner, history }: ExistingObject, rules: Stac
 
 const VERSIONS_PATH = fieldPath(["spec", "versions"]);
 
-/** The list of versions is atomic, so any client that changes a schema takes it from Lockstep. */
+/**
+ * Whether Lockstep still owns `spec.versions`. That list is atomic, so any client that changes a schema
+ * becomes its owner.
+ */
 function ownsVersions(live: JsonObject, { manager, renamedFrom }: StackRules): boolean {
   return findOwners(live, VERSIONS_PATH).some((entry) =>
     [manager, ...renamedFrom].some((name) => isOwnEntry(entry, name)),

@@ -79,8 +79,8 @@ export function decideGates(
 }
 
 /**
- * Whether an absent object is created again: in this pass, or in the next because its own target is
- * created in this one. Its version is unknown until it has been observed.
+ * Whether an absent object is about to be created again: in this pass, or in the next pass because the
+ * object's own target is created first. Its version is unknown until it has been observed.
  */
 function isBeingRestored(id: ObjectId, context: PlanContext): boolean {
   const key = objectKey(id);

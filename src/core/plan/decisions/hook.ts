@@ -49,7 +49,7 @@ function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
   if (status === "pending") return planRun(item, context);
   const plan = completePlan(item, context, NOTHING_DECIDED);
   if (item.jobOutcome !== "failed") {
-    // A task has no drift, so only what its pod waits for is of interest.
+    // A hook Job or Pod has no drift, so keep only the conditions that say what its pod waits for.
     return { ...plan, conditions: plan.conditions.filter(({ type }) => type === "Waiting") };
   }
   const retry = `to retry, commit a change or set the annotation ${RETRY_KEY} of ConfigMap ${stackObjectName(context.snapshot.rules.name)} to a new value`;

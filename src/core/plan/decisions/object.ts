@@ -147,8 +147,8 @@ function listCandidateWrites(
 }
 
 /**
- * The revert to the last applied state, including any restart marks that are due. Without drift,
- * only the marks are written (`why: "record"`).
+ * The revert to the last applied state, including any restart marks (digests of Secrets and ConfigMaps) that
+ * are due. Without drift, only the marks are written (`why: "record"`).
  */
 function listReverts(
   item: ObjectState,

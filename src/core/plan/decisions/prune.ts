@@ -23,8 +23,8 @@ export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
   const { value: orphans, queries } = findOrphans(context);
   requestQueries(context, queries);
   const plans = decideOrphans(orphans, new Set(), context);
-  // Orphans that pods still use lose their place in the delete order. A PersistentVolumeClaim keeps
-  // its place, because deleting it may need a storage driver that is pruned after it.
+  // No other orphan waits for an orphan that pods still use. A PersistentVolumeClaim is the exception, because
+  // deleting it may need a storage driver that is pruned after it.
   const inUseKeys = new Set(
     plans.flatMap(({ ref: { id }, user }) =>
       user === undefined || id.kind === "PersistentVolumeClaim" ? [] : objectKey(id),
@@ -39,7 +39,10 @@ export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
   ];
 }
 
-/** @param inUseKeys Orphans that pods still use. */
+/**
+ * Plans each orphan.
+ * @param inUseKeys Orphans that pods still use. Other orphans do not wait for them.
+ */
 function decideOrphans(
   orphans: readonly Orphan[],
   inUseKeys: ReadonlySet<ObjectKey>,
@@ -109,10 +112,7 @@ function explainCycles({ key }: Orphan, inputs: PruneInputs): readonly string[] 
   ];
 }
 
-/**
- * The members of the cycle that are deleted before this one. They are deleted one at a time, sorted
- * by key.
- */
+/** The members of the cycle that are deleted before `key`. They are deleted one at a time, sorted by key. */
 function findEarlierInCycle(
   key: ObjectKey,
   { keys }: OrphanCycle,

@@ -136,8 +136,8 @@ export function withMetadata(
 }
 
 /**
- * Adds the restart marks, which record the content of the workload's Secrets and ConfigMaps.
- * Without marks, returns its argument.
+ * Adds the restart marks, which record the content of the workload's Secrets and ConfigMaps. Without marks,
+ * returns `desired` unchanged.
  */
 export function withRestartMarks(
   desired: DesiredObject,
@@ -207,16 +207,16 @@ export function withDataWriters(
   dataWriters: readonly string[],
 ): DesiredObject {
   if (dataWriters.length === 0) return desired;
-  return withNotes(desired, { [CONTROL_KEYS.filledBy]: JSON.stringify(dataWriters) });
+  return withUnhashedAnnotations(desired, { [CONTROL_KEYS.filledBy]: JSON.stringify(dataWriters) });
 }
 
 /** Adds the annotation of a CRD that someone else installed. */
 export function withSharedMark(desired: DesiredObject, isMarked: boolean): DesiredObject {
-  return isMarked ? withNotes(desired, { [CONTROL_KEYS.shared]: "true" }) : desired;
+  return isMarked ? withUnhashedAnnotations(desired, { [CONTROL_KEYS.shared]: "true" }) : desired;
 }
 
-/** Adds annotations that alone are no reason to apply, so the hash stays the same. */
-function withNotes(
+/** Adds annotations without changing the hash, so that they alone cause no apply. */
+function withUnhashedAnnotations(
   desired: DesiredObject,
   annotations: Readonly<Record<string, string>>,
 ): DesiredObject {

@@ -173,7 +173,10 @@ function findDeleteTime({ manifest, live }: ObjectState, run: Run): number | und
 /** The inputs for planning support hooks: those that are not tasks (Jobs or Pods). */
 interface SupportContext {
   readonly state: HookState;
-  /** A rollback runs no task, and one of the commit that it leaves may still need its support hooks. */
+  /**
+   * A rollback runs no hook Job or Pod. Support hooks are not deleted meanwhile, because a Job or Pod of the
+   * commit that is rolled back may still need them.
+   */
   readonly isSkipping: boolean;
   readonly hasUnfinishedTask: boolean;
   /** An install-only task has yet to complete. */

@@ -70,8 +70,8 @@ export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState
 }
 
 /**
- * The state to record for a revision without hooks. It shows that the stack had some, because a
- * chart may render its install hooks only for an install.
+ * The hook state to record for a revision without hooks. The record shows that the stack once had hooks,
+ * because a chart may render its install hooks only for an install.
  */
 export function findStateWithoutHooks(
   snapshot: Snapshot,
@@ -82,7 +82,7 @@ export function findStateWithoutHooks(
   return { ...before, contentDigest: "-", runs: new Map() };
 }
 
-/** The recorded state. A reinstall replaces it with that of an install in which no hook has run. */
+/** The recorded hook state. A reinstall replaces it with the state of an install in which no hook has run. */
 function readState(snapshot: Snapshot, { reinstall }: ObjectStates): HookState | undefined {
   const state = parseHookState(snapshot.hooks?.state ?? "");
   if (reinstall.kind !== "starting") {
@@ -133,7 +133,8 @@ export function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
   if (object === undefined) return false;
   if (isProtectedKind(idOf(object)) || hookEventsOf(object).length > 0) return false;
   if (mayHaveOutlivedRemoval(idOf(object), snapshot)) return false;
-  // For a HelmRelease, Lockstep sets this annotation itself.
+  // For a HelmRelease, Lockstep sets Helm's release-name annotation itself, so on a member it proves no
+  // install.
   const isOwnMark = snapshot.rules.tools?.helmRelease !== undefined && snapshot.members.has(key);
   if (annotationOf(object, "meta.helm.sh/release-name") !== undefined && !isOwnMark) return true;
   if (snapshot.desired.graph.hooks?.hookPrerequisites.has(key) === true) return false;
@@ -153,14 +154,14 @@ function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undef
   return findRunOfTool(item, lastRun, context) ?? findDueRun(item, lastRun, context);
 }
 
-/** A rollback runs hooks only for a stack that has to be installed from nothing. */
+/** Whether hooks are skipped. A rollback skips them, unless the stack has to be installed from nothing. */
 export function skipsHooks({ isRollback }: Snapshot, operation: HookOperation): boolean {
   return isRollback === true && operation === "upgrade";
 }
 
 /**
- * A complete run of the current content, so that none is due when Git returns to it. The id is new,
- * so that no delete policy removes the task of another commit.
+ * Records a skipped hook as a complete run of the current content, so that no run is due when Git returns to
+ * that content. The run gets a new id, so that no delete policy removes the Job or Pod of another commit.
  */
 function skipRun(
   { manifest }: ObjectState,
@@ -184,8 +185,8 @@ function findDueRun(
     lastRun?.contentDigest === contentDigest ? keepRun(lastRun, item, context) : undefined;
   if (keptRun !== undefined) return keptRun;
   if (isReadOnly(item) && !context.states.hasNonHookChange) return undefined;
-  // Including the previous run distinguishes runs when Git returns to earlier content. After a
-  // reinstall, or a revision without this hook, only its task is known.
+  // The id covers the previous run, so that it differs when Git returns to earlier content. After a reinstall,
+  // or a revision without this hook, that run is not recorded, so use the uid of its Job or Pod.
   const task = context.before && (item.live ?? snapshot.deletedJobs.get(item.key));
   const previous = lastRun?.id ?? (task && uidOf(task));
   const id = shortDigest(snapshot, `${previous} ${contentDigest}`);
@@ -222,7 +223,10 @@ function wasRolledOutByTool({ snapshot, states, operation }: RunInputs): boolean
   return states.some(isMain) && !states.some((each) => isMain(each) && !isLiveAsRendered(each));
 }
 
-/** The CRDs of a chart do not count, because Helm never updates them. */
+/**
+ * Whether the object is a main object: not a hook, the Namespace of `createNamespace` or a chart's CRD. A
+ * chart's CRDs are left out because Helm never updates them.
+ */
 function isMain({ manifest: { hook, isImplicit, rendering } }: ObjectState): boolean {
   return hook === undefined && isImplicit !== true && rendering?.isChartCrd !== true;
 }
@@ -232,7 +236,10 @@ function isLiveAsRendered({ live, wanted }: ObjectState): boolean {
   return live !== undefined && isStoredAs(body, live);
 }
 
-/** A run of the current content, or `undefined` if it is to be repeated because it failed or hangs. */
+/**
+ * Returns the run of the current content, or `undefined` if the hook is to run again because it failed or
+ * hangs.
+ */
 function keepRun(
   run: Run,
   { live }: ObjectState,
@@ -259,7 +266,7 @@ function continuesInstall(lastRun: Run | undefined, { before, operation }: RunIn
 
 /** Without recorded state, a task that was already applied for this content counts as its run. */
 function reuseAppliedTask(run: Run, item: ObjectState, { states, snapshot }: RunInputs): Run {
-  // `writtenAs` is the key in Git of a hook that Lockstep renamed.
+  // `keyInGit` is set for a hook that Lockstep renamed.
   const applied = states.get(item.manifest.hook?.keyInGit ?? item.key) ?? item;
   const { lastApplied, live, jobOutcome } = applied;
   const isFromActiveRevision =

@@ -19,7 +19,10 @@ import type { Snapshot } from "../model/snapshot.ts";
 /** Whether everything that the stack had installed is gone. */
 export type Removal =
   | { readonly kind: "none" }
-  /** The cache shows nothing, but it misses objects without our label. The queries tell. */
+  /**
+   * The cache shows no object of the stack, but it misses objects without our label. The queries look for
+   * those.
+   */
   | { readonly kind: "unconfirmed"; readonly queries: readonly Query[] }
   /** Nothing that can be read is left. `subject` is an object or kind that cannot be read. */
   | { readonly kind: "unknown"; readonly subject: string }
@@ -29,11 +32,11 @@ const NO_REMOVAL: Removal = { kind: "none" };
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
 
 /**
- * Whether the stack was installed and nothing of it is left, so that it has to be installed again.
- * An install hook may initialise a database, so any doubt counts as no.
+ * Whether the stack was installed and nothing of it is left, so that it has to be installed again. An install
+ * hook may initialise a database, so the result is false if there is any doubt.
  *
- * Pass the snapshot of a plan without queries, which has the necessary reads. The result turns
- * false once the reinstall has begun.
+ * Pass the snapshot of a plan without queries, which has the necessary reads. The result turns false once the
+ * reinstall has begun.
  */
 export function wasRemoved(snapshot: Snapshot): boolean {
   return findRemoval(snapshot).kind === "certain";
@@ -45,13 +48,13 @@ export function wasRemoved(snapshot: Snapshot): boolean {
  */
 export function findRemoval(snapshot: Snapshot): Removal {
   const { desired, members, listFailed, listForbidden } = snapshot;
-  const counts = countsAsInstalled(snapshot);
+  const showsInstall = countsAsInstalled(snapshot);
   for (const key of members) {
     const id = parseObjectId(key);
-    if (id === undefined || counts(id)) return NO_REMOVAL;
+    if (id === undefined || showsInstall(id)) return NO_REMOVAL;
   }
-  const manifests = desired.manifests.filter(({ id }) => counts(id));
-  if (listForbidden.size > 0 || !wasInstalled(manifests, counts, snapshot)) return NO_REMOVAL;
+  const manifests = desired.manifests.filter(({ id }) => showsInstall(id));
+  if (listForbidden.size > 0 || !wasInstalled(manifests, showsInstall, snapshot)) return NO_REMOVAL;
   const refs = manifests.flatMap((each) => [each, ...findFirstClaims(each)]);
   const presences = refs.map((ref) => findPresence(ref, snapshot));
   if (presences.includes("present")) return NO_REMOVAL;
@@ -76,13 +79,16 @@ function countsAsInstalled({ desired }: Snapshot): (id: ObjectId) => boolean {
   return (id) => (isNamespaced ? id.namespace !== "" : !["Namespace", CRD].includes(kindKey(id)));
 }
 
-/** Whether the stack has been reinstalled, and such an object may be left from before. */
+/**
+ * Whether the stack has been reinstalled, and the object is one that outlives a removal, such as a Namespace
+ * or CRD.
+ */
 export function mayHaveOutlivedRemoval(id: ObjectId, snapshot: Snapshot): boolean {
   if (countsAsInstalled(snapshot)(id)) return false;
   return (parseHookState(snapshot.hooks?.state ?? "")?.reinstallTimesMs.length ?? 0) > 0;
 }
 
-/** Whether the stack has hooks, or had some in an earlier revision. */
+/** Whether the stack has hooks, or had hooks in an earlier revision. */
 export function usesHooks({ desired, hooks }: Snapshot): boolean {
   return desired.graph.hooks !== undefined || (hooks?.state ?? "") !== "";
 }
@@ -98,7 +104,7 @@ export function isCreatable(manifest: Manifest, { rules }: Snapshot): boolean {
  */
 function wasInstalled(
   manifests: readonly Manifest[],
-  counts: (id: ObjectId) => boolean,
+  showsInstall: (id: ObjectId) => boolean,
   snapshot: Snapshot,
 ): boolean {
   const lasting = manifests.filter(({ id, hook }) => !hook && !TASK_KINDS.has(kindKey(id)));
@@ -107,7 +113,7 @@ function wasInstalled(
   const runs: HookState["runs"] = parseHookState(snapshot.hooks?.state ?? "")?.runs ?? new Map();
   return [...snapshot.history.keys()].some((key) => {
     const id = hasBeenApplied(key, snapshot) ? parseObjectId(key) : undefined;
-    if (id === undefined || !counts(id) || TASK_KINDS.has(kindKey(id))) return false;
+    if (id === undefined || !showsInstall(id) || TASK_KINDS.has(kindKey(id))) return false;
     const manifest = inGit.get(key);
     return manifest === undefined
       ? !runs.has(key)
@@ -138,7 +144,10 @@ function findFirstClaims({ id, body }: Manifest): readonly Candidate[] {
   }));
 }
 
-/** `present` also stands for an object that may exist, where waiting would not tell. */
+/**
+ * Whether the object exists. The result is also `present` if the object may exist and a later read would not
+ * settle that.
+ */
 function findPresence(
   { id, isGeneratedClaim }: Candidate,
   snapshot: Snapshot,

@@ -95,8 +95,8 @@ export function isPlainJob({ id, hook }: Manifest): boolean {
 }
 
 /**
- * Another stack's record of a Job, as a record of this stack; `undefined` if it is for another
- * manifest. The hashes differ, because they cover the stack's labels.
+ * Converts another stack's record of a finished Job into a record of this stack; `undefined` if the record is
+ * for another manifest. The hashes of the two stacks differ, because they cover the stack's labels.
  */
 export function translateJobEnd(
   end: JobEnd,

@@ -59,11 +59,14 @@ const QUANTITY_PATH = /\/(?:(?:requests|limits|hard|capacity)\/.+|sizeLimit|divi
 const OMITTED_WHEN_ZERO =
   /\/(?:host(?:Network|PID|IPC|Port)|readOnly|stdin|stdinOnce|tty|paused|publishNotReadyAddresses|minReadySeconds|initialDelaySeconds|nodePort)$/;
 
-/** Here an empty string is stored, and differs from none. */
+/** Paths at which the API server stores an empty string, so that it differs from an absent value. */
 const KEPT_WHEN_EMPTY =
   /\/(?:(?:data|labels|annotations|matchLabels|selector|nodeSelector)\/.+|storageClassName)$/;
 
-/** Compares with what the API server stores for a value. It keeps those of a custom resource. */
+/**
+ * Returns a comparison that allows for the way the API server normalises values of built-in kinds. The values
+ * of a custom resource are stored unchanged.
+ */
 function equalityOf(object: JsonObject): Equality {
   const isBuiltIn = isBuiltInKind(object);
   return (live, wanted, path) => {
@@ -113,8 +116,8 @@ export function isDesiredApplied({
 }
 
 /**
- * Whether an observed or skipped object already matches Git, so that its dependents wait only for
- * its rollout.
+ * Whether an object in mode `observe`, or a skipped one, already matches Git. Its dependents then wait only
+ * for its rollout.
  */
 export function isSyncedExternally(item: ObjectState | undefined, memos: Memos): boolean {
   if (item?.live === undefined || !isObservedOrSkipped(item)) return false;

@@ -47,19 +47,19 @@ export function isReleaseLive(snapshot: Snapshot): boolean {
 }
 
 /**
- * Updates the response for one of the release's own Secrets or ConfigMaps with the values that
- * someone has edited since, such as a rotated password. Only values that the chart rendered as it
- * found them count, so the stack's own writes never do.
+ * Updates the response to a Helm `lookup` of one of the release's own Secrets or ConfigMaps with the values
+ * that someone has edited since, such as a rotated password. Only values that the chart copied unchanged from
+ * the response are updated, so the stack's own writes never count as edits.
  */
 export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
-  const [found] = lookup.objects;
-  if (found === undefined || lookup.name === "" || lookupId(lookup).group !== "") return lookup;
-  const key = objectKey(idOf(found));
+  const [lookedUp] = lookup.objects;
+  if (lookedUp === undefined || lookup.name === "" || lookupId(lookup).group !== "") return lookup;
+  const key = objectKey(idOf(lookedUp));
   const manifest = snapshot.desired.manifests[indexOfKey(snapshot.desired.manifests, key)];
   const live = findLive(key, snapshot);
   if (live === undefined) return lookup;
   const edits = dataEntriesOf(live).filter(([name, value]) => {
-    const foundValue = textAt(found, "data", name);
+    const foundValue = textAt(lookedUp, "data", name);
     return (
       foundValue !== undefined &&
       foundValue !== value &&
@@ -67,35 +67,35 @@ export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
     );
   });
   if (edits.length === 0) return lookup;
-  const data = { ...objectAt(found, "data"), ...Object.fromEntries(edits) };
-  return { ...lookup, objects: [{ ...found, data }] };
+  const data = { ...objectAt(lookedUp, "data"), ...Object.fromEntries(edits) };
+  return { ...lookup, objects: [{ ...lookedUp, data }] };
 }
 
 /**
- * Gives the last applied manifests the values that the chart keeps by looking them up. Otherwise a
+ * Copies into the last applied manifests the values that the chart preserves with Helm's `lookup`. Otherwise a
  * rotated password would be reverted as drift while its Secret's change is held.
  */
 export function withKeptLookups(snapshot: Snapshot, lookups: readonly Lookup[]): Snapshot {
-  const found = new Map(
+  const lookedUp = new Map(
     lookups
       .filter((each) => each.name !== "" && lookupId(each).group === "")
       .flatMap(({ objects }) => objects.map((each) => [objectKey(idOf(each)), each] as const)),
   );
-  if (found.size === 0) return snapshot;
+  if (lookedUp.size === 0) return snapshot;
   const { desired, earlierManifests, memos } = snapshot;
   function get(atKey: string): EarlierManifest | undefined {
     const earlier = earlierManifests.get(atKey);
     if (typeof earlier !== "object") return earlier;
     const key = objectKey(earlier.id);
-    const object = found.get(key);
+    const object = lookedUp.get(key);
     const current = desired.manifests[indexOfKey(desired.manifests, key)];
     return object && current ? memos.call(withKeptData, earlier, current, object) : earlier;
   }
   return { ...snapshot, earlierManifests: { get, keys: () => earlierManifests.keys() } };
 }
 
-function withKeptData(earlier: Manifest, current: Manifest, found: JsonObject): Manifest {
-  const kept = dataEntriesOf(found).filter(
+function withKeptData(earlier: Manifest, current: Manifest, lookedUp: JsonObject): Manifest {
+  const kept = dataEntriesOf(lookedUp).filter(
     ([name, value]) =>
       value === textAt(current.body, "data", name) &&
       (textAt(earlier.body, "data", name) ?? value) !== value,

@@ -58,9 +58,9 @@ export type LastApplied =
   /** Lockstep never applied it, or it is absent and has no history. */
   | { readonly kind: "none" }
   | { readonly kind: "known"; readonly desired: DesiredObject }
-  /** Its commit is not available, or has the object in another API version. */
+  /** The applied commit is not available, or has the object in another API version. */
   | { readonly kind: "lost"; readonly revision: string }
-  /** The repository is unreachable, and the commit may be newer than ours. */
+  /** The repository is unreachable, and the applied commit may be newer than the active revision. */
   | { readonly kind: "unreachable"; readonly revision: string };
 
 /** Everything that is known about one object in Git before the rules run. */
@@ -71,7 +71,7 @@ export interface ObjectState {
   readonly tier: number;
   readonly hook?: HookProgress;
   readonly mode: ChosenMode;
-  /** `apply.selfHeal`. See `leavesDrift`. */
+  /** `apply.selfHeal`. If `false`, drift is reported and not reverted. See `leavesDrift`. */
   readonly selfHeals?: boolean | undefined;
   readonly skipStatus: SkipFinding;
   /** A one-off revert, requested by an annotation on the live object. */
@@ -91,7 +91,7 @@ export interface ObjectState {
   readonly wanted: DesiredObject;
   readonly lastApplied: LastApplied;
   readonly unmanaged: UnmanagedPaths;
-  /** Warnings about what the stack leaves to others. */
+  /** Warnings about unmanaged paths and shared CRDs. */
   readonly warnings: ManagedObject["warnings"];
   /** Our Apply entry still owns unmanaged paths. */
   readonly ownsUnmanagedPaths: boolean;
@@ -99,9 +99,9 @@ export interface ObjectState {
   readonly isPending: boolean;
   /** Lockstep applied it before, and it has since been deleted or replaced. */
   readonly isRecreated: boolean;
-  /** It may hold data, so the current rollback does not recreate it. */
+  /** The object may hold data, so the active rollback does not recreate it. */
   readonly isSpared?: true;
-  /** The current rollback leaves it as it is, to protect its data. */
+  /** The active rollback leaves the object unchanged, to protect its data. */
   readonly isKeptByRollback?: true;
   /** The outcome of a deleted Job that ran this manifest. It is not run again. */
   readonly jobOutcome: JobEnd["outcome"] | undefined;
@@ -136,7 +136,9 @@ export interface RestartState {
   readonly waitsForRollout: boolean;
   /** The restart is rate-limited until this time, in epoch milliseconds. */
   readonly deferredUntilMs: number | undefined;
-  /** The desired object carries the marks of the new content. */
+  /**
+   * The restart is due, so the desired object carries restart marks (content digests) of the changed sources.
+   */
   readonly isDue: boolean;
   /** Git has no change for the workload, so a write would only restart it. */
   readonly isRestartOnly: boolean;
@@ -171,15 +173,19 @@ export function buildObjectState(
 ): ObjectState {
   const key = objectKey(manifest.id);
   const ref: ObjectRef = { id: manifest.id, apiVersion: manifest.apiVersion };
-  const stored = snapshot.history.get(key) ?? NO_HISTORY;
+  const storedHistory = snapshot.history.get(key) ?? NO_HISTORY;
   const observation = snapshot.observations.get(key);
   const live = observation?.kind === "present" ? observation.object : undefined;
-  const owner = ownerOf(key, { live, history: stored }, snapshot);
+  const owner = ownerOf(key, { live, history: storedHistory }, snapshot);
   const chosenMode = modeOf(manifest, snapshot.rules);
-  const takeOver = findTakeOver(manifest, { live, owner, history: stored }, snapshot);
-  const sharedCrd = findSharedCrd(manifest, { live, owner, history: stored, takeOver }, snapshot);
-  const revision = findAppliedRevision({ live, owner, history: stored }, snapshot);
-  const digest = readAppliedDigest(live, stored, snapshot.rules);
+  const takeOver = findTakeOver(manifest, { live, owner, history: storedHistory }, snapshot);
+  const sharedCrd = findSharedCrd(
+    manifest,
+    { live, owner, history: storedHistory, takeOver },
+    snapshot,
+  );
+  const revision = findAppliedRevision({ live, owner, history: storedHistory }, snapshot);
+  const digest = readAppliedDigest(live, storedHistory, snapshot.rules);
   const applied = findAppliedManifest(manifest, { revision, digest }, snapshot);
   const { wanted, lastApplied, unmanaged, warnings, ownsUnmanagedPaths } = buildDesiredObjects(
     { manifest, applied, live, sharedCrd },
@@ -192,7 +198,7 @@ export function buildObjectState(
     isManifestUnchanged: wasApplied(lastApplied, wanted),
     finalState: snapshot.deletedJobs.get(key),
   };
-  const history = recordDeletedJob(stored, deletedJob, wanted.createdHash);
+  const history = recordDeletedJob(storedHistory, deletedJob, wanted.createdHash);
   const jobOutcome = findDeletedJobOutcome(wanted.createdHash, { isGone, history });
   const mode = applySelfHeal(chosenMode, { ...deletedJob, manifest, jobOutcome }, snapshot.rules);
   const commits = takeOver.kind === "needs-queries" ? takeOver.commits : [];
@@ -429,11 +435,11 @@ const REVISION_PATH = metadataPath("annotations", CONTROL_KEYS.revision);
  */
 export function readWrittenRevision(
   live: JsonObject,
-  stored: string,
+  storedHistory: string,
   rules: StackRules,
 ): string | undefined {
   const annotatedValue = annotationOf(live, CONTROL_KEYS.revision);
-  if (annotatedValue === undefined || stored === "" || annotatedValue === stored) {
+  if (annotatedValue === undefined || storedHistory === "" || annotatedValue === storedHistory) {
     return annotatedValue;
   }
   const isOurs = findOwners(live, REVISION_PATH).some((entry) => isOwnEntry(entry, rules.manager));

@@ -11,22 +11,25 @@ import {
 import type { ObjectState } from "./object-state.ts";
 
 /**
- * The progress of installing a removed stack again. `starting`: the hook runs are discarded.
- * `resetting`: that is recorded, and the objects' histories are cleared. In this order, a crash
- * neither repeats nor skips an install hook. The rest is an ordinary install.
+ * The progress of installing a removed stack again. `starting`: the recorded hook runs are discarded.
+ * `resetting`: the discard is stored, and the objects' histories are cleared. With the steps in this order, a
+ * crash neither repeats nor skips an install hook. An ordinary install follows.
  */
 export type Reinstall =
   | Exclude<Removal, { kind: "certain" }>
   | { readonly kind: "starting" | "resetting" };
 
 /**
- * The most reinstalls within `WINDOW_MS`. A stack that is removed more often is in a fight, so its
- * objects are restored as drift, which is rate-limited.
+ * The maximum number of reinstalls within `WINDOW_MS`. A stack that is removed more often is in a fight, so
+ * its objects are restored as drift, which is rate-limited.
  */
 export const REINSTALLS_MAX = 5;
 const WINDOW_MS = 600_000;
 
-/** A stack without hooks is never reinstalled: its objects are restored as drift. */
+/**
+ * Determines whether the stack is being installed again. A stack without hooks never is: its objects are
+ * restored as drift.
+ */
 export function findReinstall(snapshot: Snapshot): Reinstall {
   const removal = findRemoval(snapshot);
   if (!usesHooks(snapshot)) return removal.kind === "unconfirmed" ? removal : { kind: "none" };
@@ -48,7 +51,7 @@ function hasStaleHistory(snapshot: Snapshot): boolean {
 }
 
 /**
- * Makes a missing object new during a reinstall, so that creating it is a change that waits for
+ * Treats a missing object as never applied during a reinstall, so that creating it is a change that waits for
  * hooks and gates, not a revert.
  */
 export function withReinstall(

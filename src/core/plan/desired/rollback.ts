@@ -17,7 +17,7 @@ export function withoutRollbackChange(item: ObjectState, snapshot: Snapshot): Ob
   if (!item.isPending || snapshot.isRollback !== true || item.isOwnedByOther) return item;
   const { manifest, live, observation, history, wanted } = item;
   if (isPlainJob(manifest) && (live !== undefined || observation?.kind === "absent")) {
-    // The record keeps it from running when Git returns to the same manifest.
+    // Record the Job as complete, so that it does not run when Git returns to the same manifest.
     const ended = asJobEnd(wanted, "complete");
     return { ...item, isPending: false, jobOutcome: "complete", history: { ...history, ended } };
   }
@@ -43,8 +43,8 @@ function protectData(item: ObjectState, live: JsonObject): ObjectState {
 const IMMUTABLE = "an immutable field differs, and a rollback recreates nothing that may hold data";
 
 /**
- * Keeps an object with data whose change was found to be impossible. Its dependents learn this from
- * its history in the next pass.
+ * Plans an object. If it may hold data and the rollback's change fails on an immutable field, plans it again
+ * as left unchanged. Its dependents learn this from its history in the next pass.
  */
 export function decideSpared(
   item: ObjectState,
@@ -57,12 +57,15 @@ export function decideSpared(
   return { ...kept, waitsForNextPass: true, nextHistory };
 }
 
-/** Identifies the live object and the manifest that it is to get. */
+/** Identifies a change by the live object's uid and the desired revision and digest. */
 function describeChange({ live = {}, manifest, wanted }: ObjectState): string {
   return `${uidOf(live)} ${wanted.revision} ${manifest.digest}`;
 }
 
-/** It keeps its applied revision, so that no later revert of drift makes the change either. */
+/**
+ * Makes the rollback leave the object unchanged. The object keeps its applied revision, so that a later revert
+ * of drift does not make the rollback's change either.
+ */
 function asKept(item: ObjectState, reason: string): ObjectState {
   const what = `the rollback keeps it as it is, because ${reason}`;
   return {

@@ -77,8 +77,8 @@ export interface DriftDecision {
   /** Another client wrote during the check, so the drift is unknown. */
   readonly isDriftUnknown: boolean;
   /**
-   * Set if the live object matches the last applied state. Kept in the history, so that the next
-   * pass needs no dry run.
+   * Set if the live object matches the last applied state. This is kept in the history, so that the next pass
+   * needs no dry run.
    */
   readonly verified: ObjectHistory["verified"];
 }
@@ -182,10 +182,10 @@ export function needsRevert({ concerns, isRevertible }: FoundDrift): boolean {
 }
 
 /**
- * Whether a difference is reported. A field that a never applied object lacks is a pending change,
- * not a removal, and so are the schemas that a chart adds to a shared CRD. If our Apply entry is
- * still missing (`lost`) after our write, as when a proxy strips `managedFields`, that is ignored,
- * because rewriting would loop.
+ * Whether a difference is reported. A field that is missing from an object that was never applied is a pending
+ * change, not a removal, and so are the schemas that a chart adds to a shared CRD. If our Apply entry is still
+ * missing (`lost`) after our write, as when a proxy strips `managedFields`, that is ignored, because rewriting
+ * would loop.
  */
 function isReportable(
   { concerns, drift }: FoundDrift,
@@ -402,8 +402,9 @@ function isSameState(object: JsonObject, live: JsonObject): boolean {
 }
 
 /**
- * `keyed` (the receipt is salted with a secret) if the object may hold secret or generated values.
- * That is assumed for an earlier render, which is no longer available.
+ * The form of the object's receipt, which is the stored digest of its last verification. It is `keyed` (salted
+ * with a secret) if the object may hold secret or generated values. An object that was applied from an earlier
+ * render is assumed to hold them, because that render is no longer available.
  */
 function receiptKindOf({ manifest, live, history }: ObjectState): Verification["receipt"] {
   const isSecret =
@@ -415,9 +416,9 @@ function receiptKindOf({ manifest, live, history }: ObjectState): Verification["
 }
 
 /**
- * Chooses how the object's verification is stored: as a receipt (a short digest), or not at all.
- * There is no receipt while other managers own some of its desired fields, because removing those
- * would not change our owned values. That lasts until it is verified with other values.
+ * Chooses how the object's verification is stored: as a receipt (a short digest), or not at all. There is no
+ * receipt while other managers own some of its desired fields, because removing those would not change our
+ * owned values. The object then gets no receipt until it is verified with other values.
  */
 export function chooseReceiptKind(
   item: ObjectState,

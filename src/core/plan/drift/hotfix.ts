@@ -22,7 +22,7 @@ export interface HotfixDecision {
   readonly kept: readonly FoundDrift[];
   /** The edits of a hot-fix that has ended. */
   readonly ended: readonly FoundDrift[];
-  /** An annotation that is not stored yet. It protects the edits all the same. */
+  /** A request in an annotation that is not in the state ConfigMap yet. It already protects the edits. */
   readonly newRequest: AnnotatedRequest | undefined;
   /** The object has an annotation that was acted on, and is to be removed. */
   readonly hasUsedRequest: boolean;
@@ -45,7 +45,8 @@ export function decideHotfix(
   snapshot: Snapshot,
 ): { readonly hotfix: HotfixDecision; readonly drift: DriftDecision } {
   const { request } = findHotfixRequest(item.live, snapshot);
-  // An object that does not read the hot-fixes is not planned again when they change.
+  // Return before reading `snapshot.hotfixes`, so that this object is not replanned whenever a hot-fix
+  // changes.
   if (request === undefined && drift.found.length === 0) return { hotfix: NO_HOTFIX, drift };
   const { objects, requests } = snapshot.hotfixes ?? {};
   const isNew = request !== undefined && isNewRequest(request, requests ?? new Map());
@@ -62,7 +63,8 @@ export function decideHotfix(
 
 function withoutEdits(drift: DriftDecision, edits: readonly FoundDrift[]): DriftDecision {
   if (edits.length === 0) return drift;
-  // Taking over the fields of `kubectl apply` would take the edits too.
+  // Leave out drift in ownership and in the last-applied annotation: taking over the fields of `kubectl apply`
+  // would take over the edited fields too.
   const found = drift.found.filter(
     (each) => each.concerns === "value" && !edits.includes(each) && !isLastApplied(each.drift.path),
   );
@@ -75,9 +77,12 @@ function withoutEdits(drift: DriftDecision, edits: readonly FoundDrift[]): Drift
   };
 }
 
-/** Kubernetes does not record who removed a field, so a removal counts unless the watch saw a program do it. */
+/**
+ * Whether a person made the change. Kubernetes does not record who removed a field, so a removal counts unless
+ * the watch saw a program make it.
+ */
 function isEdit(found: FoundDrift, item: ObjectState, { rules }: Snapshot): boolean {
-  if (found.concerns !== "value" || isMarking(found)) return false;
+  if (found.concerns !== "value" || isToolMetadata(found)) return false;
   const { class: kind, manager, sharedWith } = attributeDrift(found, item);
   if (manager === "") return kind === "removed";
   return [manager, ...sharedWith].some((each) => isPersonLike(each, rules.people ?? []));
@@ -87,7 +92,7 @@ function isEdit(found: FoundDrift, item: ObjectState, { rules }: Snapshot): bool
  * Whether the drift is in the labels and annotations that tools keep on the object itself. The
  * restart marks on the pod template are part of an edit, because restoring them would restart pods.
  */
-function isMarking({ drift }: FoundDrift): boolean {
+function isToolMetadata({ drift }: FoundDrift): boolean {
   const [top, field, key] = pointerSegments(drift.path);
   if (top !== "metadata") return false;
   if (key === undefined) return field === "labels" || isOwnAnnotation(drift);
@@ -101,8 +106,8 @@ function isMarking({ drift }: FoundDrift): boolean {
 
 /**
  * Adapts a write to the kept edits, so that the gates see the values that will run.
- * @returns no write if it would overwrite them, because without the last applied state it is unknown
- * which values Git has changed.
+ * @returns no write if the last applied state is unknown and the write would overwrite the edits, because it
+ * is then unknown which values Git has changed.
  */
 export function withKeptEdits(
   write: CandidateWrite,

@@ -40,8 +40,8 @@ export function isRevertRequested({
 }
 
 /**
- * Whether `apply.selfHeal: false` leaves the object's drift in place. A revert request overwrites
- * it, and so does a pending change, but only once that is applied.
+ * Whether `apply.selfHeal: false` leaves the object's drift in place. A revert request still reverts the
+ * drift. A pending change overwrites it too, but only when that change is applied.
  */
 export function leavesDrift({ selfHeals, revertRequest }: ObjectState): boolean {
   return selfHeals === false && revertRequest?.scope === undefined;

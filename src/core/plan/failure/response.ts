@@ -16,15 +16,17 @@ const MESSAGE_LENGTH_MAX = 500;
 /** How far the API server's clock may be behind the agent's. */
 const CLOCK_SKEW_MS = 300_000;
 
-/** A rollout whose stall counts. */
+/** A stalled rollout that `onFailure` acts on. */
 export interface FailedRollout {
   readonly stack: string;
   readonly hasChildren: boolean;
-  /** Newest first, beginning with the failed one. */
+  /** The stack's rollouts, newest first. The first is the failed one. */
   readonly records: readonly [RolloutRecord, ...RolloutRecord[]];
   readonly stalled: readonly Pick<ObjectStatus, "id" | "cause">[];
   readonly snapshot: Pick<Snapshot, "rollouts" | "members" | "rules" | "nowMs">;
-  /** Why the stack may not be rolled back now, apart from its history. */
+  /**
+   * A reason why the stack may not be rolled back now. Reasons in the rollout history are checked separately.
+   */
   readonly obstacle: string | undefined;
 }
 
@@ -35,7 +37,7 @@ interface Response {
 
 type Chosen = Extract<RollbackChoice, { kind: "chosen" }>;
 
-/** Describes a failed rollout, and decides whether the cluster goes back. */
+/** Describes a failed rollout, and decides whether to roll the stack back. */
 export function decideResponse(failed: FailedRollout, stored: StoredFailure): Response {
   const { stack, records, snapshot, hasChildren } = failed;
   const [{ id, cause } = { id: "the rollout" }] = failed.stalled;
@@ -65,12 +67,18 @@ export function decideResponse(failed: FailedRollout, stored: StoredFailure): Re
   return { stored: { failure, rolledBack: contents }, rollback };
 }
 
-/** The first description of a change stays, because the messages of a crash loop keep changing. */
-function describeRollout({ records, stalled }: FailedRollout, known: Failure | undefined): Failure {
+/**
+ * Describes the failed rollout. If the same content has failed before, the stored description is reused,
+ * because the messages of a crash loop keep changing.
+ */
+function describeRollout(
+  { records, stalled }: FailedRollout,
+  storedFailure: Failure | undefined,
+): Failure {
   const [{ number, commit, inputs = "", subject, author, held, versions }] = records;
   const { content = `${commit} ${inputs}` } = records[0];
-  if (known?.content === content) {
-    const { noRollback: _, ...description } = known;
+  if (storedFailure?.content === content) {
+    const { noRollback: _, ...description } = storedFailure;
     return { ...description, number };
   }
   const causes = stalled.slice(0, STALLED_MAX).map(({ id, cause }) => ({
@@ -83,15 +91,15 @@ function describeRollout({ records, stalled }: FailedRollout, known: Failure | u
 }
 
 function describeChange(
-  good: RolloutRecord,
+  lastGood: RolloutRecord,
   undone: readonly RolloutRecord[],
 ): Pick<Failure, "good" | "isInputsOnly" | "startedHooks"> {
   const isInputsOnly = undone.every(
-    ({ trigger, commit }) => trigger !== "commit" || commit === good.commit,
+    ({ trigger, commit }) => trigger !== "commit" || commit === lastGood.commit,
   );
   const startedHooks = undone.some((each) => each.startedHooks === true);
   return {
-    good: good.commit,
+    good: lastGood.commit,
     ...(isInputsOnly && { isInputsOnly }),
     ...(startedHooks && { startedHooks }),
   };
@@ -112,14 +120,17 @@ function findObstacle(
   return failure.startedHooks && "a hook has started, and its work may not be reversible";
 }
 
-/** Goes by the time of creation, which also works if a chart's version added the object. */
+/**
+ * Finds the objects with data that the failed rollouts created. It compares creation times, which also finds
+ * an object that a new chart version added.
+ */
 function findNewData(
   { rollouts, members, rules }: FailedRollout["snapshot"],
-  good: RolloutRecord,
+  lastGood: RolloutRecord,
   undone: readonly RolloutRecord[],
 ): Failure["newData"] {
   const startMs = Date.parse(undone.at(-1)?.start ?? "");
-  const earliestMs = Math.max(Date.parse(good.end ?? good.start), startMs - CLOCK_SKEW_MS);
+  const earliestMs = Math.max(Date.parse(lastGood.end ?? lastGood.start), startMs - CLOCK_SKEW_MS);
   // The API server rounds its times down to seconds.
   const sinceMs = Math.min(earliestMs, startMs - (startMs % 1_000));
   function isNew(object: JsonObject): boolean {

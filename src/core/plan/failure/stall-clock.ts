@@ -8,11 +8,17 @@ export const DEFAULT_AFTER_MS = 120_000;
 export interface StallClock {
   readonly atMs: number;
   readonly objects: ReadonlyMap<string, { readonly totalMs: number; readonly isStalled: boolean }>;
-  /** When the first stall counts, if it goes on. `undefined` while no object is stalled. */
+  /**
+   * When the first stalled object triggers `onFailure`, if it stays stalled. `undefined` while no object is
+   * stalled.
+   */
   readonly dueAtMs: number | undefined;
 }
 
-/** The clock at a rollout's failure, for a leader that has not watched it. Its cause names the object. */
+/**
+ * Rebuilds the clock as of the time when a rollout failed, for a leader that did not watch the failure. The
+ * rollout's `cause` names the stalled object.
+ */
 export function restoreStallClock(
   { cause = "", end = "" }: Pick<RolloutRecord, "cause" | "end">,
   ids: readonly string[],
@@ -24,9 +30,9 @@ export function restoreStallClock(
 }
 
 /**
- * Adds up the time for which each object is stalled, until it is ready. A crash loop is not stalled
- * while its container runs, so the time need not be continuous. An object that has missed its
- * progress deadline has waited already.
+ * Adds up the time for which each object is stalled, until it is ready. A crash loop is not stalled while its
+ * container runs, so the time need not be continuous. An object that has missed its progress deadline is due
+ * at once, because it has already waited for that deadline.
  *
  * @param unready The objects that are not ready.
  */

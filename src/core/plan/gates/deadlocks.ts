@@ -18,8 +18,8 @@ export type Deadlocks = ReadonlyMap<ObjectKey, string>;
 const NONE: Deadlocks = new Map();
 
 /**
- * The waits that only a user can end: cycles of held objects, and repairs that the outage itself
- * prevents.
+ * Finds the waits that only a user can end: cycles of held objects, and repairs of an admission webhook that
+ * its own outage prevents.
  */
 export function findDeadlocks(context: PlanContext, orphans: readonly OrphanPlan[]): Deadlocks {
   if (context.snapshot.isSuspended === true || context.queries.size > 0) return NONE;
@@ -27,10 +27,10 @@ export function findDeadlocks(context: PlanContext, orphans: readonly OrphanPlan
 }
 
 /**
- * Finds objects that wait for themselves through others, so that no order of writes satisfies them
- * all. A cycle in Git is rejected earlier. This one is closed by live state: a downgrade that waits
- * for its dependents, or an orphan that waits for its users. It is not reported while any member
- * may still make progress.
+ * Finds objects that wait for themselves through others, so that no order of writes satisfies them all. A
+ * cycle in Git is rejected earlier. The cycles found here are closed by live state: a downgrade that waits for
+ * its dependents, or an orphan that waits for its users. A cycle is not reported while any of its members may
+ * still make progress.
  */
 function findWaitCycles(context: PlanContext, orphans: readonly OrphanPlan[]): Deadlocks {
   if (!mayHaveCycle(context)) return NONE;
@@ -179,9 +179,8 @@ function isNeededInGit(id: ObjectId, dependentKey: ObjectKey, { edgesFrom }: Pla
 }
 
 /**
- * Whether a gate that waits for this target's change may open without it. That happens once the
- * change is a downgrade that waits for its dependents, which requires a dependent that can still
- * change.
+ * Whether a gate that waits for this target's change may open without that change. That happens once the
+ * change is a downgrade that waits for its dependents, which requires a dependent that can still change.
  *
  * @param stuck Objects for which no write is expected.
  */

@@ -25,7 +25,7 @@ export type GatedWrite = Pick<SkewWrite, "kind" | "body" | "isRecreate">;
 export interface WriteEdges {
   readonly self: EdgeEndpoint;
   readonly targets: readonly ResolvedEdge[];
-  /** The objects that depend on this one in lockstep. */
+  /** The edges from objects that depend on `self` through a `lockstep` gate. */
   readonly dependents: readonly ResolvedEdge[];
   /** One result for each target. Empty for a revert, which only has to respect version skew. */
   readonly gates: readonly GateResult[];
@@ -65,16 +65,18 @@ export function evaluateEdges(
         context,
       )
     : gitEdges;
-  const inCluster = evaluate(
+  const withoutExternalResults = evaluate(
     edges.map((edge) => resolveEdge(context, edge, edge.target)),
     [],
   );
-  if (edges.every(({ external }) => external === "")) return inCluster;
-  // An external target is queried only if the write is held without its result, and its Secret is not about to change.
-  const blockers = [...inCluster.gates, inCluster.skew].flatMap((each) => each.blockers);
+  if (edges.every(({ external }) => external === "")) return withoutExternalResults;
+  // Query an external target only if its gate holds the write so far, and its Secret is not about to change.
+  const blockers = [...withoutExternalResults.gates, withoutExternalResults.skew].flatMap(
+    (each) => each.blockers,
+  );
   const blockingKeys = new Set(blockers.map(({ to }) => objectKey(to)));
   const { targets, externals } = withExternals(
-    inCluster.targets,
+    withoutExternalResults.targets,
     context,
     ({ edge, endpoint }) => endpoint.change === "none" && blockingKeys.has(objectKey(edge.target)),
   );

@@ -5,7 +5,10 @@ import type { ObjectState } from "../desired/object-state.ts";
 
 const NONE: Queried<readonly Blocker[]> = { value: [], queries: [] };
 
-/** The stacks of `dependsOn` that hold an object's change or prune. They are read only once something is to be written. */
+/**
+ * The stacks of `dependsOn` that hold an object's change or prune. Their state is queried only when there is
+ * something to write.
+ */
 export function findStackBlockers(
   ref: ObjectRef,
   context: PlanContext,

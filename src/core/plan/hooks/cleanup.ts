@@ -38,7 +38,10 @@ function isDeletable({ isMember, mode, skipStatus }: ObjectState): boolean {
   return isMember && mode.mode === "enforce" && skipStatus.skip === undefined;
 }
 
-/** Why no orphan may be pruned yet: the previous version is in use until the hooks before the rollout have completed. */
+/**
+ * Why no orphan may be pruned yet: the previous version is in use until the hooks that precede the post phase
+ * have completed.
+ */
 export function findHookHold(context: PlanContext): string | undefined {
   const unfinished = listHooks(context).find(
     ({ manifest: { hook }, jobOutcome }) =>
@@ -55,7 +58,10 @@ function selectHook(key: ObjectKey, { states }: PlanContext): Hook | undefined {
   return states.get(key)?.manifest.hook;
 }
 
-/** The id of a live Job or Pod that deleting would interrupt. Only a fresh read can show that its pods are unable to start. */
+/**
+ * The id of a running Job or Pod that a delete would interrupt. One whose pods cannot start does not count,
+ * but only after a fresh read has confirmed that.
+ */
 export function findActiveTask(
   key: ObjectKey,
   context: PlanContext,

@@ -6,12 +6,12 @@ import type { ObjectState } from "../desired/object-state.ts";
 import type { Condition } from "../model/plan.ts";
 
 /** How long a workload may make no progress before the post hooks of an install start without it. */
-const PATIENCE_MS = 30_000;
+const NO_PROGRESS_WAIT_MS = 30_000;
 
 /**
- * Lets a Helm post hook start before main objects are ready: at once with `helm.wait: false`, and
- * during an install when they make no progress. Helm does not wait by default, so a chart's pods may
- * need the hook to become ready. The objects must still have been applied.
+ * Lets a Helm post hook start before main objects are ready: at once with `helm.wait: false`, and during an
+ * install once those objects stop making progress. Helm does not wait by default, so a chart's pods may need
+ * the hook to become ready. The objects must still have been applied.
  */
 export function withoutReadinessWaits(
   item: ObjectState,
@@ -45,7 +45,7 @@ export function describeReadinessWait(
       "it starts when the workloads are ready; if they need it first, set helm.wait: false";
     return { condition: { type: "Hook", message } };
   }
-  const message = `it starts when the workloads are ready or have made no progress for ${PATIENCE_MS / 1_000} seconds`;
+  const message = `it starts when the workloads are ready or have made no progress for ${NO_PROGRESS_WAIT_MS / 1_000} seconds`;
   return { condition: { type: "Waiting", message }, untilMs: Math.min(...stuckTimesMs) };
 }
 
@@ -57,8 +57,11 @@ function isReadinessWait(origin: string, target: ObjectId, { states }: PlanConte
   return origin === "hook:post" && states.get(objectKey(target))?.manifest.hook === undefined;
 }
 
-/** When an applied object that is not ready counts as stuck; `undefined` for any other. */
+/**
+ * The time at which an applied object that is not ready counts as stuck. `undefined` if the object is ready or
+ * not applied.
+ */
 function findStuckTime(id: ObjectId, { decided }: PlanContext): number | undefined {
   const progress = decided.get(objectKey(id))?.nextHistory.progress;
-  return progress && progress.sinceMs + PATIENCE_MS;
+  return progress && progress.sinceMs + NO_PROGRESS_WAIT_MS;
 }

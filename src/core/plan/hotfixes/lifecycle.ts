@@ -4,20 +4,22 @@ import { HOTFIX_MS_MAX } from "../policy/hotfix-request.ts";
 import type { HotfixRecord } from "./records.ts";
 
 /**
- * How long the expiry waits for the forge. The pull request may just have been merged, and a revert
- * would then restart the pods twice.
+ * How long an expiring hot-fix waits for the forge to report the state of its pull request. That may just have
+ * been merged, and a revert would then restart the pods twice.
  */
 const FORGE_WAIT_MS = 30_000;
 
 /** How long an ended hot-fix stays in the status. */
 const ENDED_SHOWN_MS = 3_600_000;
 
-/** How long it is kept while its edits are not reverted, or its pull request is not closed. */
+/**
+ * How long an ended hot-fix stays stored while its edits are not reverted, or its pull request is not closed.
+ */
 const ENDED_KEPT_MS_MAX = HOTFIX_MS_MAX;
 
 /** What a pass has learned about a hot-fix. */
 export interface HotfixObservation {
-  /** The paths of its live edits. `undefined` if the object was not checked. */
+  /** The paths of the hot-fix's live edits. `undefined` if the object was not checked. */
   readonly editedPaths?: readonly string[] | undefined;
   /** `undefined` until the forge has been read. */
   readonly pullRequest?:
@@ -28,7 +30,7 @@ export interface HotfixObservation {
         readonly url: string;
       }
     | undefined;
-  /** The paths that its pull request changes, and what that leaves out. */
+  /** The paths that the hot-fix's pull request changes, and a note on the edits that it leaves out. */
   readonly proposal?:
     | { readonly paths: readonly string[]; readonly note: string | undefined }
     | undefined;
@@ -40,7 +42,7 @@ export interface HotfixObservation {
 
 export interface HotfixClock {
   readonly nowMs: number;
-  /** Since when this process has been the leader, and so could read the forge. */
+  /** When this process became the leader. It could not read the forge before then. */
   readonly leadingSinceMs: number;
 }
 
@@ -79,21 +81,21 @@ export function nextChangeAtMs(record: HotfixRecord, clock: HotfixClock): number
 /** The record after an observation. `undefined` once nothing is left to do or show. */
 export function advanceHotfix(
   before: HotfixRecord,
-  seen: HotfixObservation,
+  observation: HotfixObservation,
   nowMs: number,
 ): HotfixRecord | undefined {
-  const { editedPaths, proposal, unavailable } = seen;
+  const { editedPaths, proposal, unavailable } = observation;
   const counted = {
     ...before,
     edits: editedPaths?.length ?? before.edits,
     ...(proposal && { paths: [...proposal.paths], note: proposal.note }),
     ...(unavailable !== undefined && { note: unavailable, isProposed: undefined }),
   };
-  if (before.end !== undefined) return afterEnd(counted, seen, nowMs - before.end.atMs);
-  const record = withPullRequest(counted, seen, nowMs);
+  if (before.end !== undefined) return afterEnd(counted, observation, nowMs - before.end.atMs);
+  const record = withPullRequest(counted, observation, nowMs);
   if (record.end !== undefined) return record;
   if (record.mergedAtMs !== undefined) return afterMerge(record, editedPaths, nowMs);
-  return unavailable === undefined ? withGoal(record, nowMs) : record;
+  return unavailable === undefined ? withPullRequestIntent(record, nowMs) : record;
 }
 
 function afterEnd(
@@ -108,8 +110,8 @@ function afterEnd(
     : undefined;
 }
 
-/** Decides whether to open or close a pull request. That is stored before the forge is called. */
-function withGoal(record: HotfixRecord, nowMs: number): HotfixRecord {
+/** Decides whether to open or close a pull request. The decision is stored before the forge is called. */
+function withPullRequestIntent(record: HotfixRecord, nowMs: number): HotfixRecord {
   const isWanted = record.edits > 0 && nowMs < record.untilMs;
   if (record.isProposed !== true) return isWanted ? { ...record, isProposed: true } : record;
   const isEmptied = record.pullRequest !== undefined && record.paths?.length === 0;
@@ -118,15 +120,15 @@ function withGoal(record: HotfixRecord, nowMs: number): HotfixRecord {
 
 function withPullRequest(
   record: HotfixRecord,
-  { pullRequest: seen, isClosed }: HotfixObservation,
+  { pullRequest: observation, isClosed }: HotfixObservation,
   nowMs: number,
 ): HotfixRecord {
-  if (seen === undefined) return record;
-  if (seen.state === "none") return isClosed === true ? withoutPullRequest(record) : record;
-  const linked = { ...record, pullRequest: { number: seen.number, url: seen.url } };
-  if (seen.state === "open") return linked;
+  if (observation === undefined) return record;
+  if (observation.state === "none") return isClosed === true ? withoutPullRequest(record) : record;
+  const linked = { ...record, pullRequest: { number: observation.number, url: observation.url } };
+  if (observation.state === "open") return linked;
   const final = { ...linked, isProposed: undefined, isWithdrawn: undefined };
-  if (seen.state === "merged") return { ...final, mergedAtMs: record.mergedAtMs ?? nowMs };
+  if (observation.state === "merged") return { ...final, mergedAtMs: record.mergedAtMs ?? nowMs };
   if (record.isWithdrawn !== true) return { ...final, end: { atMs: nowMs, why: "closed" } };
   return nowMs < record.untilMs
     ? withoutPullRequest(record)
@@ -134,8 +136,9 @@ function withPullRequest(
 }
 
 /**
- * The merged commit is applied once the values that it changes are no longer edits. Other edits then
- * stay until the expiry, because reverting them would restart the pods.
+ * Advances a hot-fix whose pull request was merged. The merged commit counts as applied once none of the paths
+ * that it changes is still a live edit. Any other edits then stay until the expiry, because reverting them
+ * would restart the pods.
  */
 function afterMerge(
   record: HotfixRecord,
@@ -148,7 +151,7 @@ function afterMerge(
     : { ...record, end: { atMs: nowMs, why: "merged" } };
 }
 
-/** Lets the hot-fix open another pull request. */
+/** Clears the record's pull request and starts the next `round`, so that the hot-fix can open another one. */
 function withoutPullRequest(record: HotfixRecord): HotfixRecord {
   const { id, reason, sinceMs, untilMs, edits, round } = record;
   return { id, reason, sinceMs, untilMs, edits, round: round + 1 };

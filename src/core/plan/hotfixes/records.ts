@@ -7,7 +7,7 @@ import { endedHotfixSchema } from "../../report/documents/incident-status.ts";
 import type { AnnotatedRequest, HotfixRequest } from "../model/hotfix.ts";
 import { HOTFIX_MS_MAX, isNewRequest } from "../policy/hotfix-request.ts";
 
-/** The most hot-fixes of one stack at a time. As many that have ended are kept. */
+/** The maximum number of active hot-fixes in one stack. The same number of ended ones is stored. */
 export const HOTFIXES_MAX = 50;
 const REQUESTS_MAX = 200;
 const REASON_LENGTH_MAX = 200;
@@ -20,21 +20,21 @@ const recordSchema = z.object({
   /** The number of live edits when the object was last checked. */
   edits: z.int().default(0),
   note: z.string().optional(),
-  /** Counts its earlier pull requests, because each needs its own branch. */
+  /** The number of earlier pull requests for this hot-fix. Each pull request needs its own branch. */
   round: z.int().default(0),
   /** A pull request may exist, and is not known to be merged or closed. */
   isProposed: z.boolean().optional(),
   pullRequest: z.object({ number: z.int(), url: z.string() }).optional(),
   /** The paths that the pull request changes. */
   paths: z.array(z.string()).optional(),
-  /** Set before Lockstep closes the pull request, to tell that from a user's close. */
+  /** Set before Lockstep closes the pull request, so that this is not mistaken for a user closing it. */
   isWithdrawn: z.boolean().optional(),
   mergedAtMs: z.number().optional(),
   end: z.object({ atMs: z.number(), why: endedHotfixSchema.shape.why }).optional(),
 });
 export type HotfixRecord = Readonly<z.output<typeof recordSchema>>;
 
-/** The state key `hotfixes`. Both lists are sorted oldest first. */
+/** The value of the key `hotfixes` in the state ConfigMap. Both fields are sorted oldest first. */
 export interface StoredHotfixes {
   readonly records: readonly HotfixRecord[];
   /** The annotations that were acted on, as in `HotfixView`. */
@@ -48,7 +48,7 @@ const storedSchema = z.object({
   requests: z.array(z.tuple([z.string(), z.string()])),
 });
 
-/** Users can edit the text, so invalid parts are skipped. */
+/** Parses the stored hot-fixes. Users can edit the ConfigMap, so invalid parts are skipped. */
 export function parseHotfixes(text = ""): StoredHotfixes {
   const stored = text === "" ? undefined : storedSchema.safeParse(parseJson(text)).data;
   if (stored === undefined) return NOTHING_STORED;
@@ -73,7 +73,9 @@ export function findActive({ records }: StoredHotfixes, id: string): HotfixRecor
   return records.find((each) => each.id === id && each.end === undefined);
 }
 
-/** Starts, extends or ends a hot-fix. @returns the reason if that is not possible. */
+/**
+ * Starts, extends or ends a hot-fix. @returns The updated hot-fixes, or the reason why the request is refused.
+ */
 export function applyRequest(
   stored: StoredHotfixes,
   { id, end, reason: text }: HotfixRequest,
@@ -101,7 +103,10 @@ export function applyRequest(
   return { ...stored, records: [...stored.records, record] };
 }
 
-/** Acts on an annotation, unless that was done before. An extension stops at the limit. */
+/**
+ * Applies the request in an annotation, unless it was applied before. An extension beyond `HOTFIX_MS_MAX` is
+ * shortened to that limit.
+ */
 export function applyAnnotation(
   stored: StoredHotfixes,
   request: AnnotatedRequest,

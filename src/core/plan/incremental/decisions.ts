@@ -22,7 +22,10 @@ import { type Input, Readers } from "./reads.ts";
 import type { TrackedContext } from "./tracked-context.ts";
 import { type Requests } from "./tracked-context.ts";
 
-/** The second stage of a plan: the decision for each object, in order. A changed decision invalidates the later ones that read it. */
+/**
+ * The second stage of a plan: the decision for each object, in order. A changed decision invalidates the later
+ * decisions that read it.
+ */
 export class DecisionTable {
   readonly #context: TrackedContext;
   readonly #entries: Entries;
@@ -31,7 +34,7 @@ export class DecisionTable {
   readonly #dirty = new Set<Entry>();
   /** The objects with something to do, wait for or report. See `Plan.active`. */
   readonly #active = new Set<Entry>();
-  /** When time alone may change each plan. */
+  /** When each plan has to be recomputed even if none of its inputs changes. */
   readonly #expiriesMs = new Map<Entry, number>();
   readonly #requests = new Map<Entry, Requests>();
   #ordered: readonly Entry[] = [];
@@ -104,7 +107,10 @@ export class DecisionTable {
     return changed;
   }
 
-  /** @returns Whether its plan changed. */
+  /**
+   * Decides one object, and queues the later objects that read its result.
+   * @returns Whether its plan changed.
+   */
   #decide(entry: Entry): boolean {
     const { key, rank, stateWithRestarts, plan: before } = entry;
     this.#states.refreshRevision(entry);

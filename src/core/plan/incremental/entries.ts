@@ -10,7 +10,7 @@ import type { ObjectPlan } from "../model/plan.ts";
 import { type DesiredState, manifestAtKey, type Snapshot } from "../model/snapshot.ts";
 import { subjectOf } from "./reads.ts";
 
-/** What the planner keeps about one object in Git. */
+/** What the planner keeps between plans about one object in Git. */
 export interface Entry {
   readonly key: ObjectKey;
   manifest: Manifest;
@@ -83,7 +83,10 @@ export class Entries {
       : undefined;
   }
 
-  /** Moves to the snapshot's revision. `changed` holds the keys to plan again, including those of `removed`. */
+  /**
+   * Switches the entries to the snapshot's revision. `changed` holds the keys to plan again, including those
+   * of `removed`.
+   */
   activate(
     snapshot: Snapshot,
     before: DesiredState | undefined,

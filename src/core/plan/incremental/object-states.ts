@@ -51,7 +51,9 @@ export class StateTable {
     return this.#hookState;
   }
 
-  /** The reads that show whether the stack was removed. */
+  /**
+   * The queries whose results show whether all of the stack's objects were deleted, which starts a reinstall.
+   */
   get removalQueries(): readonly Query[] {
     return this.#reinstall.kind === "unconfirmed" ? this.#reinstall.queries : [];
   }
@@ -68,7 +70,10 @@ export class StateTable {
     this.#readers.set(entry, []);
   }
 
-  /** @returns The inputs that changed. */
+  /**
+   * Rebuilds the invalidated states and the progress of hooks. Yields after each object.
+   * @returns The inputs that changed.
+   */
   *update(snapshot: Snapshot): Generator<void, readonly Input[]> {
     this.#updateUnmanagedInputs(snapshot);
     this.#updateReinstall(snapshot);
@@ -108,7 +113,8 @@ export class StateTable {
     );
     this.#readers.set(entry, inputs);
     this.#entries.setInitialState(entry, value);
-    // A hook keeps its progress until `#updateHooks` replaces it, so that its readers are not replanned for nothing.
+    // A hook keeps its progress until `#updateHooks` replaces it, so that its readers are not replanned
+    // needlessly.
     const isStillHook =
       entry.manifest.hook !== undefined && entry.stateWithHooks?.manifest.hook !== undefined;
     return !isStillHook && this.#setStateWithHooks(entry, value);

@@ -1,7 +1,10 @@
 import { Index } from "../../model/base/collections.ts";
 import { haveSameItems } from "../../model/base/memoize.ts";
 
-/** Something that a computation can read: an object key, which stands for all data about that object, a field name or a shared value. */
+/**
+ * Something that a computation can read: an object key (which stands for all data about that object), the name
+ * of a snapshot field, or a function passed to `PlanContext.shared`.
+ */
 export type Input = string | object;
 
 /** Stands for data whose changes are not reported. Its readers run again for every plan. */
@@ -20,7 +23,10 @@ export class ReadLog {
     if (input !== this.#ownKey) this.#inputs?.push(input);
   }
 
-  /** Reads of `ownKey` are left out: a computation always depends on its own object. Without a key, nothing is recorded. */
+  /**
+   * Runs `compute` and returns the inputs that it read. Reads of `ownKey` are left out, because a computation
+   * always depends on its own object. Without `ownKey`, nothing is recorded.
+   */
   record<Value>(
     ownKey: string | undefined,
     compute: () => Value,
@@ -37,7 +43,7 @@ export class ReadLog {
   }
 }
 
-/** Which readers depend on each input. */
+/** An index from each input to the readers that depend on it. */
 export class Readers<Reader> {
   readonly #byInput = new Index<Reader, Input>();
   readonly #inputs = new Map<Reader, readonly Input[]>();

@@ -21,11 +21,12 @@ interface Result<Value> {
   readonly requests: Requests | undefined;
 }
 
-/** The position at which no object is decided yet. */
+/** The position in the planning order at which no object is decided yet. */
 export const BEFORE_ALL = -1;
 
 /**
- * A selection is dropped as unused once its stale keys exceed the size of the stack by this many.
+ * A `Selection` that is never read only collects stale keys. It is dropped once they exceed the size of the
+ * stack by this many.
  */
 const STALE_KEYS_MAX = 1_000;
 
@@ -51,7 +52,7 @@ export class TrackedContext implements PlanContext {
     object,
     { readonly inputs: readonly unknown[]; readonly value: unknown }
   >();
-  #shared = new Map<(context: PlanContext) => unknown, Result<unknown>>();
+  #sharedResults = new Map<(context: PlanContext) => unknown, Result<unknown>>();
 
   constructor(snapshot: TrackedSnapshot, entries: Entries, log: ReadLog) {
     this.snapshot = snapshot.view;
@@ -107,13 +108,13 @@ export class TrackedContext implements PlanContext {
     ).value;
   }
 
-  findPlans(classify: PlanClassifier, below = Infinity): readonly ObjectPlan[] {
+  findPlans(classify: PlanClassifier, beforeWave = Infinity): readonly ObjectPlan[] {
     this.#log.recordRead(UNTRACKED);
     const groups =
       this.#groups.get(classify) ??
       new PlanGroups(classify, { graph: this.snapshot.desired.graph }, this.#entries.ordered);
     this.#groups.set(classify, groups);
-    const visible = groups.find(below).filter(({ rank }) => rank < this.#position);
+    const visible = groups.find(beforeWave).filter(({ rank }) => rank < this.#position);
     return visible.toSorted(byRank).flatMap(({ plan }) => plan ?? []);
   }
 
@@ -134,7 +135,10 @@ export class TrackedContext implements PlanContext {
     return value;
   }
 
-  /** Runs a computation about `key` at a position in the planning order. One without a key runs for every plan. */
+  /**
+   * Runs `compute` for the object `key` at a position in the planning order, and records what it reads.
+   * Without a key, no reads are recorded, so the caller must rerun it for every plan.
+   */
   run<Value>(position: number, key: string | undefined, compute: () => Value): Result<Value> {
     const outerPosition = this.#position;
     const outerRequests = this.#requests;
@@ -147,13 +151,16 @@ export class TrackedContext implements PlanContext {
     return result;
   }
 
-  /** Adds earlier requests to those of the running computation. */
+  /** Adds the queries and external targets of an earlier computation to those of the running one. */
   request({ queries, externalTargets }: Requests): void {
     for (const [key, query] of queries) this.queries.set(key, query);
     for (const [key, target] of externalTargets) this.externalTargets.set(key, target);
   }
 
-  /** @returns The dependents whose edges changed. */
+  /**
+   * Replaces the gated edges.
+   * @returns The dependents whose edges changed.
+   */
   setEdges(edges: readonly Edge[]): readonly ObjectKey[] {
     const isSame = dequal(edges, this.#gatedEdges);
     this.#gatedEdges = edges;
@@ -165,8 +172,8 @@ export class TrackedContext implements PlanContext {
 
   /** Recomputes the shared values that are still in use, and returns those that changed. */
   refreshShared(isUsed: (input: Input) => boolean): readonly Input[] {
-    const before = this.#shared;
-    this.#shared = new Map();
+    const before = this.#sharedResults;
+    this.#sharedResults = new Map();
     return [...before].flatMap(([compute, cached]) => {
       if (!isUsed(compute)) return [];
       const { value, requests } = this.#computeShared(compute);
@@ -193,8 +200,8 @@ export class TrackedContext implements PlanContext {
 
   #computeShared(compute: (context: PlanContext) => unknown): Result<unknown> {
     const result =
-      this.#shared.get(compute) ?? this.run(BEFORE_ALL, undefined, () => compute(this));
-    this.#shared.set(compute, result);
+      this.#sharedResults.get(compute) ?? this.run(BEFORE_ALL, undefined, () => compute(this));
+    this.#sharedResults.set(compute, result);
     return result;
   }
 
@@ -276,9 +283,9 @@ class PlanGroups {
     this.#groupOf(entry.plan)?.add(entry);
   }
 
-  find(below: number): readonly Entry[] {
+  find(beforeWave: number): readonly Entry[] {
     return [...this.#groups].flatMap(([group, entries]) =>
-      Number(group) < below ? Array.from(entries) : [],
+      Number(group) < beforeWave ? Array.from(entries) : [],
     );
   }
 

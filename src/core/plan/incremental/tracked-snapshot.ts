@@ -15,9 +15,9 @@ export class TrackedSnapshot {
   readonly view: Snapshot;
   #snapshot: Snapshot;
   readonly #log: ReadLog;
-  /** The values of the unkeyed fields when they were read. */
+  /** Copies of the snapshot's fields that are not tracked by object key, taken when each was first read. */
   readonly #copies = new Map<keyof Snapshot, unknown>();
-  /** The lists of other stacks when they were read. */
+  /** Copies of the lists of other stacks, taken when each was first read. */
   readonly #otherStackCopies = new Map<keyof OtherStackLists, unknown>();
 
   /**
@@ -55,7 +55,10 @@ export class TrackedSnapshot {
     );
   }
 
-  /** @returns The unkeyed fields that changed since they were read. */
+  /**
+   * Switches to a new snapshot.
+   * @returns The fields, other than those tracked by object key, that changed since they were read.
+   */
   update(snapshot: Snapshot): readonly Input[] {
     this.#snapshot = snapshot;
     Object.assign(this.view, commonFields(snapshot));
@@ -137,7 +140,7 @@ export class TrackedSnapshot {
     if (!this.#log.isRecording) return snapshot[field];
     this.#log.recordRead(field);
     if (!this.#copies.has(field)) {
-      this.#copies.set(field, copyContainers(unkeyedPart(snapshot, field)));
+      this.#copies.set(field, copyCollections(unkeyedPart(snapshot, field)));
     }
     return field === "sources" ? this.#sources(snapshot) : snapshot[field];
   }
@@ -214,7 +217,7 @@ function unkeyedPart(snapshot: Snapshot, field: keyof Snapshot): unknown {
 }
 
 function withoutLiveState(otherStacks: readonly OtherStack[]): unknown {
-  // `referring` is only read together with `rollouts`.
+  // `referring` needs no tracking of its own, because it is only read together with `rollouts`.
   const untracked = { rollouts: undefined, referring: undefined, waiting: undefined };
   return otherStacks.map((each) => ({ ...each, ...untracked }));
 }
@@ -222,13 +225,13 @@ function withoutLiveState(otherStacks: readonly OtherStack[]): unknown {
 /**
  * Copies maps, sets and arrays, which the caller may change in place. Their items are immutable.
  */
-function copyContainers(value: unknown): unknown {
+function copyCollections(value: unknown): unknown {
   if (value instanceof Map) return new Map(value);
   if (value instanceof Set) return new Set(value);
   if (Array.isArray(value)) return value.slice();
   if (!isPlainObject(value)) return value;
   return Object.fromEntries(
-    Object.entries(value).map(([name, each]) => [name, copyContainers(each)]),
+    Object.entries(value).map(([name, each]) => [name, copyCollections(each)]),
   );
 }
 

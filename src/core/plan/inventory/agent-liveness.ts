@@ -23,8 +23,13 @@ const SLACK_MS = 30_000;
  * Whether an agent is watching a stack, and as of when. An idle agent does not write the state
  * ConfigMap, so only its Lease renewals show that it is alive.
  */
-export function assessWatch({ lease, parent, manager, nowMs }: LivenessInputs): WatchStatus {
-  const writtenAt = lastWriteOf(parent, manager);
+export function assessWatch({
+  lease,
+  parent: stateConfigMap,
+  manager,
+  nowMs,
+}: LivenessInputs): WatchStatus {
+  const writtenAt = lastWriteOf(stateConfigMap, manager);
   switch (lease.kind) {
     case "unreadable":
       return { state: "unknown", asOf: writtenAt, holder: "" };
@@ -44,13 +49,21 @@ export function assessWatch({ lease, parent, manager, nowMs }: LivenessInputs): 
 /** The time that a new leader gets for its first pass, which writes nothing if the stored status is still true. */
 const FIRST_PASS_MS = 120_000;
 
-/** Whether the stored status is that of an earlier leader, and the present one may not have checked it yet. */
-export function isStatusInherited({ lease, parent, manager, nowMs }: LivenessInputs): boolean {
+/**
+ * Whether the stored status was written by an earlier leader, and the current leader may not have checked it
+ * yet.
+ */
+export function isStatusInherited({
+  lease,
+  parent: stateConfigMap,
+  manager,
+  nowMs,
+}: LivenessInputs): boolean {
   if (lease.kind !== "present") return false;
   const acquiredMs = parseTime(textAt(lease.object, "spec", "acquireTime") ?? "") ?? -Infinity;
   return (
     nowMs - acquiredMs < FIRST_PASS_MS &&
-    (parseTime(lastWriteOf(parent, manager)) ?? 0) <= acquiredMs
+    (parseTime(lastWriteOf(stateConfigMap, manager)) ?? 0) <= acquiredMs
   );
 }
 
@@ -66,6 +79,6 @@ function laterOf(a: string, b: string): string {
 }
 
 /** When Lockstep last wrote the state ConfigMap (RFC 3339); empty if that is not recorded. */
-export function lastWriteOf(parent: JsonObject | undefined, manager: string): string {
-  return (parent && ownEntryOf(parent, manager)?.time) ?? "";
+export function lastWriteOf(stateConfigMap: JsonObject | undefined, manager: string): string {
+  return (stateConfigMap && ownEntryOf(stateConfigMap, manager)?.time) ?? "";
 }

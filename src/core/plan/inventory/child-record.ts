@@ -11,7 +11,7 @@ export const CHILD_SETTINGS_KEY = "child.json";
 /** What a child's state ConfigMap says about it, so that it can be found and pruned without Git. */
 export interface ChildRecord {
   readonly parent: string;
-  /** The configured stack at the top of its lineage. */
+  /** The child's topmost ancestor, which is a stack in the configuration file. */
   readonly root: string;
   /** JSON: the settings for a prune, and the last valid declaration. It never has Helm values or variables. */
   readonly settings: string;
@@ -20,14 +20,15 @@ export interface ChildRecord {
 /** A child as its state ConfigMap records it. */
 export interface RecordedChild extends ChildRecord {
   readonly name: string;
-  /** Whether it has a Helm release. */
+  /** Whether the child has a Helm release. */
   readonly hasRelease: boolean;
 }
 
-/** `undefined` unless the object is the state ConfigMap of a child stack. */
+/** Reads a child's record. `undefined` unless the object is the state ConfigMap of a child stack. */
 export function readRecordedChild(state: JsonObject): RecordedChild | undefined {
   const [parent, root] = [labelOf(state, CHILD_LABELS.parent), labelOf(state, CHILD_LABELS.root)];
-  // A tenant may write a ConfigMap with these labels, but not one with this prefix.
+  // Check the name too: a tenant may write a ConfigMap with these labels, but not one whose name has this
+  // prefix.
   const prefix = stackObjectName("");
   const { name } = idOf(state);
   if (parent === undefined || root === undefined || !name.startsWith(prefix)) return undefined;

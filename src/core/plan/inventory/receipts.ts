@@ -7,7 +7,7 @@ import type { ObjectKey } from "../../model/object/object-id.ts";
 /** The length of a receipt in base64 characters, which gives 60 bits. */
 const RECEIPT_LENGTH = 10;
 /**
- * The most receipts stored, 500 kB in total. Objects beyond the limit get a dry run after a
+ * The maximum number of stored receipts, 500 kB in total. Objects beyond the limit get a dry run after a
  * restart.
  */
 const RECEIPTS_MAX = 50_000;
@@ -43,13 +43,16 @@ export class Receipts {
   #check: ReceiptCheck | undefined;
   #text: string | undefined = "";
 
-  /** @param context Everything else that decides what counts as drift: the rules and the program version. */
+  /**
+   * @param context Everything besides the object that decides what counts as drift: the rules and the program
+   * version.
+   */
   constructor(digest: Digest, context: unknown) {
     this.#digest = digest;
     this.#context = digest(JSON.stringify(context, jsonReplacer));
   }
 
-  /** The text to store. */
+  /** The concatenated receipts, as stored in the state ConfigMap. */
   get text(): string {
     // Sort by object, so that every process stores the same text and a changed receipt keeps its
     // position.
@@ -103,7 +106,8 @@ export class Receipts {
   #receiptOf(verification: Verification, secret: string | undefined): string | undefined {
     const { uid, verified } = verification;
     const salt = { plain: "", keyed: secret, none: undefined }[verification.receipt ?? "plain"];
-    // If Lockstep owns no field, the digest would stay the same through any edit.
+    // If Lockstep owns no field, `ownedDigest` is empty and would stay so through any edit. Give no receipt
+    // then.
     if (salt === undefined || verified === undefined || verified.ownedDigest === "") {
       return undefined;
     }
@@ -117,7 +121,7 @@ export class Receipts {
   }
 }
 
-/** As many whole receipts as fit. */
+/** Truncates the text to as many whole receipts as fit in `bytesMax`. */
 export function fitReceipts(text: string, bytesMax: number): string {
   return text.slice(0, Math.max(0, bytesMax - (bytesMax % RECEIPT_LENGTH)));
 }

@@ -8,14 +8,14 @@ export interface RollbackRequest {
   readonly stack: string;
   /** Newest first. */
   readonly records: readonly RolloutRecord[];
-  /** The rollback that the stack is under, if any. */
+  /** The stack's active rollback, if any. */
   readonly current?: StoredRollback | undefined;
-  /** A commit or a prefix of one. By default, the last good commit. */
+  /** The commit to return to, or a prefix of it. By default, the last good commit. */
   readonly to?: string | undefined;
   readonly reason: string;
   readonly nowMs: number;
   readonly isAutomatic?: boolean;
-  /** Set for a stack without children: rollouts with equal `content` are then the same. */
+  /** Whether rollouts with equal `content` count as the same. Set for a stack without children. */
   readonly comparesContent?: boolean;
 }
 
@@ -38,11 +38,11 @@ export type RollbackChoice =
       /** The rollouts since the target, newest first. */
       readonly undone: readonly RolloutRecord[];
     }
-  /** The stack is already under this rollback. */
+  /** The requested rollback is already active. */
   | { readonly kind: "unchanged"; readonly rollback: StoredRollback }
   | Refusal;
 
-/** Chooses the rollout to return to, and builds the request that the leader obeys. */
+/** Chooses the rollout to return to, and builds the rollback record that the leader acts on. */
 export function chooseRollback(request: RollbackRequest): RollbackChoice {
   const { records, current, to, stack, comparesContent } = request;
   if (current !== undefined && (to === undefined || current.to === to)) {
@@ -52,7 +52,8 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   if (newest === undefined) {
     return refuse("no-earlier-commit", `stack ${stack} has no recorded rollout to return to`);
   }
-  // A second rollback keeps the origin, because a commit ends it by differing from that.
+  // A second rollback keeps the `from` of the first, because a rollback ends when a new commit differs from
+  // `from`.
   const from = current === undefined ? newest : revisionOf(current.from, current.fromInputs);
   const target =
     to === undefined

@@ -4,7 +4,10 @@ import { type RolloutRecord, rolloutRecordSchema } from "../../report/documents/
 
 export const ROLLOUTS_MAX = 20;
 
-/** How many rollouts the state keeps while the report branch lacks them, if they fit. */
+/**
+ * The maximum number of rollouts that are kept in the state ConfigMap because they are not yet on the report
+ * branch.
+ */
 export const UNREPORTED_MAX = 100;
 
 const BYTES_MAX = 150_000;
@@ -15,29 +18,32 @@ export function parseRollouts(text = ""): readonly RolloutRecord[] {
 }
 
 /**
- * One line of JSON for each of the newest rollouts. The last two good ones stay however many follow,
- * because a rollback needs the second if the first is the one to leave.
+ * Serializes the newest rollouts as one line of JSON each. The last two good rollouts are always kept, because
+ * a rollback from the newer one returns to the older one.
  *
- * @param unreportedCount How many of the newest wait for the report branch.
+ * @param unreportedCount How many of the newest rollouts are not yet on the report branch.
  */
 export function serializeRollouts(records: readonly RolloutRecord[], unreportedCount = 0): string {
-  // One may be in progress, and two good ones may be older.
+  // Allow three more than the unreported ones: a rollout in progress, and two older good rollouts.
   const countMax = Math.max(ROLLOUTS_MAX, Math.min(unreportedCount, UNREPORTED_MAX) + 3);
   const needed = new Set([...records.slice(0, 1), ...listGood(records).slice(0, 2), ...records]);
   const kept = new Set(takeFitting([...needed].slice(0, countMax), BYTES_MAX));
   return records.flatMap((each) => (kept.has(each) ? JSON.stringify(each) : [])).join("\n");
 }
 
-/** What to store once the report branch has the ended ones of these rollouts. */
+/**
+ * The marker to store after the ended rollouts were written to the report branch: the number and outcome of
+ * the newest one.
+ */
 export function markReported(records: readonly RolloutRecord[]): string {
   const newest = records.find(({ outcome }) => outcome !== "in-progress");
   return newest === undefined ? "" : `${newest.number} ${newest.outcome}`;
 }
 
-/** How many rollouts have ended, or changed their outcome, since `markReported`. */
+/** How many rollouts have ended, or changed their outcome, since `markReported` returned `mark`. */
 export function countUnreported(records: readonly RolloutRecord[], mark = ""): number {
   const [numberText, reportedOutcome] = mark.split(" ");
-  // A mark beyond the history belongs to one that has since been deleted.
+  // A mark above the newest rollout number is from a history that has since been deleted, so ignore it.
   const last = Number(numberText) <= (records[0]?.number ?? 0) ? Number(numberText) : 0;
   return records.filter(
     ({ number, outcome }) =>
@@ -49,13 +55,13 @@ export function countUnreported(records: readonly RolloutRecord[], mark = ""): n
 export type Revision = Pick<RolloutRecord, "commit" | "inputs" | "content">;
 
 interface Exclusions {
-  /** The revision that a rollback is about to leave. */
+  /** The revision that is about to be rolled back, and so cannot be the target. */
   readonly from?: Revision;
-  /** Set for a stack without children: rollouts with equal `content` are then the same. */
+  /** Whether rollouts with equal `content` count as the same. Set for a stack without children. */
   readonly comparesContent?: boolean | undefined;
 }
 
-/** The newest rollout that succeeded, and that no rollback has left since. */
+/** The newest rollout that succeeded and was not rolled back later. */
 export function findLastGood(
   records: readonly RolloutRecord[],
   exclusions: Exclusions = {},
@@ -71,13 +77,15 @@ function listGood(
   function keysOf({ commit, inputs, content }: Revision): readonly string[] {
     return [`${commit} ${inputs}`, ...(comparesContent === true && content ? [content] : [])];
   }
-  const seen = new Set(from && keysOf(from));
+  const excludedKeys = new Set(from && keysOf(from));
   return records.filter((record, index) => {
     const keys = keysOf(record);
-    const wasLeft = records[index - 1]?.trigger === "rollback";
+    const wasRolledBack = records[index - 1]?.trigger === "rollback";
     const isGood =
-      record.outcome === "succeeded" && !wasLeft && !keys.some((each) => seen.has(each));
-    if (wasLeft || isGood) for (const key of keys) seen.add(key);
+      record.outcome === "succeeded" &&
+      !wasRolledBack &&
+      !keys.some((each) => excludedKeys.has(each));
+    if (wasRolledBack || isGood) for (const key of keys) excludedKeys.add(key);
     return isGood;
   });
 }

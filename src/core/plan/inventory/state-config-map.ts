@@ -51,17 +51,23 @@ export interface StoredState {
   readonly queue: string;
   /** The history of restarts for changed Secrets and ConfigMaps, in the same format as `fights`. */
   readonly restarts: string;
-  /** The latest run of each hook (`renderHookState`); empty if the stack has no hooks. */
+  /** The latest run of each hook (`serializeHookState`); empty if the stack has no hooks. */
   readonly hooks: string;
-  /** The revision of the stack's Helm release, in case its inputs are lost; empty without one. */
+  /**
+   * The revision number of the stack's Helm release, for use if the inputs Secret is lost. Empty if the stack
+   * has no release.
+   */
   readonly release: string;
   /** Digests of the objects that need no dry run after the agent restarts (`Receipts`). */
   readonly receipts: string;
   /** Set for a child stack. */
   readonly child?: ChildRecord | undefined;
-  /** The settings of a child that `revision` was applied with (`describeTarget`). */
+  /** For a child stack, the settings with which `revision` was applied (`describeTarget`). */
   readonly target?: string | undefined;
-  /** The keys of the Secrets that may have the passwords of data that a child has left in the cluster. */
+  /**
+   * The keys of the Secrets that are not pruned, because they may hold the passwords of data that a child has
+   * left in the cluster.
+   */
   readonly keptSecrets?: readonly string[] | undefined;
   /** The latest rollouts (`parseRollouts`). */
   readonly rollouts?: string | undefined;
@@ -71,7 +77,7 @@ export interface StoredState {
   readonly rollback?: string | undefined;
   /** What `onFailure` has done about the last failed rollout. */
   readonly failure?: string | undefined;
-  /** The hot-fixes that have begun. */
+  /** The stack's hot-fixes (`parseHotfixes`). */
   readonly hotfixes?: string | undefined;
   /** The states that notifications have reported. */
   readonly notified?: string | undefined;
@@ -240,7 +246,7 @@ function splitList(text: string | undefined): readonly string[] {
   return (text ?? "").split(",").filter((each) => each !== "");
 }
 
-/** The most Job outcomes stored. A Job beyond the limit may run again after its TTL deletes it. */
+/** The maximum number of stored Job outcomes. A Job beyond the limit may run again after its TTL deletes it. */
 const JOB_ENDS_MAX = 1_000;
 
 /** One line for each Job: `Job.batch/shop/migrate complete 0123456789abcdef`. */
@@ -316,7 +322,7 @@ function isSameSuspension(a: Suspension | undefined, b: Suspension | undefined):
 }
 
 /**
- * Records a revision. A prune confirmation is cleared when its revision is replaced. One for
+ * Records a revision. A prune confirmation is cleared when its revision is replaced. A confirmation for
  * another commit is kept, because that commit may not be fetched yet.
  */
 export function withRevision(

@@ -10,7 +10,7 @@ const failureSchema = rolloutRecordSchema
     content: z.string(),
     /** The last good commit. Absent if the history has none. */
     good: z.string().exactOptional(),
-    /** Set if only inputs have changed since that commit. */
+    /** Set if only inputs have changed since the last good commit. */
     isInputsOnly: z.literal(true).exactOptional(),
     stalled: z.array(z.object({ id: z.string(), reason: z.string(), message: z.string() })),
     /** Set if a hook has started since the last good rollout. */
@@ -19,7 +19,7 @@ const failureSchema = rolloutRecordSchema
     secrets: z.array(z.string()).exactOptional(),
     /** The objects that hold data and were created since the last good rollout. */
     newData: z.array(z.object({ id: z.string(), loss: z.string() })),
-    /** Why the cluster is not rolled back. */
+    /** Why the stack was not rolled back. */
     noRollback: z.string().exactOptional(),
   });
 
@@ -28,18 +28,20 @@ export type Failure = Published<typeof failureSchema>;
 
 const revertSchema = z.object({
   branch: z.string(),
-  /** The failed commits that the pull request is about, and their stacks. */
+  /** The failed commits that the pull request reverts. `stacks` names their stacks. */
   commits: z.array(z.string()),
   stacks: z.array(z.string()),
   /** The failed commits of earlier pull requests, which were merged or closed. */
   settled: z.array(z.string()),
-  /** Set while it is open. */
+  /** Set while the pull request is open. */
   pullRequest: z.object({ number: z.int(), url: z.string() }).exactOptional(),
-  /** Why none is open. */
+  /** Why no pull request is open. */
   noPullRequest: z.string().exactOptional(),
 });
 
-/** The pull request of a configured stack, for its own failure and those of the stacks below it. */
+/**
+ * The revert pull request of a configured stack. It covers the failures of that stack and of its descendants.
+ */
 export type Revert = Published<typeof revertSchema>;
 
 const storedFailureSchema = z.object({
@@ -54,12 +56,12 @@ export type StoredFailure = Published<typeof storedFailureSchema>;
 
 const NOTHING: StoredFailure = {};
 
-/** Text that was edited and is invalid counts as empty. */
+/** Parses the stored failure. Users can edit the ConfigMap, so invalid text counts as empty. */
 export function parseFailure(text = ""): StoredFailure {
   return text === "" ? NOTHING : (storedFailureSchema.safeParse(parseJson(text)).data ?? NOTHING);
 }
 
-/** The text after a change. Equal content gives equal text. */
+/** Merges `change` into the stored text. Equal content gives equal text. */
 export function updateFailure(text: string | undefined, change: StoredFailure): string {
   const updated = JSON.stringify(storedFailureSchema.parse({ ...parseFailure(text), ...change }));
   return updated === "{}" ? "" : updated;

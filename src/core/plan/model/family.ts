@@ -11,7 +11,9 @@ export interface FamilyPrunes {
   /** The orphans of the other stacks that count towards the prune limit. */
   readonly otherOrphans: number;
   readonly otherMembers: number;
-  /** A stack that has not planned its commit, so that the counts may be too low. */
+  /**
+   * The name of a stack of the family that has not planned its commit yet. If set, the counts may be too low.
+   */
   readonly unplanned: string | undefined;
   /** Set for a child that its parent no longer declares. */
   readonly removal: ChildRemoval | undefined;
@@ -20,15 +22,15 @@ export interface FamilyPrunes {
    * stays in the cluster.
    */
   readonly keptSecrets?: readonly string[];
-  /** Whether prunes wait until such Secrets are recorded. A preview records nothing. */
+  /** Whether prunes wait until `keptSecrets` is stored. Not set in a preview, which stores nothing. */
   readonly recordsSecrets?: boolean;
 }
 
 interface ChildRemoval {
-  /** Why nothing is deleted yet. */
+  /** The reason why none of the child's objects is deleted yet. */
   readonly hold: string | undefined;
-  /** A stack that depends on it, and that a rollback keeps. */
+  /** The name of a stack that depends on the removed child, and that a rollback keeps. */
   readonly keptFor?: string | undefined;
-  /** Whether it is older than the rollouts that a rollback undoes, as after a move between parents. */
+  /** Whether the child is older than the rollouts that a rollback undoes, as after a move between parents. */
   readonly predatesRollback?: boolean | undefined;
 }

@@ -1,8 +1,8 @@
 /** The hot-fixes of a stack, as the planner sees them. */
 export interface HotfixView {
-  /** `ended`: the object's edits are still to be reverted. */
+  /** The state of each object's hot-fix. `ended`: the object's edits are still to be reverted. */
   readonly objects: ReadonlyMap<string, "active" | "ended">;
-  /** The annotations that were acted on: `at` by `fingerprint`. */
+  /** Maps the `fingerprint` of each `AnnotatedRequest` that was acted on to its `at` time. */
   readonly requests: ReadonlyMap<string, string>;
 }
 
@@ -18,8 +18,11 @@ export interface HotfixRequest {
 export interface AnnotatedRequest extends HotfixRequest {
   /** Identifies the object and the annotation's text. */
   readonly fingerprint: string;
-  /** When its field manager last wrote (RFC 3339). Empty if unknown. */
+  /** When the annotation's field manager last wrote (RFC 3339). Empty if unknown. */
   readonly at: string;
-  /** `typed`: by a command that sends only what its user entered. `undo`: by `kubectl rollout undo`. */
+  /**
+   * How the annotation was written. `typed`: by a command that sends only what its user entered. `undo`: by
+   * `kubectl rollout undo`.
+   */
   readonly origin: "typed" | "undo" | "unknown";
 }

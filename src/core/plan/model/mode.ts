@@ -14,7 +14,7 @@ import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 export interface ChosenMode {
   readonly mode: Mode;
   readonly origin: "object" | "kind" | "stack";
-  /** The name of the other tool's label or annotation that sets it. */
+  /** The name of the other tool's label or annotation that sets the mode. */
   readonly mark?: string;
 }
 
@@ -53,7 +53,7 @@ export function modeOf(
   return { mode, origin: "object", mark: describeMark(mark) };
 }
 
-/** How messages name the setting. */
+/** The name of the self-heal setting in messages. */
 export const NO_SELF_HEAL = "apply.selfHeal: false";
 
 /** Like `modeOf`, for when only the object's annotation is known. */
@@ -65,7 +65,8 @@ export function chooseMode(
   if (rules.mode === "off") return { mode: "off", origin: "stack" };
   if (objectMode !== undefined) {
     const mode = weakerOf(objectMode, rules.modeMax ?? "enforce");
-    // A limited `create-only` stays the object's own mode, so that it is never pruned later.
+    // If `modeMax` weakens an annotated `create-only`, the origin stays `object`, so that the object is never
+    // pruned later.
     if (mode === objectMode || objectMode !== "enforce") return { mode, origin: "object" };
   }
   const kindMode = rules.modes.get(kindKey(id));

@@ -31,9 +31,9 @@ export type Query =
   | { readonly type: "other-stacks"; readonly ref: ObjectRef }
   /** Whether the stacks of `dependsOn` have rolled out. */
   | { readonly type: "stacks"; readonly ref: ObjectRef }
-  /** Fresh cluster-wide LISTs of the objects that may depend on it in lockstep. */
+  /** Fresh cluster-wide LISTs of the objects that may depend on `ref` through a `lockstep` gate. */
   | { readonly type: "dependents"; readonly ref: ObjectRef }
-  /** A fresh GET and a fresh LIST of its pods. */
+  /** A fresh GET of the object, and a fresh LIST of its pods. */
   | { readonly type: "rollout"; readonly ref: ObjectRef }
   /** A fresh LIST of the pods in the namespace `key`, and of their controllers. */
   | { readonly type: "pods"; readonly ref: ObjectRef; readonly key: string }
@@ -58,7 +58,7 @@ export type Query =
       readonly key: string;
       readonly body: JsonObject;
     }
-  /** A fresh GET at another API version than the one that is read. */
+  /** A fresh GET at an API version other than the one at which the object is normally read. */
   | { readonly type: "at-version"; readonly ref: ObjectRef; readonly key: string }
   /** The version of a target outside the cluster. */
   | ({ readonly type: "external" } & ExternalTarget)
@@ -95,22 +95,22 @@ export interface WriteStep {
   readonly revision: string;
   /** The live object that the decision was made on; `undefined` for a create. */
   readonly live: JsonObject | undefined;
-  /** Moves foreign paths into our entry; empty when nothing has to move. */
+  /** Transfers paths from other field managers to Lockstep's Apply entry. Empty if there are none. */
   readonly transfer: readonly TransferOperation[];
-  /** The paths whose ownership it gives up, formatted by `formatPath`. */
+  /** The paths whose ownership the step gives up, formatted by `formatPath`. */
   readonly releases: readonly string[];
   /** Fields that Git drops and that stay, because allowed managers also own them. */
   readonly retainedFields: readonly Drift[];
-  /** Steps of this plan that must have succeeded before. */
+  /** The objects whose steps in this plan must succeed before this step runs. */
   readonly after: readonly ObjectKey[];
   /** The Secrets and ConfigMaps for which this step restarts the pods. */
   readonly restartsFor: readonly ObjectKey[];
   /**
-   * It omits fields that others changed, so the object may still differ from the last applied state
+   * The body omits fields that others changed, so the object may still differ from the last applied state
    * afterwards.
    */
   readonly isPartial?: boolean;
-  /** With `recreate`: its pods keep running, and the new object adopts them. */
+  /** With `recreate`: the object's pods keep running, and the new object adopts them. */
   readonly keepsPods?: boolean;
 }
 
@@ -124,10 +124,7 @@ export interface AcknowledgeStep {
 
 /** The inputs of a field diff. Its values are not masked. */
 export interface PendingChange {
-  /**
-   * Only in a single pass such as a preview: the write, even if it is held, with the body to
-   * dry-run.
-   */
+  /** The write, even if it is held, with the body to dry-run. Set only in a one-off pass, such as a preview. */
   readonly step: WriteStep | undefined;
   readonly live: JsonObject | undefined;
   /** The last applied body, if it is known. */
@@ -163,19 +160,20 @@ export interface ObjectPlan {
   readonly skip: Skip | undefined;
   readonly step: WriteStep | undefined;
   readonly acknowledge: AcknowledgeStep | undefined;
-  /** An annotation that asks for a hot-fix, and is still to be stored. */
+  /** A hot-fix request from the object's annotation that is not in the state ConfigMap yet. */
   readonly hotfixRequest?: AnnotatedRequest | undefined;
   /** The foreign changes that the step reverts. */
   readonly revertedChanges: readonly ForeignChange[];
   /** The fought-over paths that are no longer reverted. */
   readonly unenforced: UnenforcedPaths;
   /**
-   * Its write waits only for another step of this plan. The next pass follows at once and plans it.
+   * The object's write waits only for another step of this plan. The next pass follows at once and plans the
+   * write.
    */
   readonly waitsForNextPass: boolean;
   /** Another client wrote during the drift check, so the drift is unknown. */
   readonly isDriftUnknown: boolean;
-  /** When time alone may change this decision. */
+  /** When to plan again, because this decision may change without any event. */
   readonly requeueAtMs: number | undefined;
   /** The object's history, updated with this pass's observations. */
   readonly nextHistory: ObjectHistory;
@@ -183,11 +181,11 @@ export interface ObjectPlan {
 
 export interface PlannedDrift {
   readonly drift: Drift;
-  /** What happens to it if the plan's steps succeed. */
+  /** What happens to the drift if the plan's steps succeed. */
   readonly action: DriftAction;
-  /** For `observed`: the mode that leaves it unreverted. */
+  /** For the action `observed`: the mode that leaves the drift unreverted. */
   readonly mode?: NonEnforcingMode;
-  /** Its revert changes the pod template, so that the workload rolls. */
+  /** Reverting the drift changes the pod template, so the workload replaces its pods. */
   readonly rollsPods?: true;
   /**
    * Why the live value cannot be adopted into Git, as far as that is known without reading the
@@ -203,8 +201,8 @@ export interface Plan {
   /** Sorted by tier, then by object key. */
   readonly objects: readonly ObjectPlan[];
   /**
-   * Those of `objects` that are not at rest (`isActive`), have queries, or have a history update;
-   * in the same order.
+   * The entries of `objects` that satisfy `isActive`, have queries or have a history update, in the same
+   * order.
    */
   readonly active: readonly ObjectPlan[];
   readonly orphans: readonly OrphanPlan[];
@@ -216,7 +214,10 @@ export interface Plan {
   readonly externalTargets: readonly ExternalTarget[];
   /** Warnings about manifests and configuration. */
   readonly warnings: readonly Warning[];
-  /** Epoch milliseconds at which time alone may change the decision; `undefined`: only events can. */
+  /**
+   * When to plan again even without an event, in epoch milliseconds. `undefined`: only an event can change the
+   * plan.
+   */
   readonly requeueAtMs: number | undefined;
 }
 
@@ -243,36 +244,36 @@ export interface OrphanPlan {
   readonly confirm?: string;
   /** With `confirm`: `reason` up to the commit trailer, without the alternative command. */
   readonly trailerRequest?: string;
-  /** It has a deletion timestamp. */
+  /** The orphan has a deletion timestamp. */
   readonly terminating?: true;
   /** A hook that is still in Git, and that its delete policy or TTL removes. */
   readonly hook?: true;
-  /** Which data is deleted with it, unless it is kept. */
+  /** Describes the data that deleting the orphan destroys. Not set if the orphan is kept. */
   readonly dataLoss?: string;
   /**
    * The mode annotation of its last manifest in Git, if that manifest is known. `none`: it had no
    * such annotation.
    */
   readonly ownMode?: Mode | "none";
-  /** A protection against deletion that its last manifest had, and that was never applied. */
+  /** A label or annotation against deletion that the object's last manifest had, and that was never applied. */
   readonly unappliedMark?: string;
   /** The other stacks of the configuration that block this prune. */
   readonly blockingStacks: readonly string[];
   /** The objects that block this prune, if nothing else is known to hold it. */
   readonly waits?: readonly ObjectKey[];
-  /** The pod or controller that holds it. */
+  /** The pod or workload that still uses the orphan, and so holds the prune. */
   readonly user?: PodUser;
-  /** The pod that uses it is terminating, or is kept by its operator for a limited time. */
+  /** The pod that uses the orphan is terminating, or is kept by its operator for a limited time. */
   readonly endsByItself?: boolean;
-  /** Set if the object that it waits for cannot become ready while it exists. */
+  /** Set if the orphan waits for an object (`with`) that cannot become ready while the orphan exists. */
   readonly deadlock?: { readonly with: ObjectKey; readonly message: string } | undefined;
-  /** When time alone may change this decision. */
+  /** When to plan again, because this decision may change without any event. */
   readonly requeueAtMs: number | undefined;
   /** The delete. It is `undefined` if the orphan is held, kept or already terminating. */
   readonly step: DeleteStep | undefined;
 }
 
-/** Replaces the desired object's hash in the history of a rejected delete. */
+/** Stored as `desiredHash` in the history of a rejected delete, which has no desired object. */
 export const DELETE_HASH = "delete";
 
 /** Whether the step only gives up ownership or records restart marks. */

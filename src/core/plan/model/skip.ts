@@ -18,11 +18,11 @@ export interface Skip {
   readonly label: string;
   /** The field manager that set the label; empty if unknown. */
   readonly by: string;
-  /** RFC 3339, when its entry was last written; empty when unknown. */
+  /** When that manager's `managedFields` entry was last written (RFC 3339); empty if unknown. */
   readonly at: string;
   /** The value of `skip-until`, shortened if it is long; empty if the skip does not expire. */
   readonly until: string;
-  /** When it expires. */
+  /** When the skip expires. */
   readonly endsAtMs: number | undefined;
 }
 

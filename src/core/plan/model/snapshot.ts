@@ -71,13 +71,13 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly skipsCrds?: boolean | undefined;
   /** `helm.takeOverCrds`: a chart's CRD is applied even if that narrows one of someone else. */
   readonly takesOverCrds?: boolean | undefined;
-  /** Set for a stack with `flux` or `argocd` in `children.from`, and for all stacks below it. */
+  /** Set for a stack with `flux` or `argocd` in `children.from`, and for all its descendants. */
   readonly tools?: ToolRules;
-  /** Set while such a tool still runs, if the stack would otherwise write. */
+  /** Why a stack that would otherwise write only observes: Flux or Argo CD still runs. */
   readonly observesBecause?: string;
-  /** Names the setting of such a tool's object that suspends the stack. */
+  /** Names the setting of a Flux or Argo CD object that suspends the stack. */
   readonly suspendedInGit?: string | undefined;
-  /** Names the setting of such a tool's object that turns pruning off. */
+  /** Names the setting of a Flux or Argo CD object that turns pruning off. */
   readonly pruneBan?: string | undefined;
   readonly fights: FightRules;
   readonly restarts: RestartRules;
@@ -104,7 +104,7 @@ export interface StackWait {
 /** Each list is built at its first use. There may be thousands of stacks, so an ordinary pass must not call `all`. */
 export interface OtherStackLists {
   readonly all: () => readonly OtherStack[];
-  /** At least the stacks with live objects that may refer to others. */
+  /** Includes every stack with live objects that may refer to other objects, and may include more stacks. */
   readonly referring: () => readonly OtherStack[];
 }
 
@@ -172,7 +172,7 @@ export interface Snapshot {
    * object was not read yet.
    */
   readonly observations: ReadonlyMap<ObjectKey, Observation>;
-  /** The last state of deleted Jobs, if the watch delivered it. */
+  /** The last state of each deleted Job, if the watch delivered that state. */
   readonly deletedJobs: ReadonlyMap<ObjectKey, JsonObject>;
   /** The individual edits that the watch observed. */
   readonly edits?: ReadonlyMap<ObjectKey, WatchedHistory>;
@@ -209,7 +209,7 @@ export interface Snapshot {
      * sets.
      */
     readonly replicasPaths?: ReadonlyMap<string, string>;
-    /** Namespaces in which they cannot be listed, with the reason. */
+    /** Namespaces in which autoscalers cannot be listed, with the reason. */
     readonly listFailed: ReadonlyMap<string, string>;
   };
   /** The Secrets and ConfigMaps that the stack's workloads use. */
@@ -221,9 +221,12 @@ export interface Snapshot {
   /** The revision is a rollback: it runs no hooks, and deletes nothing that holds data. */
   readonly isRollback?: boolean;
   readonly hotfixes?: HotfixView;
-  /** The stacks of `dependsOn` that have not rolled out. */
+  /** The stacks of `dependsOn` that have not rolled out. `unread` until a `stacks` query is answered. */
   readonly stackWaits?: readonly StackWait[] | "unread";
-  /** Only in a preview that has missed a Namespace: those that the stack's ancestors would create. */
+  /**
+   * The Namespaces that the stack's ancestors would create. Set only in a preview in which a dry run failed on
+   * a missing Namespace.
+   */
   readonly namespacesAbove?: ReadonlySet<string>;
   /** The other stacks of the config. */
   readonly otherStacks: OtherStackLists;
@@ -261,7 +264,10 @@ export interface Snapshot {
   /** Results of `at-version` queries, by key. */
   readonly versions: ReadonlyMap<string, Observation>;
   readonly history: ReadonlyMap<ObjectKey, ObjectHistory>;
-  /** Whether an earlier run of the agent verified an object with these values. */
+  /**
+   * Whether an earlier run of the agent verified an object with the given values, and stored a digest of them
+   * (a receipt). If so, the drift check needs no dry run.
+   */
   readonly hasReceipt?: ReceiptCheck;
 }
 
@@ -297,7 +303,10 @@ export function isPreflightKey(key: string): boolean {
   return key.startsWith(PREFLIGHT_PREFIX);
 }
 
-/** The key prefix of the probes that a delete relies on. They are valid for one pass. */
+/**
+ * The key prefix of the probes (dry-run creates) that precede the delete of a recreate. They are valid for one
+ * pass.
+ */
 export const RECREATE_PROBE_PREFIX = "recreation";
 
 /** An API error as a value. The adapter has redacted `message`. */
@@ -319,7 +328,10 @@ export interface ObjectHistory {
    * values at that time.
    */
   readonly verified: { readonly desiredHash: string; readonly ownedDigest: string } | undefined;
-  /** Whether `verified` may be stored as a receipt, and in which form. See `Verification`. */
+  /**
+   * Whether `verified` may be stored as a digest in the state ConfigMap (a receipt), and in which form. See
+   * `Verification`.
+   */
   readonly receipt?: Verification["receipt"];
   /** The object's uid when it was last applied or verified. */
   readonly uid: string;
@@ -358,14 +370,14 @@ export interface ObjectHistory {
     | {
         readonly fingerprint: string;
         readonly sinceMs: number;
-        /** When its reported failure makes it `Stalled`, unless it recovers first. */
+        /** When the failure that the object reports makes it `Stalled`, unless it recovers first. */
         readonly failsAtMs?: number;
         readonly reaction?: AwaitedReaction;
       }
     | undefined;
-  /** A rollback cannot apply its change, so its targets do not wait for it. */
+  /** The active rollback cannot apply this object's change, so the object's targets do not wait for it. */
   readonly isRollbackStuck?: true;
-  /** The change of a rollback that an immutable field has prevented. */
+  /** Identifies the rollback's change (uid, revision and digest) that was rejected for an immutable field. */
   readonly immutableFor?: string;
   /** How a Job ended, and for which manifest. */
   readonly ended: JobEnd | undefined;
@@ -374,7 +386,7 @@ export interface ObjectHistory {
    * `undefined`: unknown.
    */
   readonly ownMode: Mode | "none" | undefined;
-  /** A protection against deletion that its last manifest had, and that was never applied. */
+  /** A label or annotation against deletion that the object's last manifest had, and that was never applied. */
   readonly unappliedMark?: string | undefined;
   /**
    * When a changed Secret or ConfigMap was first observed, until the pods restart. In epoch
@@ -382,8 +394,8 @@ export interface ObjectHistory {
    */
   readonly sourcesChangedAtMs: number | undefined;
   /**
-   * Restart marks that are not written to the workload. They are lost when the agent restarts,
-   * which then takes the current content as its baseline.
+   * Restart marks (digests of the workload's Secrets and ConfigMaps) that are not written to the workload.
+   * They are lost when the agent restarts, which then takes the current content as its baseline.
    */
   readonly recordedSources: RecordedSources | undefined;
   /**
@@ -429,7 +441,7 @@ export const NO_HISTORY: ObjectHistory = {
   restarts: NO_FIGHTS,
 };
 
-/** The objects that may depend on one object, from fresh cluster-wide lists. */
+/** The objects that may depend on a given object, from fresh cluster-wide lists. */
 export interface FoundDependents {
   readonly objects: readonly JsonObject[];
   readonly listFailed: readonly UnlistedKind[];

@@ -4,7 +4,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 /** What a stack leaves as it is, so that Flux or Argo CD can manage its objects again. */
 export interface ToolRules {
   readonly names: readonly Conventions[];
-  /** Path patterns of the tools' labels and annotations. */
+  /** Path patterns of the labels and annotations that Flux or Argo CD sets. */
   readonly marks: readonly string[];
   /** Set for a HelmRelease. */
   readonly helmRelease?: { readonly name: string; readonly namespace: string };

@@ -67,8 +67,9 @@ function parseEnd(text: string, nowMs: number): HotfixRequest["end"] | "invalid"
 }
 
 /**
- * `kubectl rollout undo` replaces a Deployment's annotations with those of an earlier ReplicaSet. It
- * names no field manager, so the API server takes the program's name.
+ * Finds when and how the annotation was written. `kubectl rollout undo` replaces a Deployment's annotations
+ * with those of an earlier ReplicaSet. It names no field manager, so the API server records the program's
+ * name.
  * @see https://github.com/kubernetes/kubectl/blob/master/pkg/polymorphichelpers/rollback.go
  */
 function findWriter(live: JsonObject): Pick<AnnotatedRequest, "at" | "origin"> {
@@ -82,8 +83,8 @@ function findWriter(live: JsonObject): Pick<AnnotatedRequest, "at" | "origin"> {
 }
 
 /**
- * Whether a request is still to be acted on. A text that was used before counts again only if it was
- * typed again, because a ReplicaSet or a saved manifest may bring it back.
+ * Whether a request is still to be acted on. An annotation value that was used before counts again only if a
+ * user typed it again, because a ReplicaSet or a saved manifest may restore an old value.
  */
 export function isNewRequest(
   { at, fingerprint, origin }: AnnotatedRequest,

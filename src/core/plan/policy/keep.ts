@@ -12,11 +12,16 @@ import { findSkip } from "../model/skip.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { findOtherAgent } from "./owner.ts";
 
-const MOVING = "it is moving to stack ";
+const MOVING_REASON_PREFIX = "it is moving to stack ";
 
-/** The stack that a kept orphan is moving to. It is pruned after all if that stack drops it first. */
+/**
+ * The stack that a kept orphan is moving to. The orphan is pruned after all if that stack removes it from Git
+ * before taking it over.
+ */
 export function receiverOf({ reason }: { readonly reason: string }): string | undefined {
-  return reason.startsWith(MOVING) ? reason.slice(MOVING.length) : undefined;
+  return reason.startsWith(MOVING_REASON_PREFIX)
+    ? reason.slice(MOVING_REASON_PREFIX.length)
+    : undefined;
 }
 
 /** The reason for keeping an object of Flux or Argo CD. Deleting it would uninstall an application. */
@@ -32,7 +37,7 @@ export function findKeepReason(
     return "Git marks it with argocd.argoproj.io/hook: Skip";
   }
   const otherStack = otherStacks.all().find(({ keys }) => keys?.has(key) === true);
-  if (otherStack !== undefined) return MOVING + otherStack.name;
+  if (otherStack !== undefined) return MOVING_REASON_PREFIX + otherStack.name;
   if (rules.tools?.owns(object) === true) return OF_OTHER_TOOL;
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
@@ -45,9 +50,10 @@ export function findKeepReason(
   if (unappliedMark !== undefined) {
     return `in the last commit that had it, ${unappliedMark}; delete it by hand`;
   }
-  const user = otherStacks.all().find(({ implicitKey }) => implicitKey === key);
+  const namespaceUser = otherStacks.all().find(({ implicitKey }) => implicitKey === key);
   return (
-    explainKeptByRules(object, rules) ?? (user && `stack ${user.name} needs it (createNamespace)`)
+    explainKeptByRules(object, rules) ??
+    (namespaceUser && `stack ${namespaceUser.name} needs it (createNamespace)`)
   );
 }
 

@@ -19,7 +19,7 @@ import {
 /** Which stack owns an object, according to its labels. */
 export type Owner =
   | { readonly kind: "ours" }
-  /** It has no stack's labels, so the first apply takes it over. */
+  /** The object has no stack's labels, so the first apply takes it over. */
   | { readonly kind: "nobody" }
   | { readonly kind: "other"; readonly name: string; readonly partOf: string };
 
@@ -137,7 +137,10 @@ export function findUnlabelledOwner(
   return otherStack && { kind: "other", name: otherStack.name, partOf: otherStack.applySetId };
 }
 
-/** `createNamespace` writes no revision, and the Namespace belongs to no stack. */
+/**
+ * Whether `createNamespace` may have created the object. Such a Namespace has no revision annotation, and
+ * belongs to no stack.
+ */
 function isImplicitNamespace(live: JsonObject): boolean {
   return live["kind"] === "Namespace" && annotationOf(live, CONTROL_KEYS.revision) === undefined;
 }
@@ -151,10 +154,10 @@ interface OtherAgent {
 }
 
 /**
- * Finds the GitOps tool that has marked a live object as its own. A mark that the manifest sets
- * does not count.
+ * Finds the GitOps tool that has marked a live object as its own. A mark that the manifest sets does not
+ * count.
  *
- * @param ignored The tools whose marks stay on purpose.
+ * @param ignored The tools whose labels and annotations Lockstep deliberately leaves in place.
  * @see https://fluxcd.io/flux/components/kustomize/kustomizations/
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking/
  */

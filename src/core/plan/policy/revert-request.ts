@@ -17,7 +17,7 @@ export type RevertScope = "all" | { readonly manager: string };
 export interface RevertRequest {
   /** `undefined` if the annotation is invalid. */
   readonly scope: RevertScope | undefined;
-  /** Why it is invalid, and what is expected; otherwise empty. */
+  /** Why the annotation is invalid, and what is expected; otherwise empty. */
   readonly error: string;
   /** The field manager that set the annotation; empty if unknown. */
   readonly by: string;

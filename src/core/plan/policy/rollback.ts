@@ -9,13 +9,13 @@ import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { holdsData } from "./data-loss.ts";
 
-/** The fields with which operators ask for a volume. */
+/** Matches the names of custom resource fields that request a volume. */
 const STORAGE_FIELD = /^(?:storage|persistence|persistentVolume|volumeClaim)/i;
 
 /**
- * Whether a rollback must not delete the object. No commit asks for such a delete, so a custom
- * resource that the catalogue does not know counts if it asks for storage, or if a finalizer shows
- * that its operator would delete something too.
+ * Whether a rollback must not delete the object, because it may hold data. No user committed such a delete, so
+ * the check is cautious: a custom resource outside the catalogue counts if it requests storage, or if a
+ * finalizer shows that its operator would delete something too.
  */
 export function isSparedByRollback(
   live: JsonObject,

@@ -9,7 +9,10 @@ import {
 } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 
-/** The fields with which operators count the members of a cluster. */
+/**
+ * Matches the names of custom resource fields that set the number of members, such as those of a database
+ * cluster.
+ */
 const COUNT_FIELD = /^(?:replicas|instances|numberOfInstances|count|size|members|shards|nodes)$/;
 
 interface Change {
@@ -20,8 +23,8 @@ interface Change {
 }
 
 /**
- * The field with which a change of an object with data removes members, if their claims may be
- * deleted too. An operator is assumed to delete them.
+ * The path of a field whose change scales down an object with data, if that may delete the claims of the
+ * removed members. For a custom resource, the operator is assumed to delete them.
  */
 export function findLossyScaleDown(change: Change): string | undefined {
   const { live, wanted, applied } = change;
@@ -29,7 +32,7 @@ export function findLossyScaleDown(change: Change): string | undefined {
   const counts = new Map(listCounts(wanted["spec"], "spec"));
   const declared = new Map(listCounts((applied ?? live)["spec"], "spec"));
   return listCounts(live["spec"], "spec").find(
-    // A count that Git never set is a default, or an autoscaler's.
+    // A count that Git never set is a default or was set by an autoscaler, so the change does not lower it.
     ([path, count]) => count > (counts.get(path) ?? (declared.has(path) ? 0 : count)),
   )?.[0];
 }

@@ -8,7 +8,7 @@ import type { OtherStack } from "../model/snapshot.ts";
 import type { Dependents } from "./dependents.ts";
 
 /**
- * Orphans that all depend on each other, directly or not. None can be deleted first, so they are
+ * Orphans that all depend on each other, directly or not. None of them can be deleted first, so they are
  * deleted together.
  */
 export interface OrphanCycle {

@@ -93,8 +93,8 @@ function indexDependents(
     [...live.values()].filter(({ isFinished }) => !isFinished),
     options,
   );
-  // Edges join only neighbouring waves, so the orphans' edges are also computed without the objects
-  // that stay.
+  // Edges join only neighbouring sync waves, so the orphans' edges are also computed without the objects that
+  // stay.
   const orphanResult = dependentsOf(orphanObjects, options);
   const liveOnly = [...liveResult.pairs, ...orphanResult.pairs].filter(
     (each) => !gitPairKeys.has(pairKey(each)),
@@ -160,7 +160,8 @@ function dependentsOf(
   const pairs = edges.flatMap((edge): Pair[] => {
     const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
     const isOrphan = orphans.has(dependent);
-    // An orphan holds its target by a live edge. Any other dependent holds it only by a real use.
+    // A dependent that is itself an orphan holds the prune through any edge of its live object. Any other
+    // dependent holds it only through an edge that implies use, not just order.
     const holdsPrune = isOrphan ? !isInGit : !isOrderOnly(edge);
     if (edge.informational || !orphans.has(target) || !holdsPrune) return [];
     return [{ target, dependent: { id: edge.dependent, isInGit, stack, origin: edge.origin } }];
@@ -215,9 +216,9 @@ const SUPPORT_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Makes orphaned workloads and their permissions wait for orphaned custom resources that have a
- * finalizer. It is unknown which workload is the operator, and without the operator the finalizer
- * is never removed. Adds no cycle.
+ * Makes orphaned workloads and their permissions wait for orphaned custom resources that have a finalizer. It
+ * is unknown which workload is the operator, and without the operator the finalizer is never removed. The
+ * added waits never form a cycle.
  * @param prunable The orphans that are to be deleted.
  */
 export function waitForFinalizers(dependents: Dependents, prunable: readonly Orphan[]): Dependents {
@@ -227,8 +228,8 @@ export function waitForFinalizers(dependents: Dependents, prunable: readonly Orp
   for (const key of deletedFirst) {
     for (const { id } of dependents.get(key) ?? []) deletedFirst.add(objectKey(id));
   }
-  // To avoid a cycle, an orphan that must be deleted before some of these resources waits only for
-  // one that has no dependents.
+  // To avoid a cycle, an orphan that must be deleted before some of these custom resources waits only for a
+  // custom resource that has no dependents.
   const withoutDependents = withFinalizers.find(
     ({ key }) => (dependents.get(key) ?? []).length === 0,
   );

@@ -39,7 +39,8 @@ interface Routes {
  * The object in Git that takes over an orphan's traffic and cannot serve it yet.
  *
  * @param prunable The orphans that are to be deleted.
- * @param plansAwaitingDelete Objects whose change waits for a delete, and so cannot hold it.
+ * @param plansAwaitingDelete Objects whose change waits for a delete, and which therefore must not hold that
+ * delete.
  */
 export function findUnreadySuccessor(
   { object, ref }: Orphan,
@@ -108,8 +109,8 @@ function findFirstUnready(
 }
 
 /**
- * The objects in Git that take over an orphan's traffic. An orphaned Ingress, Service and workload
- * are kept together, so each inherits the successors of the one that routes to it.
+ * The objects in Git that take over an orphan's traffic. An orphaned Ingress, Service and workload are kept
+ * together, so each inherits the successors of the orphan that routes traffic to it.
  */
 function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Manifest[]> {
   const { manifests, orphans } = routes;
@@ -168,7 +169,8 @@ function findBehindSameService(
     commit,
     context,
   );
-  // `lost`: that commit is gone or lacks the Service. If it is only unread, assume a match.
+  // `lost`: that commit is gone or lacks the Service. If the commit has not been read yet, assume that the
+  // Service selected the workload.
   const wasSelected =
     typeof earlierManifest === "object"
       ? selects(selectorOf(earlierManifest.body), workload)
@@ -180,8 +182,8 @@ function findBehindSameService(
 }
 
 /**
- * Whether a LoadBalancer Service replaces the orphaned one. It does not count if it is rejected or
- * asks for the same address, because it may be waiting for the orphan's port or address.
+ * Whether a LoadBalancer Service replaces the orphaned one. The new Service does not count if it is rejected
+ * or asks for the same address, because it may be waiting for the orphan's port or address.
  */
 function isNewLoadBalancer(
   { id, body }: Manifest,

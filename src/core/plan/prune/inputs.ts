@@ -28,7 +28,10 @@ export interface PruneInputs extends OrphanGraph {
   /** The reason to hold prunes for a hook that has not completed. */
   readonly hookHold: string | undefined;
   readonly limitError: ConfirmationRequest | undefined;
-  /** Whether a Secret is kept for data that stays in the cluster, and the state does not say so yet. */
+  /**
+   * Whether a Secret is kept because it may hold the password of data that stays in the cluster, and the state
+   * ConfigMap does not record that yet.
+   */
   readonly hasUnrecordedPassword: boolean;
   /** The object in Git whose rollout may use the orphan. */
   readonly findUsingRollout: (orphan: Orphan) => Queried<ObjectPlan | undefined>;

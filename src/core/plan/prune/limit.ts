@@ -11,18 +11,21 @@ import { findMissingConfirmation } from "../policy/confirmation.ts";
 import type { Orphan } from "./dependents.ts";
 import { findAbandonedData, isNewer } from "./removal.ts";
 
-type Counted = Pick<Orphan, "ref" | "object">;
+type CountedOrphan = Pick<Orphan, "ref" | "object">;
 
 export interface ConfirmationRequest {
   readonly text: string;
-  /** The stack to confirm. It is an ancestor only if several stacks prune, because that confirms them all. */
+  /**
+   * The stack on which the user confirms the prune. It is an ancestor only if several stacks prune, because
+   * confirming the ancestor confirms them all.
+   */
   readonly stack: string;
 }
 
 /**
- * Why the prune needs confirmation: Git has no objects, a child with data is removed or replaced, or the
- * prune limit is exceeded. A wrong path, a renamed folder or truncated generator output looks just like an
- * intended removal. The limit counts a configured stack together with all stacks below it.
+ * Why the prune needs confirmation: Git has no objects, a child with data is removed or replaced, or the prune
+ * limit is exceeded. A wrong path, a renamed folder or truncated generator output looks just like an intended
+ * removal. The limit counts a configured stack together with all its descendants.
  */
 export function explainPruneLimit(
   orphans: readonly Orphan[],
@@ -71,7 +74,10 @@ export function exceedsLimit(
   return count > objectsMax && count * 100 > percentMax * members;
 }
 
-/** How many of a plan's orphans count towards the limit for the other stacks. Confirmed ones do not. */
+/**
+ * How many of a plan's orphans count towards the prune limit that the stack shares with its parent, children
+ * and siblings. None count once the prune is confirmed.
+ */
 export function countPlannedPrunes({ orphans, revision }: Plan, snapshot: Snapshot): number {
   if (snapshot.confirmedPrune === revision) return 0;
   const prunable = orphans.flatMap(({ ref, action, hook }) => {
@@ -81,8 +87,11 @@ export function countPlannedPrunes({ orphans, revision }: Plan, snapshot: Snapsh
   return countPrunes(prunable, snapshot);
 }
 
-/** Orphans that need their own confirmation do not count, or they would hold the others. */
-function countPrunes(prunable: readonly Counted[], snapshot: Snapshot): number {
+/**
+ * Counts the orphans for the prune limit. Orphans that need their own confirmation do not count, or they could
+ * exceed the limit and so hold the other orphans.
+ */
+function countPrunes(prunable: readonly CountedOrphan[], snapshot: Snapshot): number {
   const toDelete = prunable.filter(
     ({ object }) =>
       !isTerminating(object) &&
@@ -98,7 +107,10 @@ function countPrunes(prunable: readonly Counted[], snapshot: Snapshot): number {
  */
 const RENAMED_KINDS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "Job.batch"]);
 
-/** @see https://github.com/kubernetes-sigs/kustomize/blob/master/api/hasher/hasher.go */
+/**
+ * The hash suffix that kustomize appends to generated names.
+ * @see https://github.com/kubernetes-sigs/kustomize/blob/master/api/hasher/hasher.go
+ */
 const KUSTOMIZE_HASH = /-[24-9bcdfghkmt]{10}$/;
 
 /** A name suffix that looks like a checksum, revision or version. */
@@ -109,7 +121,10 @@ const GENERATED_SUFFIX = /[-.](?:[a-z]*\d[a-z\d]*|[a-f]{5,})(?:[-.]\d+)*$/;
  * kustomize's hash certainly marks a version. Other suffixes may just number separate objects, so
  * each new object then replaces only one orphan.
  */
-function withoutReplaced(orphans: readonly Counted[], snapshot: Snapshot): readonly Counted[] {
+function withoutReplaced(
+  orphans: readonly CountedOrphan[],
+  snapshot: Snapshot,
+): readonly CountedOrphan[] {
   const matchedManifests = new Set<Manifest>();
   return orphans.filter(({ ref, object }) => {
     const stem = stemOf(ref.id);

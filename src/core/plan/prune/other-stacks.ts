@@ -25,8 +25,8 @@ export interface OtherStackUse {
 }
 
 /**
- * The objects of other stacks that use the orphans, according to those stacks' last passes. One
- * commit may remove both an object here and its use there; it is in use until that change has
+ * The objects of other stacks that use the orphans, according to those stacks' last passes. One commit may
+ * remove both an object from this stack and its use from another; the object is in use until that change has
  * rolled out.
  */
 export function findOtherStackUses(

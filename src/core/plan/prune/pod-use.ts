@@ -17,7 +17,7 @@ export const USED_BY_PODS: ReadonlySet<string> = new Set([
   "ServiceAccount",
 ]);
 
-/** How often a hold is checked again if no watch reports its end. */
+/** How often a prune that pods hold is checked again, in case no watch reports that they are gone. */
 export const POD_USE_RECHECK_MS = 15_000;
 
 /**

@@ -10,7 +10,10 @@ import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { findDataLoss, holdsData } from "../policy/data-loss.ts";
 import type { Orphan } from "./dependents.ts";
 
-/** These hold no data of their own, so they matter only if they are deleted. */
+/**
+ * Kinds that contain other objects and hold no data of their own. Data is at risk only if such an object is
+ * deleted.
+ */
 export const CONTAINER_KINDS: ReadonlySet<string> = new Set([
   "CustomResourceDefinition.apiextensions.k8s.io",
   "Namespace",
@@ -22,21 +25,21 @@ function findDataHolders(orphans: readonly Orphan[], snapshot: Snapshot): readon
     ({ key, ref, object, keepReason }) =>
       holdsData(object, snapshot.rules) &&
       (keepReason === undefined ||
-        (!CONTAINER_KINDS.has(kindKey(ref.id)) && findSuccessor(key, snapshot) === undefined)),
+        (!CONTAINER_KINDS.has(kindKey(ref.id)) && findReceivingStack(key, snapshot) === undefined)),
   );
 }
 
 /**
- * The data holders of a child that is removed, or replaced. A child whose namespace, path or
- * release changes loses its objects just as a removed one does. This is detected as a namespace in
- * which every desired object is newer than the orphans.
+ * The orphans that hold data, if their stack is a child that is removed or replaced. A child whose namespace,
+ * path or release changes loses its objects just as a removed one does. Such a replacement is detected as a
+ * namespace in which every desired object is newer than the orphans.
  */
 export function findAbandonedData(
   orphans: readonly Orphan[],
   snapshot: Snapshot,
 ): readonly Orphan[] {
   const { desired, family } = snapshot;
-  // A rollback keeps all data, and what it needs.
+  // A rollback abandons no data: it keeps every object with data, and the objects that those need.
   if (family === undefined || snapshot.isRollback === true) return [];
   const holders = findDataHolders(orphans, snapshot);
   if (family.removal !== undefined) return holders;
@@ -86,8 +89,8 @@ export function keepPasswords(orphans: readonly Orphan[], snapshot: Snapshot): r
 }
 
 /**
- * Whether a kept Secret is not yet recorded in the state. Once the StatefulSet is deleted, only
- * that record shows why it is kept.
+ * Whether a kept Secret is not yet recorded in the state ConfigMap. Once the object with the data, such as a
+ * StatefulSet, is deleted, only that record shows why the Secret is kept.
  */
 export function hasUnrecordedPassword(orphans: readonly Orphan[], { family }: Snapshot): boolean {
   return (
@@ -99,7 +102,10 @@ export function hasUnrecordedPassword(orphans: readonly Orphan[], { family }: Sn
   );
 }
 
-/** The Secrets to record as kept: those of the plan, and the recorded ones unless Git has them again. */
+/**
+ * The Secrets to record as kept: those that the plan keeps, and those already recorded unless Git has them
+ * again.
+ */
 export function updateKeptSecrets(
   recorded: readonly string[],
   plan: Plan,
@@ -119,12 +125,12 @@ export function findMoves({ orphans }: Plan, snapshot: Snapshot): ReadonlyMap<Ob
   return new Map(
     orphans.flatMap(({ ref, action }) => {
       const key = objectKey(ref.id);
-      const successor = action === "keep" ? findSuccessor(key, snapshot) : undefined;
-      return successor === undefined ? [] : [[key, successor] as const];
+      const receivingStack = action === "keep" ? findReceivingStack(key, snapshot) : undefined;
+      return receivingStack === undefined ? [] : [[key, receivingStack] as const];
     }),
   );
 }
 
-function findSuccessor(key: ObjectKey, { otherStacks }: Snapshot): string | undefined {
+function findReceivingStack(key: ObjectKey, { otherStacks }: Snapshot): string | undefined {
   return otherStacks.all().find(({ keys }) => keys?.has(key) === true)?.name;
 }

@@ -28,7 +28,8 @@ export function keepRollbackData(
     snapshot.family?.removal && holders.find(({ ref }) => !CONTAINER_KINDS.has(kindKey(ref.id)));
   for (const { key, ref, object } of orphans) {
     if (reasons.has(key)) continue;
-    // A generated password exists only in its Secret, and no reference need show who reads it.
+    // A generated password exists only in its Secret, and may be read without any visible reference. So any
+    // Secret may be a password.
     const isPassword = kindKey(ref.id) === "Secret" && retentionOf(object) !== "disposable";
     if (keptFor !== undefined) {
       reasons.set(key, `stack ${keptFor} needs it, and a rollback keeps that`);
@@ -42,7 +43,8 @@ export function keepRollbackData(
   }
   const kept = context.select(selectKept);
   if (holders.length + kept.size > 0) addNeeded(reasons, orphans, context, [...kept.keys()]);
-  // Another reason would say how to have it pruned, although the newest commit still declares it.
+  // The rollback's reason replaces any other. Another reason would tell the user how to prune the object,
+  // although the newest commit still declares it.
   return orphans.map((each) => ({ ...each, keepReason: reasons.get(each.key) ?? each.keepReason }));
 }
 
@@ -57,7 +59,9 @@ function selectDataNamespace(key: ObjectKey, { snapshot }: PlanContext): string 
   return isData ? idOf(live).namespace : undefined;
 }
 
-/** Adds the targets of the kept objects. Their prunes would otherwise wait for ever. */
+/**
+ * Adds to `reasons` the orphans that the kept objects depend on. Their prunes would otherwise wait for ever.
+ */
 function addNeeded(
   reasons: Map<ObjectKey, string>,
   orphans: readonly Orphan[],

@@ -40,12 +40,12 @@ import { needsResourceOf } from "./contention.ts";
 import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
 
 /**
- * Finds a workload or custom resource whose unfinished rollout may use an orphan in a way that no
- * pod spec shows: its older pods may connect to it, or read it through the API. The cache can show
- * such a use. For objects that this commit changed, only fresh reads rule it out, and they are
- * queried in one round.
+ * Finds a workload or custom resource whose unfinished rollout may use an orphan in a way that no pod spec
+ * shows: its older pods may connect to it, or read it through the API. The cache can show such a use. For
+ * objects that this commit changed, only fresh reads rule it out, and they are queried in one round.
  *
- * @param plansAwaitingDelete Objects whose change waits for a delete, and so cannot hold it.
+ * @param plansAwaitingDelete Objects whose change waits for a delete, and which therefore must not hold that
+ * delete.
  * @returns A function that gives the object that an orphan waits for.
  */
 export function findUnfinishedRollout(
@@ -327,7 +327,8 @@ function findOperatorPodUse(
   if (pods.some((pod) => mayBelongTo(pod, ref.id, context))) {
     return possibleUseIf(!USED_BY_PODS.has(kindKey(orphan)));
   }
-  // It reports a running version but has no pods here, so they run where we cannot list them.
+  // The resource reports a running version but has no pods in these namespaces. They run elsewhere, and may
+  // use the orphan.
   return possibleUseIf(version.running.length > 0);
 }
 

@@ -5,7 +5,7 @@ import type { OrphanCycle } from "./cycles.ts";
 import type { Dependents, LiveDependent, Orphan } from "./dependents.ts";
 import type { OtherStackUse } from "./other-stacks.ts";
 
-/** The most objects that one reason names. */
+/** The maximum number of objects that one reason names. */
 const WAITS_MAX = 5;
 
 /** The dependencies on the orphans, and the cycles among them. */

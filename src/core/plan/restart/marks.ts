@@ -90,7 +90,10 @@ interface RestartInputs {
   /** The marks on the live workload; `undefined` if it is absent. */
   readonly liveMarks: RestartMarks | undefined;
   readonly observedSources: readonly ObservedSource[];
-  /** Sources whose changes an operator handles. They only get a uid label, and restart nothing. */
+  /**
+   * Sources whose changes an operator handles. The object only gets a label with each source's uid, and
+   * Lockstep restarts nothing.
+   */
   readonly labelOnly: readonly ConfigSource[];
 }
 
@@ -134,8 +137,8 @@ function isImplicitAndUnmarked({ item: { manifest }, liveMarks }: RestartInputs)
 }
 
 /**
- * Whether the baseline can stay in memory until the workload or one of its sources changes. An
- * earlier version of Lockstep applied it without marks, and an upgrade must write nothing.
+ * Whether the workload's restart marks can stay in memory until it or one of its sources changes. An earlier
+ * version of Lockstep applied the workload without marks, and upgrading Lockstep must write nothing.
  */
 function canStayUnmarked(inputs: RestartInputs, { isRestartOnly, markDecision }: Timing): boolean {
   return (
@@ -183,7 +186,12 @@ function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   const sources = observedSources.map(({ current, predicted }) =>
     isRestartOnly ? current : (predicted ?? current),
   );
-  const markDecision = decideSourceMarks(inputs, sources, findKnownMarks(inputs, context), context);
+  const markDecision = decideSourceMarks(
+    inputs,
+    sources,
+    findBaselineMarks(inputs, context),
+    context,
+  );
   const { isSinglePass = false, nowMs, rules } = context.snapshot;
   const notDue = { markDecision, isRestartOnly, ...NOT_DUE };
   if (markDecision.changed.length === 0) return notDue;
@@ -212,7 +220,7 @@ function findRestartDeferral(
  * The marks to compare the sources with. A workload that was never applied takes the current
  * content as its baseline.
  */
-function findKnownMarks(inputs: RestartInputs, context: PlanContext): RestartMarks | undefined {
+function findBaselineMarks(inputs: RestartInputs, context: PlanContext): RestartMarks | undefined {
   const { item, liveMarks, observedSources } = inputs;
   const marks = chooseKnownMarks(item.history.recordedSources, liveMarks);
   if (isImplicitAndUnmarked(inputs) && marks === liveMarks) {
@@ -224,8 +232,8 @@ function findKnownMarks(inputs: RestartInputs, context: PlanContext): RestartMar
 }
 
 /**
- * Whether this pass writes a source. The restart then waits: reverted content must not cause one,
- * and changed content joins the same restart.
+ * Whether this pass writes a source. The restart then waits: reverted content must not cause a restart, and
+ * changed content joins the same restart.
  */
 function isSourceBeingWritten(sources: readonly ObservedSource[]): boolean {
   return sources.some(
@@ -302,7 +310,7 @@ function findPredictedChanges(inputs: RestartInputs, context: PlanContext): read
   const { changed } = decideSourceMarks(
     inputs,
     predictions,
-    findKnownMarks(inputs, context),
+    findBaselineMarks(inputs, context),
     context,
   );
   return keysOf(inputs.item, changed);
@@ -349,7 +357,8 @@ function mustWaitForRollout(item: ObjectState, context: PlanContext): boolean {
 }
 
 /**
- * The marks from the history if the workload's own have not changed since, and else the workload's.
+ * The marks from the history, unless the marks on the workload have changed since those were recorded. In that
+ * case, the workload's marks.
  */
 function chooseKnownMarks(
   recordedSources: RecordedSources | undefined,

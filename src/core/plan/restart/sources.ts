@@ -186,8 +186,9 @@ function needsDirectRead(
 }
 
 /**
- * The Secrets and ConfigMaps to read before a workload's pods are replaced. A stale cache would restart it for old content. And
- * new pods see a source that was created without the watch label, so labelling it later must not restart them again.
+ * The Secrets and ConfigMaps to read before a workload's pods are replaced. A stale cache would restart the
+ * workload for old content. Also, new pods see a source that was created without the watch label, so labelling
+ * that source later must not restart them again.
  */
 export function findSourceQueries(
   { mode, restart }: ObjectState,

@@ -217,7 +217,10 @@ export function acknowledgeRevertRequest(item: ObjectState, decision: Decision):
   return { ...decision, acknowledge: { ref, live, annotations: [CONTROL_KEYS.revert] } };
 }
 
-/** Plans the removal of a hot-fix annotation that was acted on, so that it is copied no further. */
+/**
+ * Plans the removal of a hot-fix annotation that was acted on, so that it is not copied to further objects,
+ * such as a new ReplicaSet.
+ */
 export function acknowledgeHotfixRequest({ live, ref }: ObjectState, decision: Decision): Decision {
   if (live === undefined || !decision.hotfix.hasUsedRequest) return decision;
   const annotations = [...(decision.acknowledge?.annotations ?? []), CONTROL_KEYS.hotfix];

@@ -10,7 +10,7 @@ import type { RevertScope } from "../policy/revert-request.ts";
 /** The decision for one object, before it is turned into a plan. */
 export interface Decision {
   readonly step: WriteStep | undefined;
-  /** Only for a diff: the step of a held change, once its gates open. */
+  /** The step that a held change will take once its gates open. It is used only to show a diff. */
   readonly heldStep?: WriteStep;
   readonly acknowledge: AcknowledgeStep | undefined;
   /** Which drift the step reverts. */
@@ -19,7 +19,7 @@ export interface Decision {
   readonly overrides: readonly GateOverride[];
   readonly error: WriteError | undefined;
   readonly drift: DriftDecision;
-  /** Its `kept` edits are not in `drift`. */
+  /** The object's hot-fix. The edits in `hotfix.kept` are left out of `drift`. */
   readonly hotfix: HotfixDecision;
   readonly preflight: ObjectHistory["preflight"];
   /** A cluster read is outstanding, so the decision is provisional. */

@@ -81,7 +81,10 @@ function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean
   return isLastApplied(path) || (kind === "legacy" && manager === "kubectl-client-side-apply");
 }
 
-/** Whether the only difference is the release marker on an object that is in Git again. That is not drift. */
+/**
+ * Whether the only difference is the `managedFields` entry that marks a released object, on an object that is
+ * in Git again. That is not drift.
+ */
 function isReleaseMarker({ concerns, drift }: FoundDrift, { lastApplied }: ObjectState): boolean {
   return concerns === "lost" && drift.manager === MARKER_MANAGER && lastApplied.kind === "none";
 }
@@ -199,8 +202,8 @@ interface FightDescription {
 }
 
 /**
- * Reports the fights over an object. Once a revert budget is spent, the warning stays until a whole
- * window passes without a foreign change, even if this pass finds no drift.
+ * Reports the fights over an object. Once its reverts are rate-limited, the warning stays until a whole
+ * rate-limit window passes without a foreign change, even if this pass finds no drift.
  */
 export function describeFight(
   item: ObjectState,

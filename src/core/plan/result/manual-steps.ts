@@ -10,7 +10,7 @@ import { explainOutdatedClaims } from "../statefulsets/claims.ts";
 export interface ManualStep {
   /** Names the objects and the command. */
   readonly message: string;
-  /** Set if waiting is known not to help. */
+  /** Set if the rollout is known to be stuck until the user takes this step. */
   readonly cause: StallCause | undefined;
 }
 

@@ -203,8 +203,8 @@ function appliedRevisionOf(item: ObjectState, rules: StackRules): string {
   const live = findOwnLiveObject(item);
   const annotatedRevision =
     live === undefined ? undefined : readWrittenRevision(live, item.history.appliedRevision, rules);
-  // For an object that another stack owns, the revision is kept only while Git has a take-over
-  // annotation. It shows that the annotation, which works once, was already used.
+  // For an object that another stack owns, the revision is kept only while Git has a take-over annotation. The
+  // revision shows that the annotation, which works once, was already used.
   const isForgotten = item.owner.kind === "other" && item.takeOver.kind === "not-wanted";
   return annotatedRevision ?? (isForgotten ? "" : item.history.appliedRevision);
 }

@@ -31,7 +31,7 @@ export function describeRestart(
 
 const SUSPENDED_TEXT = "its pods are not restarted while the stack is suspended";
 
-/** The most sources that one message names. */
+/** The maximum number of Secrets and ConfigMaps that one message names. */
 const NAMES_MAX = 3;
 
 function listNames(names: readonly string[]): string {
@@ -63,8 +63,8 @@ interface RateLimitDescription {
 }
 
 /**
- * Reports sources that restart the workload too often, until a whole window passes without a
- * change.
+ * Reports Secrets and ConfigMaps that restart the workload too often, until a whole rate-limit window passes
+ * without a change.
  */
 export function describeRestartRateLimit(
   { history, restart }: ObjectState,

@@ -8,8 +8,8 @@ import { type PlanContext, type Queried, withoutQueries } from "../context/plan-
 import type { ObjectState } from "../desired/object-state.ts";
 
 /**
- * How long the failure of a custom resource must last before it counts. Operators also report errors that they retry at once,
- * and replace a failing workload in several steps.
+ * How long the failure of a custom resource must last before the resource is `Stalled`. Operators also report
+ * errors that they retry at once, and replace a failing workload in several steps.
  */
 const ERROR_GRACE_MS = 10_000;
 

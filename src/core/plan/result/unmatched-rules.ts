@@ -52,7 +52,8 @@ export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
 
 function listRules(rules: StackRules): readonly PathRule[] {
   return [
-    // Flux and Argo CD repositories give the same rules to many stacks, of which few need them.
+    // Do not warn about rules that come from Flux or Argo CD. Their repositories give the same rules to many
+    // stacks, and few of those need them.
     ...rules.ignore
       .filter(
         ({ isPointer }) => isPointer !== true && rules.tools?.names.includes("argocd") !== true,

@@ -32,12 +32,15 @@ export interface RuleList<Subject, Hold> {
 
 export const PASS: Check<never> = { kind: "pass" };
 
-/** Passes if there are no queries. */
+/** Requests these queries, or passes if there are none. */
 export function needs(queries: readonly Query[]): Check<never> {
   return queries.length === 0 ? PASS : { kind: "needs", queries };
 }
 
-/** @param queries Reads whose results may end the hold. */
+/**
+ * A result that holds the write or prune.
+ * @param queries Reads whose results may end the hold.
+ */
 export function holdWith<Hold>(
   hold: Hold,
   until: Until,

@@ -8,14 +8,16 @@ import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/o
 import type { OtherAgentStatus } from "../../report/documents/status-document.ts";
 import type { StackRules } from "../model/snapshot.ts";
 
-/** What the cluster shows about the reconciling of one kind of Flux or Argo CD. */
+/**
+ * Whether a controller of Flux or Argo CD still reconciles one of that tool's kinds, according to the cluster.
+ */
 export type KindActivity =
   | { readonly state: "stopped" }
   | { readonly state: "unknown"; readonly title: string; readonly reason: string }
   | {
       readonly state: "running";
       readonly title: string;
-      /** Names what has to be stopped. */
+      /** Names the controller that the user has to stop. */
       readonly controller: string;
       readonly objects: ReadonlyMap<ObjectKey, Reconciled>;
     };
@@ -24,7 +26,7 @@ export type KindActivity =
 export interface Reconciled {
   readonly id: ObjectId;
   readonly isSuspended: boolean;
-  /** The folders that it applies. */
+  /** The repository folders that the object applies. */
   readonly paths: readonly string[];
 }
 
@@ -46,7 +48,10 @@ export function readReconciled(live: JsonObject): Reconciled {
   };
 }
 
-/** Whether a workload is the controller's, and has or wants pods. So a restart of its pod is no stop. */
+/**
+ * Whether a workload runs this controller, and has or wants pods. A restart of its pod therefore does not
+ * count as a stop.
+ */
 export function isRunningWorkload(workload: JsonObject, { name }: Controller): boolean {
   const names = [idOf(workload).name, labelOf(workload, "app.kubernetes.io/component") ?? ""];
   const counts = [
@@ -65,8 +70,9 @@ export function leaseEndOf(lease: JsonObject): number {
 }
 
 /**
- * Whether the old agent still reconciles a stack, or may do so. The stack's live object decides. If
- * there is none, the nearest ancestor's does, because the agent is then about to create it.
+ * Whether Flux or Argo CD still reconciles a stack, or may do so. The live object that declares the stack,
+ * such as a Kustomization, decides. If there is none, that of the nearest ancestor decides, because the tool
+ * is then about to create the missing object.
  *
  * @param lineage The stack, then its ancestors up to the configured one.
  * @param activities By `Kind.group`.
@@ -90,7 +96,10 @@ export function findOtherAgentStatus(
   return undefined;
 }
 
-/** No object declares a configured stack, so any counts that applies its folder or one above. */
+/**
+ * Checks a stack from the configuration file. No Flux or Argo CD object declares such a stack, so any object
+ * counts that applies the stack's folder or a parent folder.
+ */
 function findByPath(
   path: string,
   activities: ReadonlyMap<string, KindActivity>,
@@ -122,7 +131,7 @@ function describeUnknown({
   return { state: "unknown", message: `cannot tell whether ${title} still runs: ${reason}` };
 }
 
-/** The rules while the old agent runs: at most mode `observe`, whatever an annotation says. */
+/** The stack's rules while Flux or Argo CD still runs: at most mode `observe`, whatever an annotation says. */
 export function observingRules(
   rules: StackRules,
   { message }: Pick<OtherAgentStatus, "message">,

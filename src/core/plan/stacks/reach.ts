@@ -11,20 +11,20 @@ export interface Reach {
   readonly words: ReadonlySet<string>;
 }
 
-/** Why another stack may have manifests that are not known. */
+/** Why some or all of another stack's manifests are unknown. */
 export interface LoadProblem {
   /** A clause that follows "stack db, " in a message. */
   readonly reason: string;
-  /** `undefined` if it may concern any object. */
+  /** Which objects the stack may take over or use. `undefined` if that may be any object. */
   readonly reach?: Reach | undefined;
 }
 
 export interface StackWithLoadProblem extends OtherStack {
-  /** Set if it is broken, or `keys` may be incomplete. */
+  /** Set if the stack is broken, or if its `keys` may be incomplete. */
   readonly loadProblem?: LoadProblem | undefined;
 }
 
-/** A dot separates words, so that a Service is found in its DNS name. */
+/** Splits text into words. A dot separates words, so that a Service's name is found in its DNS name. */
 export function wordsOf(text: string): readonly string[] {
   return text.match(/[\w-]+/g) ?? [];
 }
@@ -35,7 +35,10 @@ export function namespacesIn(text: string): readonly string[] {
   return [...matches].map(([, name = ""]) => name);
 }
 
-/** A template may compute any name, so a cluster-scoped object always matches. */
+/**
+ * Whether a stack with this reach may take over or use the object. A template may compute any name, so a
+ * cluster-scoped object always matches.
+ */
 export function isWithinReach(object: JsonObject, { namespaces, words }: Reach): boolean {
   const id = idOf(object);
   return (

@@ -35,9 +35,9 @@ export interface Dependency {
   readonly status: StackStatus;
   /** The dependency's newest commit, fetched after the dependent's own. */
   readonly tip: string;
-  /** False if nothing will apply its pending changes. */
+  /** False if no agent is running that would apply the dependency's pending changes. */
   readonly hasAgent: boolean;
-  /** Whether the dependent may see the names of its objects. */
+  /** Whether the dependent stack may see the names of the dependency's objects. */
   readonly isVisible: boolean;
 }
 

@@ -50,12 +50,18 @@ export class StackSet {
   }
 }
 
-/** Whether `stack` was declared by `other`, directly or not. It then depends only on its own objects. */
+/**
+ * Whether `stack` is a child or a later descendant of `other`. If it `dependsOn` that ancestor, it waits only
+ * for the ancestor's own objects.
+ */
 export function descendsFrom(stack: StackConfig, other: string): boolean {
   return stack.parent?.lineage.includes(other) === true;
 }
 
-/** The node `name/*` stands for a stack together with its children. */
+/**
+ * The stacks that are in a cycle of `dependsOn`. In the graph, the node `name/*` stands for a stack together
+ * with its descendants.
+ */
 function findNamesInCycles(stacks: readonly StackConfig[]): ReadonlySet<string> {
   const childrenOf = groupBy(stacks, ({ parent }) => parent?.name);
   const graph = new Map<string, readonly string[]>();

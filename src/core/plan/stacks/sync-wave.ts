@@ -5,10 +5,12 @@ import type { StackWait } from "../model/snapshot.ts";
 import type { Dependency } from "./rollout.ts";
 
 /**
- * The wait for an earlier sync wave of Argo CD, if it still applies. There, waves only order the
- * creation and change of Applications, so a broken one never holds the others' commits. Here a wave
- * that will not progress by itself holds only a first installation, and not even that if the wave
- * has only rejected a new commit.
+ * Returns the wait for a stack in an earlier Argo CD sync wave, or `undefined` if it no longer applies.
+ *
+ * In Argo CD, waves only order the creation and change of Applications, so a broken Application never holds
+ * the commits of the others. To match that, an earlier stack that will not progress by itself holds only the
+ * first installation of the waiting stack. It holds nothing if it is installed and has only rejected a new
+ * commit.
  *
  * @param own The status of the stack that waits.
  */

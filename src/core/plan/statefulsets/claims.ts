@@ -20,7 +20,7 @@ import { type PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { WriteError } from "../model/snapshot.ts";
 
-/** The most claims that one message names. The others are named once these are fixed. */
+/** The maximum number of claims that one message names. The others are named once these are fixed. */
 const NAMES_MAX = 10;
 
 const SIZE_PATH = ["spec", "resources", "requests", "storage"] as const;

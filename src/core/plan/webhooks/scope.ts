@@ -57,8 +57,8 @@ export function failsClosed(webhook: Json): boolean {
 /**
  * Whether the outage of a webhook rejects no more requests after a change than before it.
  *
- * @param blocked Requests that the outage rejects now. A filter that may exempt one of them can
- * change in any way.
+ * @param blocked Requests that the outage rejects now. A filter may change in any way if it may then exempt
+ * one of them.
  */
 export function rejectsNoMore(
   next: Json,

@@ -27,11 +27,10 @@ import { assessPresence, assessReady, assessRolledOut } from "./rolled-out.ts";
 import { desiredVersionOf, maxVersionOf, plannedVersionOf } from "./version-bounds.ts";
 
 /**
- * Checks the gate of one edge before a change of its dependent. Informational edges are always
- * open, and so are `lockstep` edges, which `checkSkew` handles.
+ * Checks the gate of one edge before a change of its dependent. Informational edges, which are only displayed,
+ * are always open, and so are `lockstep` edges, which `checkSkew` handles.
  *
- * The caller must make sure that the target's rollout status is fresh before it acts on an open
- * gate.
+ * The caller must make sure that the target's rollout status is fresh before it acts on an open gate.
  */
 export function evaluateGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): GateResult {
   const { edge, endpoint: target } = resolvedEdge;

@@ -31,11 +31,14 @@ export interface SkewWrite {
    * object, and for its dependents as a downgrade.
    */
   readonly isRecreate?: boolean;
-  /** The edges to the object's targets. Only non-informational `lockstep` edges are checked. */
+  /**
+   * The edges to the object's targets. Only `lockstep` edges are checked, unless they are only displayed
+   * (`informational`).
+   */
   readonly targets: readonly ResolvedEdge[];
   /**
-   * The edges from the object's dependents, in Git or live, including orphans and other stacks'
-   * objects. Only non-informational `lockstep` edges are checked.
+   * The edges from the object's dependents, in Git or live, including orphans and other stacks' objects. They
+   * are filtered like `targets`.
    */
   readonly dependents: readonly ResolvedEdge[];
 }

@@ -131,8 +131,8 @@ function assessVersionGap(otherVersions: readonly string[], desiredVersion: Vers
 }
 
 /**
- * Whether the kind is expected to report its running version. Many kinds have only `spec.version`.
- * If the CRD cannot be read, the answer is yes.
+ * Whether the kind is expected to report its running version. Many kinds have only `spec.version`. If the CRD
+ * cannot be read, a status version is expected.
  */
 function reportsVersion({ object, facts }: RolloutStatus, { paths }: VersionOptions): boolean {
   if (paths.get(kindKey(idOf(object)))?.running !== undefined) return true;

@@ -17,17 +17,20 @@ import { needs, PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./subject.ts";
 
 /**
- * In a rollback, holds a workload until the workloads that were rolled out after it are back, or
- * cannot go back. Their own gates to it are open meanwhile (`isDowngradeHeld`).
+ * In a rollback, holds a workload until the workloads that were rolled out after it have been rolled back, or
+ * are found unable to roll back. Meanwhile the gates from those dependents to the workload are open
+ * (`isDowngradeHeld`).
  */
 export function checkDependentsFirst(subject: GateSubject): ApplyCheck {
   const { item, edges, context } = subject;
   if (edges.skew.blockers.some(({ reason }) => reason === "VersionAhead")) return PASS;
-  const blocker = mayWait(subject) ? context.shared(findReturning).get(item.key) : undefined;
+  const blocker = mayWait(subject)
+    ? context.shared(findRollingBackDependents).get(item.key)
+    : undefined;
   return blockWith(blocker === undefined ? [] : [blocker], "event");
 }
 
-/** Confirms with fresh reads that the direct dependents are back. */
+/** Confirms with fresh reads that the direct dependents have been rolled back. */
 export function checkDependentsRead(subject: GateSubject): ApplyCheck {
   if (!mayWait(subject)) return PASS;
   const { item, context } = subject;
@@ -43,7 +46,10 @@ export function checkDependentsRead(subject: GateSubject): ApplyCheck {
   );
 }
 
-/** A stalled target goes first, because its dependents may need it to become ready. */
+/**
+ * Whether the write may have to wait for its dependents to roll back. A stalled workload does not wait,
+ * because its dependents may need it to become ready.
+ */
 function mayWait(subject: GateSubject): boolean {
   const { item, write, context } = subject;
   if (context.snapshot.isRollback !== true || write.kind !== "change") return false;
@@ -52,13 +58,19 @@ function mayWait(subject: GateSubject): boolean {
   return phaseOfRollout(item, rollout, context).phase !== "Stalled";
 }
 
-/** Other objects, such as a ConfigMap, keep their place: the earlier pods need the earlier content. */
+/**
+ * Whether a rollback reverses the order for this object. Other objects, such as a ConfigMap, keep the normal
+ * order, because the rolled-back pods need the rolled-back content.
+ */
 function isWorkload({ live, manifest }: ObjectState): boolean {
   if (live === undefined || manifest.hook !== undefined) return false;
   return ROLLING_KINDS.has(kindKey(manifest.id)) || !isBuiltInKind(live);
 }
 
-/** The downgrade rule does not order a `lockstep` dependent whose bad tag is no version. */
+/**
+ * The gates whose order a rollback reverses. `lockstep` is included because the downgrade rule does not order
+ * a dependent whose bad image tag is not a version.
+ */
 const REVERSED_GATES: ReadonlySet<string> = new Set(["rolled-out", "lockstep"]);
 
 /** The edges that a rollback reverses, by target. */
@@ -71,32 +83,38 @@ function indexReversed(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly 
   );
 }
 
-/** For each target, a dependent that is on its way back. Sync waves need indirect dependents too. */
-function findReturning(context: PlanContext): ReadonlyMap<ObjectKey, Blocker> {
+/**
+ * For each target, a blocker that names a dependent that is still rolling back. Indirect dependents count too,
+ * because edges join only neighbouring sync waves.
+ */
+function findRollingBackDependents(context: PlanContext): ReadonlyMap<ObjectKey, Blocker> {
   const edgesTo = context.snapshot.memos.call(indexReversed, context.gatedEdges);
   const dependentKeys = [...edgesTo.values()].flat().map(({ dependent }) => objectKey(dependent));
-  const returning = [...new Set(dependentKeys)].flatMap((key) => {
+  const rollingBack = [...new Set(dependentKeys)].flatMap((key) => {
     const item = context.states.get(key);
-    const have = item && describeReturn(item, context);
+    const have = item && describeUnfinishedRollback(item, context);
     return item && have ? [{ key, to: item.manifest.id, have }] : [];
   });
   const edgesFrom = groupBy([...edgesTo.values()].flat(), ({ dependent }) => objectKey(dependent));
   const blockers = new Map<ObjectKey, Blocker>();
-  // The list grows, so that the search is breadth-first and names the nearest dependent.
-  for (const { key, to, have } of returning) {
+  // The loop appends to the list that it iterates over, so the search is breadth-first and names the nearest
+  // dependent.
+  for (const { key, to, have } of rollingBack) {
     for (const { target, gate, origin } of edgesFrom.get(key) ?? []) {
       const targetKey = objectKey(target);
       if (blockers.has(targetKey)) continue;
       const wait = { gate: gate.kind, reason: "DependentFirst", want: "rolled back" } as const;
       blockers.set(targetKey, { ...wait, to, origin, have });
-      returning.push({ key: targetKey, to, have });
+      rollingBack.push({ key: targetKey, to, have });
     }
   }
   return blockers;
 }
 
-/** How far a workload is on its way back; `undefined` if it is back, or waiting would not help. */
-function describeReturn(item: ObjectState, context: PlanContext): string | undefined {
+/**
+ * Describes a workload's unfinished rollback. `undefined` if it has rolled back, or if waiting would not help.
+ */
+function describeUnfinishedRollback(item: ObjectState, context: PlanContext): string | undefined {
   const { memos, rollouts } = context.snapshot;
   if (!isWorkload(item) || isObservedOrSkipped(item)) return undefined;
   if (hasChange(item, memos)) {
@@ -111,9 +129,9 @@ function describeReturn(item: ObjectState, context: PlanContext): string | undef
 }
 
 /**
- * Records whether a rollback's change is held by something that may not end by itself. The object's
- * targets are decided before it, so they learn this from its history in the next pass, and stop
- * waiting. One of them may be what holds it.
+ * Records in the object's history whether its rollback is held by something that may not end by itself. The
+ * object's targets are decided before it, so they read this in the next pass, and then stop waiting for it.
+ * They must stop, because one of them may be what holds the object.
  */
 export function withRollbackProgress(
   plan: ObjectPlan,
@@ -133,10 +151,10 @@ function isHeld(plan: ObjectPlan, context: PlanContext): boolean {
   if (plan.error !== undefined || plan.action === "skip") return true;
   if (plan.step !== undefined) return false;
   if (plan.blockers.length === 0) return !plan.waitsForNextPass && plan.action !== "restart";
-  return plan.blockers.some((blocker) => mayLast(blocker, context));
+  return plan.blockers.some((blocker) => mayNeverOpen(blocker, context));
 }
 
-function mayLast({ to, reason, note }: Blocker, { decided, states }: PlanContext): boolean {
+function mayNeverOpen({ to, reason, note }: Blocker, { decided, states }: PlanContext): boolean {
   if (reason === "DependentFirst" || reasonInfo(reason).endsBy === "progress") return false;
   const [item, plan] = [states.get(objectKey(to)), decided.get(objectKey(to))];
   if (item === undefined || note !== undefined) return true;

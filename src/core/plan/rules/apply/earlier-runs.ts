@@ -10,8 +10,8 @@ import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
 /**
- * Holds a hook until unfinished runs have finished: its own, and those of hooks that Git has since
- * renamed or removed. Past the progress deadline, its own run is replaced and the others are pruned.
+ * Holds a hook until unfinished runs have finished: its own, and those of hooks that Git has since renamed or
+ * removed. Past the progress deadline, the hook's own run is replaced and the other runs are pruned.
  */
 export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
   const { nowMs, rules } = context.snapshot;
@@ -37,7 +37,10 @@ export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
   );
 }
 
-/** An overdue run that is never pruned is left out, because it would hold the hooks for ever. */
+/**
+ * The running Jobs and Pods of hooks that Git no longer has. One that is past the progress deadline and is
+ * never pruned is left out, because it would hold the other hooks for ever.
+ */
 function findActiveOrphans(context: PlanContext): readonly Queried<ObjectId>[] {
   const { snapshot } = context;
   return [...context.select(selectOrphan)]

@@ -46,7 +46,7 @@ export const OBJECT_RULES: RuleList<ObjectSubject, ApplyHold> = {
   ],
 };
 
-/** Checked before a hook task runs. */
+/** Checked before a hook Job or Pod runs. */
 export const HOOK_RULES: RuleList<ObjectSubject, ApplyHold> = {
   stopAt: ["hold"],
   rules: [...OBJECT_RULES.rules, checkHookSkipped, checkHookName, checkEarlierRuns],

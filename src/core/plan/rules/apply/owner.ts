@@ -5,7 +5,7 @@ import { type ApplyCheck, blockWith, type ObjectSubject, ownBlocker } from "./su
 export function checkOwner({ item }: ObjectSubject): ApplyCheck {
   if (!item.isOwnedByOther || item.owner.kind !== "other") return PASS;
   const { name } = item.owner;
-  // `done`: the take-over annotation, which works once, was already used.
+  // The take-over annotation works only once, so it is not suggested again after it was used.
   const want =
     item.takeOver.kind === "already-used"
       ? `its removal from ${name}: lockstep.dev/take-over was already used once, and ${name} has reclaimed it`

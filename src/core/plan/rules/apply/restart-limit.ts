@@ -19,9 +19,9 @@ import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./
 const ORIGIN = "limit:secrets.rollAtOnce";
 
 /**
- * Holds a restart while `secrets.rollAtOnce` workloads are already restarting. A stalled one counts
- * only if it shares a changed Secret or ConfigMap, so bad content does not spread. A workload that
- * is not rolled out itself never waits, because the new content may be its fix.
+ * Holds a restart while `secrets.rollAtOnce` workloads are already restarting. A stalled workload counts only
+ * if it shares a changed Secret or ConfigMap, so bad content does not spread. A workload that is not rolled
+ * out itself never waits, because the new content may be its fix.
  */
 export function checkRestartLimit(subject: GateSubject): ApplyCheck {
   const { item, context } = subject;
@@ -64,7 +64,7 @@ function findCompetingRollouts(item: ObjectState, context: PlanContext): readonl
 }
 
 /**
- * Selects the restarted workloads that are not ready. A selector is not run again when only time
+ * Selects the restarted workloads that are not ready. `context.select` does not run this again when only time
  * passes. That is safe here, because time alone cannot start a rollout.
  */
 function selectRolling(key: ObjectKey, context: PlanContext): true | undefined {

@@ -38,7 +38,7 @@ export interface RecreateSubject extends ObjectSubject {
   readonly updateError: WriteError;
 }
 
-/** Passes if there are no blockers. */
+/** Holds the write with these blockers, or passes if there are none. */
 export function blockWith(blockers: readonly Blocker[], until: Until): ApplyCheck {
   return blockers.length === 0 ? PASS : holdWith({ blockers }, until);
 }

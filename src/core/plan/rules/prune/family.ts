@@ -2,14 +2,15 @@ import { holdWith, PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /**
- * How often a prune checks again for a stack that has not planned, in case that stack fails to
- * start.
+ * How often a held prune checks again whether a related stack has planned its commit, in case that stack fails
+ * to start.
  */
 const RECHECK_MS = 5_000;
 
 /**
- * Holds a prune until all stacks of its root have planned their commits. Otherwise the first child
- * to plan would prune before the limit is known to be exceeded.
+ * Holds a prune until all stacks in the family (a configured stack and its descendants) have planned their
+ * commits. They share one prune limit, so otherwise the first child to plan would prune before the limit is
+ * known to be exceeded.
  */
 export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject): PruneCheck {
   const { family, otherStacks, stackChecks, nowMs } = context.snapshot;
@@ -25,8 +26,8 @@ export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject
 }
 
 /**
- * Holds the prunes of a removed child until it is certainly removed, and nothing depends on it. Any
- * child's prunes wait until the passwords that it keeps are recorded.
+ * Holds the prunes of a removed child until it is certainly removed, and nothing depends on it. The prunes of
+ * any child also wait until the Secrets that it keeps for their passwords are recorded in the state ConfigMap.
  */
 export function checkRemoval({ context, inputs }: PruneSubject): PruneCheck {
   const { removal } = context.snapshot.family ?? {};

@@ -44,7 +44,10 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
   ],
 };
 
-/** Checked instead for a hook that runs past the progress deadline. Newer hooks wait for its delete. */
+/**
+ * Checked instead of `PRUNE_RULES` for an orphaned hook that runs past the progress deadline. The list is
+ * shorter because newer hooks wait for its delete.
+ */
 export const OVERDUE_HOOK_RULES: RuleList<PruneSubject, PruneHold> = {
   stopAt: ["hold"],
   rules: [

@@ -29,13 +29,17 @@ export function checkOtherStacks({ orphan, context }: PruneSubject): PruneCheck 
   return hold === undefined ? PASS : holdWith(hold, lastCheck.atMs + RECHECK_MS);
 }
 
-/** A broken stack is named before one that is loading, which may only be waiting for it. */
+/**
+ * The hold for another stack whose manifests or live objects are not loaded. A broken stack is named before
+ * one that is loading, which may only be waiting for the broken one.
+ */
 function findHold(
   object: JsonObject,
   otherStacks: readonly StackWithLoadProblem[],
   rules: StackRules,
 ): PruneHold | undefined {
-  // A stack's reach is a guess, which is not good enough for an object that holds data.
+  // `reach` only guesses which objects a broken stack may use. That is not safe enough for an object that
+  // holds data, so any broken stack holds its prune.
   const broken = otherStacks.find(
     ({ loadProblem }) =>
       loadProblem !== undefined &&

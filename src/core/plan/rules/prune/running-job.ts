@@ -5,8 +5,8 @@ import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
 
 /**
- * Holds the prune of a Job that has started, until it finishes. A chart may name a Job after the
- * revision, so any upgrade removes it from the render.
+ * Holds the prune of a Job that has started, until it finishes. A chart may name a Job after the release's
+ * revision, so any upgrade makes that Job an orphan.
  */
 export function checkRunningJob({ orphan, context }: PruneSubject): PruneCheck {
   const { key, ref, object } = orphan;

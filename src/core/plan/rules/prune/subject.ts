@@ -27,7 +27,7 @@ export type PruneHold = Pick<OrphanPlan, "reason"> &
 
 export type PruneCheck = Check<PruneHold>;
 
-/** Passes if there is no reason. */
+/** Holds the prune with this reason, or passes if there is none. */
 export function holdFor(reason: string | undefined, until: Until): PruneCheck {
   return reason === undefined ? PASS : holdWith({ reason }, until);
 }
