@@ -27,7 +27,7 @@ export interface HealthRule {
   readonly progressing?: Expression | undefined;
   /** If true, the object counts as stalled immediately. */
   readonly failed?: Expression | undefined;
-  /** Like `ready`, it replaces the catalogue's rule and the status conventions. */
+  /** CEL expressions. Like `ready`, they replace the catalogue's rule and the status conventions. */
   readonly cel?: CelRule | undefined;
   /** The compiled `cel`. It is absent until the CEL library is loaded. */
   readonly assessCel?: ((object: JsonObject) => Verdict) | undefined;
@@ -43,7 +43,10 @@ export interface HealthRule {
 /** Finds the rule for a `Kind.group`. */
 export type HealthRules = Pick<ReadonlyMap<string, HealthRule>, "get" | "size">;
 
-/** Indexes the entries that define more than a version. The most specific kind pattern wins. */
+/**
+ * Indexes the entries by kind, leaving out those that only say where the version is. In a lookup, the most
+ * specific kind pattern wins.
+ */
 export function indexByKind<Entry extends HealthEntry | (HealthRule & { readonly kind: string })>(
   entries: readonly Entry[],
 ): Pick<ReadonlyMap<string, Entry>, "get" | "size"> {

@@ -24,7 +24,7 @@ export function isObserved(rollout: RolloutStatus): boolean {
   const setting =
     rollout.rule?.observedGeneration ??
     findCatalogueRule(object)?.observedGeneration ??
-    // As in Flux.
+    // For a CEL rule, `observedGeneration` is optional, as it is in Flux.
     (rollout.rule?.cel && "optional");
   if (setting === "ignored") return true;
   const isRequired =

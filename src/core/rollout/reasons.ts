@@ -16,7 +16,10 @@ interface Reason {
    * - `unknown`: it depends on the cause, so `sync` keeps waiting.
    */
   readonly endsBy: "progress" | "write" | "user" | "unknown";
-  /** Whether a plan lists it under "Would fail". `own-object`: only if the blocker names the held object itself. */
+  /**
+   * Whether a plan lists the blocker under "Would fail". `own-object`: only if the blocker names the held
+   * object itself.
+   */
   readonly failsPreview: "always" | "own-object" | "never";
   /** Whether the code is replaced by `Stalled` while the target is stalled. */
   readonly becomesStalled: boolean;
@@ -25,7 +28,7 @@ interface Reason {
    * deadlock together with `dependsOn`.
    */
   readonly needsTargetChange?: true;
-  /** Its title under "Would fail", if not the default. */
+  /** The blocker's title under "Would fail", if it differs from the default. */
   readonly failureTitle?: string;
   /** The message holds only names and text from Git, so a pull request preview may show it for any object. */
   readonly isPublic?: true;

@@ -5,9 +5,9 @@ import type { HealthRule } from "./health-rule.ts";
 export interface KindFacts {
   /** The kind serves a `status` subresource. Without one, status writes bump `generation`. */
   readonly hasStatusSubresource: boolean;
-  /** Its schema declares `status.observedGeneration`, so a missing value means "not observed". */
+  /** The kind's schema declares `status.observedGeneration`, so a missing value means "not observed". */
   readonly declaresObservedGeneration: boolean;
-  /** The `specReplicasPath` of its CRD, as a pointer. */
+  /** The `specReplicasPath` of the kind's CRD, as a JSON Pointer. */
   readonly replicasPath?: string;
   /**
    * The `status` fields in its CRD, and whether unknown fields are preserved. Absent if there is no
@@ -27,7 +27,7 @@ export interface OwnedResources {
   /** Some kind of workload could not be listed. */
   readonly isPartial: boolean;
   /**
-   * Why listing them failed. Unset for a missing permission, which does not close a gate because
+   * Why listing the owned objects failed. Unset for a missing permission, which does not close a gate because
    * waiting would not fix it.
    */
   readonly unreadable: string | undefined;

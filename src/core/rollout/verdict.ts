@@ -20,7 +20,7 @@ export interface ObservedFacts {
 
 /** One closed gate. */
 export interface Blocker extends ObservedFacts {
-  /** The target that is waited for. */
+  /** The object that the held object waits for. */
   readonly to: ObjectId;
   /** `lockstep`, `rolled-out`, `ready`, `exists`, or the semver range. */
   readonly gate: string;

@@ -21,11 +21,17 @@ export const CONTROL_KEYS = {
    * manifest.
    */
   rendered: "lockstep.dev/rendered",
-  /** Annotation on an object with a salted hash of an unknown password: a hash of the chart's inputs. */
+  /**
+   * Annotation on an object that holds a salted hash of a password that Lockstep does not know. Its value is a
+   * hash of the chart's inputs.
+   */
   hashInputs: "lockstep.dev/hash-inputs",
   /** Annotation on a Secret or ConfigMap: a JSON list of the field managers that filled it before Git gave it data. */
   filledBy: "lockstep.dev/filled-by",
-  /** Annotation on a chart's CRD that someone else installed. Lockstep never narrows or prunes it. */
+  /**
+   * Annotation on a chart's CRD that someone else installed. Lockstep never prunes such a CRD, or removes or
+   * restricts any part of it.
+   */
   shared: "lockstep.dev/shared",
   /** Label on every applied object: the ApplySet's id. */
   partOf: "applyset.kubernetes.io/part-of",

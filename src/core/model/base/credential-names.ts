@@ -71,7 +71,7 @@ export function isCredentialName(name: string): boolean {
   return hasWord && !isSettingName(name);
 }
 
-/** An empty value, a boolean, a variable reference or a mask. */
+/** Matches values that reveal no credential: an empty value, a boolean, a variable reference or a mask. */
 const HARMLESS =
   /^(?:|true|false|yes|no|on|off|null|none|\$\([A-Z_][A-Z\d_]*\)|\$\{[A-Z_][A-Z\d_]*\}|\$[A-Z_]+|\((?:secret|credentials|hidden)\))$/;
 

@@ -9,7 +9,7 @@ export interface Certificate {
   readonly notAfterMs: number;
 }
 
-/** Certificates and private keys are PEM. */
+/** The inputs for issuing a certificate. Certificates and private keys are in PEM format. */
 export interface CertificateRequest extends Pick<Certificate, "notBeforeMs" | "notAfterMs"> {
   /** The certificate whose names and extensions are copied. */
   readonly template: string;
@@ -32,6 +32,6 @@ export interface Cryptography {
   /** Returns `undefined` if the issuer's key cannot sign. */
   issue(request: CertificateRequest): string | undefined;
   matchesHash(password: string, hash: string): Promise<boolean>;
-  /** Hashes a password with the cost and salt of another hash. */
+  /** Hashes a password with the cost and salt of another bcrypt hash. */
   hashLike(password: string, hash: string): Promise<string>;
 }

@@ -56,7 +56,8 @@ function findMissingRule(message: string): string | undefined {
   if (verb === undefined) return undefined;
   const verbs = VERB_SETS.find((set) => set.includes(verb)) ?? [verb];
   const name = /"([^"]+)" is forbidden/.exec(message)?.[1];
-  // Without the name, the rule for a state ConfigMap would also cover the agent's configuration.
+  // Restrict the rule for a state ConfigMap to its name. Otherwise the rule would also allow changing the
+  // agent's configuration.
   const isState = verb === "patch" && resource === "configmaps" && name?.startsWith("lockstep-");
   const isNamed = name !== undefined && (verb === "impersonate" || isState === true);
   const names = isNamed ? `, resourceNames: [${name}]` : "";

@@ -8,7 +8,8 @@ const UTF8 = new TextEncoder();
 
 /** The size of a string in UTF-8 bytes. */
 export function utf8Size(text: string): number {
-  // The YAML parser asks for every lexeme, and encoding one costs more than parsing it.
+  // Skip the encoder for ASCII. The YAML parser calls this for every token, and encoding a token costs more
+  // than parsing it.
   return /[\u0080-\uffff]/.test(text) ? UTF8.encode(text).length : text.length;
 }
 

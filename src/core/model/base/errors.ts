@@ -98,11 +98,14 @@ const SOURCE_RETRY = {
   unsupported: "after-change",
   /** The remote no longer has the commit. */
   "lost-commit": "after-change",
-  /** The tip may be older than the commit that the cluster records: a mirror lags, or the branch was force-pushed. */
+  /**
+   * The branch's newest commit may be older than the commit that the cluster records: a mirror lags, or the
+   * branch was force-pushed.
+   */
   "behind-cluster": "after-wait",
-  /** A child stack has no commit to apply, because its parent has no valid one. */
+  /** A child stack has no commit to apply, because its parent has no valid commit. */
   "held-by-parent": "after-change",
-  /** Every push attempt lost to a concurrent push. */
+  /** Every push attempt was rejected, because another client had pushed first. */
   "lost-race": "after-wait",
   /** A hook or a protection rule refused the push. */
   "push-refused": "after-change",

@@ -28,7 +28,8 @@ export function matchesGlob(pattern: string, text: string, separator?: string): 
 function advance(token: string, from: Positions, text: string, separator?: string): Positions {
   const repeats = token.startsWith("*");
   const next = new Set(repeats ? from : []);
-  // For a star, the loop also visits the positions that it adds.
+  // For a star, the loop iterates over the set that it adds to, so that the star can match any number of
+  // characters.
   for (const position of repeats ? next : from) {
     const character = text[position];
     if (character !== undefined && accepts(token, character, separator)) next.add(position + 1);

@@ -7,8 +7,8 @@ const INITIAL_STATE = PRIMES.slice(0, 8).map((prime) => fractionOf(Math.sqrt(pri
 const ROUND_CONSTANTS = PRIMES.map((prime) => fractionOf(Math.cbrt(prime)));
 
 /**
- * The SHA-256 of a short ASCII name, in hex, for names that another program derives from one. It is
- * slow: for anything else, pass in a `Digest`.
+ * The SHA-256 of a short ASCII name, in hex. It is for reproducing names that another program derives from
+ * such a hash. It is slow, so use an injected `Digest` for anything else.
  */
 export function sha256OfName(name: string): string {
   const wordCount = Math.ceil((name.length + 9) / 64) * 16;
@@ -46,7 +46,7 @@ function mix(word: number, ...rotations: readonly number[]): number {
   return rotations.reduce((sum, bits) => sum ^ ((word >>> bits) | (word << (32 - bits))), 0);
 }
 
-/** The first 32 bits after the point. */
+/** The first 32 bits of the number's fractional part. */
 function fractionOf(number: number): number {
   return Math.floor((number % 1) * 2 ** 32);
 }

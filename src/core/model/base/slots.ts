@@ -6,7 +6,7 @@ interface SlotLimits {
   readonly slowMax: number;
 }
 
-/** Calls back after a delay. @returns a function that cancels the call. */
+/** Calls `callback` after a delay. @returns a function that cancels the call. */
 type StartTimer = (delayMs: number, callback: () => void) => () => void;
 
 /** Limits concurrent work, in order of arrival. Work that hangs does not block the rest. */

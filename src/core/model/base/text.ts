@@ -45,7 +45,7 @@ export function shortCommit(commit: string): string {
   return COMMIT_HASH.test(commit) ? commit.slice(0, 7) : commit;
 }
 
-/** The most characters of user input that a message quotes. */
+/** The maximum number of characters of user input that a message quotes. */
 const QUOTED_LENGTH_MAX = 100;
 
 /** Quotes user input for a message, escaping control characters and shortening long text. */
@@ -84,7 +84,7 @@ function escapeInvisible(character: string): string {
   return code.length > 4 ? `\\u{${code}}` : `\\u${code.padStart(4, "0")}`;
 }
 
-/** At most `lengthMax` UTF-16 units, including the ellipsis. */
+/** Shortens text to at most `lengthMax` UTF-16 units, including the ellipsis. */
 export function truncate(text: string, lengthMax: number): string {
   return text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
 }

@@ -10,7 +10,7 @@ export function parseTime(text: string): number | undefined {
   const found = RFC_3339.exec(text);
   if (found === null) return undefined;
   const [, date = "", day, hourAndMinute, second, fraction = "", offset = ""] = found;
-  // Date reads February 30 as a day in March.
+  // Reject a day that the month does not have. `Date` would read February 30 as a day in March.
   if (new Date(date).getUTCDate() !== Number(day)) return undefined;
   // The seconds are added separately, because Date rejects a leap second.
   const minuteMs = Date.parse(`${date}T${hourAndMinute}${offset.toUpperCase()}`);

@@ -1,4 +1,7 @@
-/** Lines that a forge appends to a merged message: trailers, GitLab's references, and the rule above the co-authors of a squash. */
+/**
+ * Lines that a forge appends to a merge message: trailers, GitLab's references, and the dashed line above the
+ * co-authors of a squash.
+ */
 const FOOTER_LINE = /^(?:[\w-]+[ \t]*:|[ \t]+\S|See merge request \S|Closes \S*#\d|-{3,}$)/;
 
 /**

@@ -62,7 +62,7 @@ function isWithheld(scope: Scope): boolean {
 }
 
 function scopeAt(pointer: string): Scope {
-  // Prometheus and other operators list the Secrets to mount here.
+  // Prometheus and other operators use `spec.secrets` for the names of Secrets to mount, not for credentials.
   if (/^\/spec\/secrets(?:\/\[=|$)/.test(pointer)) return "reference";
   let scope: Scope = "plain";
   let pairName: string | undefined;
@@ -133,7 +133,8 @@ function isEntryReference(object: JsonObject, name: string): boolean {
   if (name === "secretKey") return "remoteRef" in object;
   if (name !== "key") return false;
   if (["operator", "effect", "path", "value"].some((field) => field in object)) return true;
-  // A real, generated key has digits in several positions, unlike the name of an entry.
+  // A real, generated key has digits in several positions. A value with at most one short run of digits is
+  // taken as the name of an entry.
   return (
     ("name" in object || "secretName" in object) &&
     /^[a-z._-]*\d{0,4}[a-z._-]{0,20}$/i.test(textAt(object, "key")?.slice(0, 253) ?? "")
@@ -179,7 +180,8 @@ export function maskLines(text: string): string {
     while ((blocks.at(-1)?.indent ?? -1) >= indentation.length) blocks.pop();
     const parent = blocks.at(-1) ?? root;
     const [, head = "", name, value = line] = ASSIGNMENT.exec(line) ?? [];
-    // Below a credential, what looks like `name=` may be a line of base64.
+    // Inside a credential's block, what looks like `name=` may be a line of padded base64, so it is not parsed
+    // as an assignment.
     if (name === undefined || (parent.scope === "credential" && !/:\s*$/.test(head))) {
       return indentation + maskLineRemainder(parent.scope, isFile ? maskDirective(line) : line);
     }

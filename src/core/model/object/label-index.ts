@@ -73,7 +73,7 @@ function pairText(key: string, value: string): string {
   return `${key}=${value}`;
 }
 
-/** The smallest bucket that holds every match. */
+/** The shortest list of indexed items that includes every match of the selector. */
 function candidatesFor<Item>(index: LabelIndex<Item>, selector: Json): readonly Item[] {
   const buckets = pairsOf(selector).map(([key, value]) =>
     typeof value === "string" ? (index.byPair.get(pairText(key, value)) ?? []) : [],

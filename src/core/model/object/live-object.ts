@@ -47,7 +47,10 @@ export function podTemplateOf(body: JsonObject): JsonObject | undefined {
   return objectAt(body, "spec", "template");
 }
 
-/** Planning reads metadata hundreds of times for each object, so this avoids the slower `textAt`. */
+/**
+ * An object's metadata. Planning reads it hundreds of times for each object, so this file avoids the slower
+ * `textAt`.
+ */
 function metadataOf({ metadata }: JsonObject): JsonObject {
   return isJsonObject(metadata) ? metadata : {};
 }

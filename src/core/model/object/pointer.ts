@@ -35,7 +35,7 @@ export function readablePath(pointer: string): string {
   return pointerSegments(pointer).map(segmentText).join("").replace(/^\./, "");
 }
 
-/** Formats one segment. That of a list item already has brackets. */
+/** Formats one segment of a pointer. A list item's segment already has brackets. */
 function segmentText(segment: string): string {
   if (PLAIN.test(segment)) return `.${segment}`;
   if (segment.startsWith("[")) return segment;

@@ -50,7 +50,7 @@ export function findResource(
   };
 }
 
-/** Text as a DNS label of at most `length` characters. Empty if it has no letter or digit. */
+/** Converts text to a DNS label of at most `lengthMax` characters. Empty if it has no letter or digit. */
 export function dnsLabelOf(text: string, lengthMax: number): string {
   return text
     .toLowerCase()

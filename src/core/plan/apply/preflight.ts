@@ -161,7 +161,9 @@ function hasPrerequisites(item: ObjectState, context: PlanContext): boolean {
 }
 
 function isAdmissionChanging(item: ObjectState, context: PlanContext): boolean {
-  return !isAdmissionKind(item.manifest.id) && context.shared(hasPendingAdmissionChange);
+  return (
+    !isAdmissionKind(item.manifest.id) && context.computeOncePerPlan(hasPendingAdmissionChange)
+  );
 }
 
 /** Whether a webhook or policy of this revision is not applied yet. */

@@ -33,13 +33,13 @@ export function mayRecreate(item: ObjectState, write: CandidateWrite, rules: Sta
  * Why the object must not be recreated whatever its annotation allows; `undefined` if it may be.
  */
 function findProtection(
-  { manifest, live, isMember, isSpared }: ObjectState,
+  { manifest, live, isMember, isProtectedInRollback }: ObjectState,
   rules: StackRules,
 ): string | undefined {
   if (live !== undefined && !isMember) {
     return "there is no record that this stack applied it; delete it manually to have it replaced";
   }
-  if (isSpared === true) return "a rollback deletes nothing that may hold data";
+  if (isProtectedInRollback === true) return "a rollback deletes nothing that may hold data";
   if (isProtectedKind(manifest.id)) {
     return `deleting a ${manifest.id.kind} also deletes other objects or data`;
   }

@@ -123,7 +123,7 @@ function findRefWithoutStatus(context: PlanContext, key: ObjectKey): ObjectRef |
 /** The object as a `dependents` query of this pass found it. */
 function findListedDependent(context: PlanContext, key: ObjectKey): JsonObject | undefined {
   return context
-    .shared(listDependents)
+    .computeOncePerPlan(listDependents)
     .flatMap(({ objects }) => objects)
     .find((object) => objectKey(idOf(object)) === key);
 }

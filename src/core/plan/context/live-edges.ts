@@ -182,23 +182,23 @@ const AFTER_ANNOTATION_PATH = metadataPath("annotations", CONTROL_KEYS.after);
  * target for ever, or every prune if it is invalid.
  */
 export function withoutForeignOrderAnnotations(
-  referringObjects: JsonObject,
+  live: JsonObject,
   rules: { readonly manager: string; readonly renamedFrom: readonly string[] },
 ): JsonObject {
-  const metadata = objectAt(referringObjects, "metadata") ?? {};
+  const metadata = objectAt(live, "metadata") ?? {};
   const annotations = objectAt(metadata, "annotations") ?? {};
   const orderAnnotations = Object.keys(annotations).filter(isOrderKey);
-  if (orderAnnotations.length === 0) return referringObjects;
+  if (orderAnnotations.length === 0) return live;
   const names = [rules.manager, ...rules.renamedFrom];
   function isOurs(key: string): boolean {
-    const owners = findOwners(referringObjects, metadataPath("annotations", key));
+    const owners = findOwners(live, metadataPath("annotations", key));
     return owners.some((entry) => names.some((name) => isOwnEntry(entry, name)));
   }
   const foreign = new Set(orderAnnotations.filter((key) => !isOurs(key)));
-  if (foreign.size === 0) return referringObjects;
+  if (foreign.size === 0) return live;
   const ownAnnotations = Object.entries(annotations).filter(([key]) => !foreign.has(key));
   return {
-    ...referringObjects,
+    ...live,
     metadata: { ...metadata, annotations: Object.fromEntries(ownAnnotations) },
   };
 }
@@ -227,7 +227,7 @@ export function isOrderOnly(edge: Edge): boolean {
  */
 export function findLockstepEdgesTo(context: PlanContext, target: ObjectKey): readonly Edge[] {
   const inGit = findGitLockstepEdgesTo(context, target);
-  return [...inGit, ...(context.shared(indexLiveLockstep).get(target) ?? [])];
+  return [...inGit, ...(context.computeOncePerPlan(indexLiveLockstep).get(target) ?? [])];
 }
 
 export function findGitLockstepEdgesTo(context: PlanContext, target: ObjectKey): readonly Edge[] {

@@ -24,7 +24,7 @@ import {
  *
  * Lookups by key, here and in the snapshot, are recorded, and an object is replanned when something
  * that it read changes. Iterating over a map is correct too, but replans the reader every time: use
- * `select`, `findPlans` and `shared`, with module-level functions. Time is not recorded, so a
+ * `select`, `findPlans` and `computeOncePerPlan`, with module-level functions. Time is not recorded, so a
  * result that depends on it must set a requeue time, as a rule does with `until`.
  */
 export interface PlanContext {
@@ -53,7 +53,7 @@ export interface PlanContext {
    * Runs `compute` once per plan, as if no object were decided yet. Objects that use the result are replanned
    * only when it changes.
    */
-  shared<Value>(compute: (context: PlanContext) => Value): Value;
+  computeOncePerPlan<Value>(compute: (context: PlanContext) => Value): Value;
   /**
    * Caches a result under `cacheKey`, for as long as `inputs` keep their identity. They must cover
    * all that `compute` reads.

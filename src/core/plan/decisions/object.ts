@@ -10,7 +10,7 @@ import { type PlanContext, requestQueries } from "../context/plan-context.ts";
 import type { CandidateWrite, DesiredObject } from "../desired/desired-object.ts";
 import { isDesiredApplied } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { decideSpared } from "../desired/rollback.ts";
+import { decideWithRollbackProtection } from "../desired/rollback.ts";
 import { type DriftDecision, decideDrift, NO_DRIFT } from "../drift/detection.ts";
 import { decideFights } from "../drift/fights.ts";
 import { decideHotfix, withKeptEdits } from "../drift/hotfix.ts";
@@ -39,7 +39,7 @@ import { decideGates, type GateDecision } from "./gates.ts";
  * state. A closed gate holds the whole pending change, but not the revert.
  */
 export function decideObject(item: ObjectState, context: PlanContext): ObjectPlan {
-  return decideSpared(item, (each) => decideState(each, context));
+  return decideWithRollbackProtection(item, (each) => decideState(each, context));
 }
 
 function decideState(item: ObjectState, context: PlanContext): ObjectPlan {

@@ -100,7 +100,7 @@ export interface ObjectState {
   /** Lockstep applied it before, and it has since been deleted or replaced. */
   readonly isRecreated: boolean;
   /** The object may hold data, so the active rollback does not recreate it. */
-  readonly isSpared?: true;
+  readonly isProtectedInRollback?: true;
   /** The active rollback leaves the object unchanged, to protect its data. */
   readonly isKeptByRollback?: true;
   /** The outcome of a deleted Job that ran this manifest. It is not run again. */
@@ -435,11 +435,11 @@ const REVISION_PATH = metadataPath("annotations", CONTROL_KEYS.revision);
  */
 export function readWrittenRevision(
   live: JsonObject,
-  storedHistory: string,
+  storedRevision: string,
   rules: StackRules,
 ): string | undefined {
   const annotatedValue = annotationOf(live, CONTROL_KEYS.revision);
-  if (annotatedValue === undefined || storedHistory === "" || annotatedValue === storedHistory) {
+  if (annotatedValue === undefined || storedRevision === "" || annotatedValue === storedRevision) {
     return annotatedValue;
   }
   const isOurs = findOwners(live, REVISION_PATH).some((entry) => isOwnEntry(entry, rules.manager));

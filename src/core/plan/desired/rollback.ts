@@ -27,7 +27,7 @@ export function withoutRollbackChange(item: ObjectState, snapshot: Snapshot): Ob
 function protectData(item: ObjectState, live: JsonObject): ObjectState {
   const { manifest, mode, history, wanted } = item;
   const isStorage = isProtectedKind(manifest.id) && kindKey(manifest.id) !== "Namespace";
-  const spared = { ...item, isSpared: true } as const;
+  const spared = { ...item, isProtectedInRollback: true } as const;
   if (mode.mode !== "enforce") return spared;
   if (isStorage) return asKept(item, "an earlier spec may lose data");
   if (history.immutableFor === describeChange(item)) return asKept(item, IMMUTABLE);
@@ -46,12 +46,12 @@ const IMMUTABLE = "an immutable field differs, and a rollback recreates nothing 
  * Plans an object. If it may hold data and the rollback's change fails on an immutable field, plans it again
  * as left unchanged. Its dependents learn this from its history in the next pass.
  */
-export function decideSpared(
+export function decideWithRollbackProtection(
   item: ObjectState,
   decide: (item: ObjectState) => ObjectPlan,
 ): ObjectPlan {
   const plan = decide(item);
-  if (item.isSpared !== true || plan.error?.code !== "immutable") return plan;
+  if (item.isProtectedInRollback !== true || plan.error?.code !== "immutable") return plan;
   const kept = decide(asKept(item, IMMUTABLE));
   const nextHistory = { ...kept.nextHistory, immutableFor: describeChange(item) };
   return { ...kept, waitsForNextPass: true, nextHistory };

@@ -120,15 +120,15 @@ function withPullRequestIntent(record: HotfixRecord, nowMs: number): HotfixRecor
 
 function withPullRequest(
   record: HotfixRecord,
-  { pullRequest: observation, isClosed }: HotfixObservation,
+  { pullRequest, isClosed }: HotfixObservation,
   nowMs: number,
 ): HotfixRecord {
-  if (observation === undefined) return record;
-  if (observation.state === "none") return isClosed === true ? withoutPullRequest(record) : record;
-  const linked = { ...record, pullRequest: { number: observation.number, url: observation.url } };
-  if (observation.state === "open") return linked;
+  if (pullRequest === undefined) return record;
+  if (pullRequest.state === "none") return isClosed === true ? withoutPullRequest(record) : record;
+  const linked = { ...record, pullRequest: { number: pullRequest.number, url: pullRequest.url } };
+  if (pullRequest.state === "open") return linked;
   const final = { ...linked, isProposed: undefined, isWithdrawn: undefined };
-  if (observation.state === "merged") return { ...final, mergedAtMs: record.mergedAtMs ?? nowMs };
+  if (pullRequest.state === "merged") return { ...final, mergedAtMs: record.mergedAtMs ?? nowMs };
   if (record.isWithdrawn !== true) return { ...final, end: { atMs: nowMs, why: "closed" } };
   return nowMs < record.untilMs
     ? withoutPullRequest(record)

@@ -3,7 +3,7 @@ import { haveSameItems } from "../../model/base/memoize.ts";
 
 /**
  * Something that a computation can read: an object key (which stands for all data about that object), the name
- * of a snapshot field, or a function passed to `PlanContext.shared`.
+ * of a snapshot field, or a function passed to `PlanContext.computeOncePerPlan`.
  */
 export type Input = string | object;
 

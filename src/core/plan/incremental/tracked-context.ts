@@ -118,7 +118,7 @@ export class TrackedContext implements PlanContext {
     return visible.toSorted(byRank).flatMap(({ plan }) => plan ?? []);
   }
 
-  shared<Value>(compute: (context: PlanContext) => Value): Value {
+  computeOncePerPlan<Value>(compute: (context: PlanContext) => Value): Value {
     this.#log.recordRead(compute);
     const { value, requests } = this.#computeShared(compute);
     if (requests !== undefined) this.request(requests);

@@ -11,7 +11,10 @@ const baselineSchema = z.object({
   declared: z.string(),
   /** The highest version of the chart in its Helm or OCI repository. */
   chart: z.string().exactOptional(),
-  /** Digests of the ancestors' commits and configuration, and of their inputs. */
+  /**
+   * Digests of the ancestor stacks' state: `declared` covers their commits, charts and configuration, and
+   * `inputs` their inputs.
+   */
   above: z.object({ declared: z.string(), inputs: z.string() }).exactOptional(),
 });
 export type InputsBaseline = Readonly<z.output<typeof baselineSchema>>;

@@ -14,7 +14,7 @@ import type { Orphan } from "./dependents.ts";
  * Kinds that contain other objects and hold no data of their own. Data is at risk only if such an object is
  * deleted.
  */
-export const CONTAINER_KINDS: ReadonlySet<string> = new Set([
+export const ENCLOSING_KINDS: ReadonlySet<string> = new Set([
   "CustomResourceDefinition.apiextensions.k8s.io",
   "Namespace",
 ]);
@@ -25,7 +25,7 @@ function findDataHolders(orphans: readonly Orphan[], snapshot: Snapshot): readon
     ({ key, ref, object, keepReason }) =>
       holdsData(object, snapshot.rules) &&
       (keepReason === undefined ||
-        (!CONTAINER_KINDS.has(kindKey(ref.id)) && findReceivingStack(key, snapshot) === undefined)),
+        (!ENCLOSING_KINDS.has(kindKey(ref.id)) && findReceivingStack(key, snapshot) === undefined)),
   );
 }
 

@@ -6,7 +6,7 @@ import type { PlanContext } from "../context/plan-context.ts";
 import { findLive } from "../model/snapshot.ts";
 import { isSparedByRollback } from "../policy/rollback.ts";
 import { findLiveDependents, type Orphan } from "./dependents.ts";
-import { CONTAINER_KINDS } from "./removal.ts";
+import { ENCLOSING_KINDS } from "./removal.ts";
 
 /**
  * Keeps what a rollback must not prune: the orphans that hold data, those that they need, and the
@@ -25,7 +25,7 @@ export function keepRollbackData(
   const namespaces = new Set(context.select(selectDataNamespace).values());
   const { keptFor, predatesRollback } = snapshot.family?.removal ?? {};
   const childData =
-    snapshot.family?.removal && holders.find(({ ref }) => !CONTAINER_KINDS.has(kindKey(ref.id)));
+    snapshot.family?.removal && holders.find(({ ref }) => !ENCLOSING_KINDS.has(kindKey(ref.id)));
   for (const { key, ref, object } of orphans) {
     if (reasons.has(key)) continue;
     // A generated password exists only in its Secret, and may be read without any visible reference. So any

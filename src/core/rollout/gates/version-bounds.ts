@@ -32,7 +32,10 @@ export function minVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
   return findUnknownBound(versions) ?? boundOf(versionStringsOf(endpoint, options), lowestOf);
 }
 
-/** The highest version of a dependent. A `sent` change was applied in this pass, after the read. */
+/**
+ * The highest version that a dependent runs or is about to run. That includes a change that this pass has
+ * applied (`sent`) after reading the dependent.
+ */
 export function maxVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): VersionBound {
   if (endpoint.observation === "unreadable") {
     return { kind: "unknown", detail: "it could not be read" };

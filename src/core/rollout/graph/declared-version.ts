@@ -20,7 +20,9 @@ import { kindKey } from "../../model/object/object-id.ts";
 /** The fields that hold the version of a kind without a pod template. */
 export interface VersionRule {
   readonly declared: ExpressionPath;
-  /** The status field with the running version. By default, that is read from the object's pods. */
+  /**
+   * The status field with the running version. By default, the running version is read from the object's pods.
+   */
   readonly running?: ExpressionPath | undefined;
   /** The container whose image tag is a pod's version. Pods without it are ignored. */
   readonly container?: string | undefined;
@@ -29,9 +31,9 @@ export interface VersionRule {
    * references.
    */
   readonly podLabel?: string | undefined;
-  /** The replica count, if it is not `spec.replicas`. */
+  /** The field with the desired replica count, if it is not `spec.replicas`. */
   readonly replicas?: ExpressionPath | undefined;
-  /** The counts of running replicas, if not `status.replicas`. */
+  /** The fields that count running replicas. The default is `status.replicas`. */
   readonly runningReplicas?: readonly ExpressionPath[] | undefined;
   /** The field of a pod that holds its version, if the image tag does not. */
   readonly podField?: ExpressionPath | undefined;

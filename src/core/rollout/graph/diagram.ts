@@ -7,8 +7,9 @@ import type { Graph } from "./model/edge.ts";
 type DocumentEdge = GraphDocument["edges"][number];
 
 /**
- * Renders a graph as text grouped by tier, or as a Mermaid flowchart. Arrows lead from target to
- * dependent, and are dotted for informational edges. Names come from manifests and are escaped.
+ * Renders a graph as text grouped by tier, or as a Mermaid flowchart. Arrows lead from target to dependent,
+ * and are dotted for edges that are only displayed and not waited for (`informational`). Names come from
+ * manifests and are escaped.
  */
 export function renderGraph(
   graph: Graph,

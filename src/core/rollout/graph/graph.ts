@@ -37,8 +37,8 @@ export function buildGraph(input: GraphInput): Graph {
 }
 
 /**
- * Finds all edges, including those of hooks. Hooks and their prerequisites are exempt from sync
- * waves, so a first round without waves identifies those objects.
+ * Finds all edges, including those of hooks. Hooks and their prerequisites are exempt from sync waves. The
+ * edges are first found without waves, to identify those prerequisites.
  */
 function findAllEdges(
   set: ObjectSet,
@@ -67,8 +67,8 @@ function findAllEdges(
 }
 
 /**
- * Computes the order. Optional edges and those inferred from labels are only hints, so they are
- * dropped from cycles.
+ * Computes the tiers and cycles. Optional edges and those inferred from labels are only hints, so they are
+ * dropped if they are part of a cycle.
  */
 function orderOf(
   keys: readonly ObjectKey[],

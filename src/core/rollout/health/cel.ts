@@ -6,7 +6,7 @@ import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../mode
 import type { CelRule } from "../health-rule.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 
-/** The library does not count the cost of an evaluation, so these limits bound it beforehand. */
+/** The CEL library does not measure the cost of an evaluation, so these limits bound the cost beforehand. */
 const LIMITS = { nodes: 250, depth: 40, loopDepth: 2, maps: 2, steps: 250_000 };
 
 const LOOPS: ReadonlySet<unknown> = new Set(["all", "exists", "exists_one", "filter", "map"]);
@@ -21,7 +21,7 @@ const environment = new Environment({
 interface MethodCall {
   readonly name: unknown;
   readonly args: unknown;
-  /** How many loops it is inside of, counting itself. */
+  /** How many loops enclose the call. A call that is itself a loop counts as one. */
   readonly depth: number;
 }
 
@@ -71,7 +71,10 @@ function compile(expression: string): Program | string {
   return findCostError(calls) ?? { run, calls };
 }
 
-/** `map`, `bind` and `join` can multiply the size of a value, and a regular expression can backtrack. */
+/**
+ * Why the expression may be too expensive to evaluate; `undefined` if it is not. `map`, `bind` and `join` can
+ * multiply the size of a value, and a regular expression can backtrack.
+ */
 function findCostError(calls: readonly MethodCall[]): string | undefined {
   if (calls.some(({ depth }) => depth > LIMITS.loopDepth)) {
     return `nests more than ${LIMITS.loopDepth} loops`;
@@ -114,7 +117,9 @@ function findMethodCalls(node: unknown, outerDepth: number): readonly MethodCall
   ];
 }
 
-/** @returns the result, or why there is none. */
+/**
+ * Evaluates an expression for an object. Returns its boolean result, or a message that says why there is none.
+ */
 function evaluate({ run, calls }: Program, object: JsonObject): boolean | string {
   const splitsText = calls.some(({ name }) => name === "split");
   const depth = Math.max(0, ...calls.map((each) => each.depth));

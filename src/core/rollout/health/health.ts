@@ -138,7 +138,7 @@ function assessCustomKind(rollout: RolloutStatus): Verdict {
 }
 
 /**
- * Adds the pod that blocks a rollout to the verdict. An error that waiting cannot fix fails it
+ * Adds the pod that blocks a rollout to the verdict. A pod error that waiting cannot fix fails the rollout
  * immediately, unless the workload is paused.
  */
 function withCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
@@ -152,9 +152,9 @@ function withCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
 }
 
 /**
- * Whether a custom resource should report its health but reports nothing. It opens no gate, and
- * eventually gets the condition `HealthUnknown`. A kind in the catalogue is known to report health,
- * so it counts as stalled instead.
+ * Whether a custom resource should report its health but reports nothing. Such a resource opens no gate, and
+ * eventually gets the condition `HealthUnknown`. A kind in the catalogue is known to report health, so it
+ * counts as stalled instead.
  */
 export function isHealthUnknown(rollout: RolloutStatus): boolean {
   const { object, rule } = rollout;
@@ -207,7 +207,7 @@ function evaluateRule(
   if (rule.ready !== undefined && evaluateExpression(rule.ready, object) !== "true") {
     return waiting("NotReady", describe(rule.ready, "ready"));
   }
-  // A missing field cannot indicate a failure, but one of an unexpected type might.
+  // A missing field cannot indicate a failure, but a field of an unexpected type might.
   const [mistypedField] = [rule.failed, rule.progressing].flatMap((each) =>
     each === undefined ? [] : findMistypedFields(each, object),
   );

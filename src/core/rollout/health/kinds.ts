@@ -29,8 +29,8 @@ import {
 type KindRule = (rollout: RolloutStatus) => Verdict;
 
 /**
- * Kinds with their own health check. An Ingress is always ready, because its controller need not
- * publish an address. Users who want to wait for one can configure a health rule.
+ * Kinds with their own health check. An Ingress is always ready, because its controller need not publish an
+ * address. Users who want to wait for an address can configure a health rule.
  */
 const RULES: ReadonlyMap<string, KindRule> = new Map<string, KindRule>([
   ["Deployment.apps", assessDeployment],
@@ -133,8 +133,8 @@ function assessVolume({ object }: RolloutStatus): Verdict {
 }
 
 /**
- * Whether a claim is bound only once a pod uses it, and has no pod yet. Waiting for it would block
- * that pod. The scheduler's annotation shows that a pod exists.
+ * Whether a claim is bound only once a pod uses it, and has no pod yet. Waiting for the claim would block the
+ * creation of that pod. The scheduler's annotation shows that a pod exists.
  *
  * @see https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
  */
@@ -186,8 +186,8 @@ const CA_INJECTION_ANNOTATIONS = [
 ];
 
 /**
- * If an annotation requests a CA bundle, a webhook configuration or APIService is not ready until
- * it is injected, because every call fails until then.
+ * If an annotation requests a CA bundle, a webhook configuration or APIService is not ready until the bundle
+ * is injected, because every call fails until then.
  */
 function assessCaInjection({ object }: RolloutStatus): Verdict {
   const annotations = objectAt(object, "metadata", "annotations") ?? {};

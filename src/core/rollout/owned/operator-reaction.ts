@@ -4,8 +4,8 @@ import type { RolloutStatus } from "../rollout-status.ts";
 import { fingerprintWorkloads } from "./workloads.ts";
 
 /**
- * How long to wait for an operator to update its workloads after a spec change. Some changes do not
- * affect them.
+ * How long to wait for an operator to update its workloads after a spec change. The wait needs a limit,
+ * because some changes do not affect the workloads.
  */
 const REACTION_TIMEOUT_MS = 10_000;
 

@@ -24,8 +24,8 @@ export function findTemplateWorkload(object: JsonObject): ObjectKey | undefined 
 }
 
 /**
- * Waits until the operator has observed the referenced workload's current template, and every copy
- * of it is up to date.
+ * Returns `waiting` until the operator has observed the referenced workload's current template, and every copy
+ * of that template is up to date.
  */
 export function assessTemplate(
   { object, owned }: RolloutStatus,

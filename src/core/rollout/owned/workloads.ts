@@ -38,7 +38,7 @@ export function findWorkloads(rollout: RolloutStatus): readonly RolloutStatus[] 
     );
 }
 
-/** The pods that an operator keeps for a rollback, and removes after a delay. */
+/** The pods of an earlier revision that an operator keeps for its own rollback, and removes after a delay. */
 export function findRollbackPods({ object, owned }: RolloutStatus): readonly JsonObject[] {
   if (owned === undefined) return [];
   const { rollbackAnnotation = "" } = rolloutFactsOf(object);

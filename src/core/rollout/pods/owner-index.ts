@@ -26,7 +26,10 @@ export interface CustomOwner {
   readonly namespace: string;
 }
 
-/** Indexes objects by their owner references, so that a lookup does not scan them all. */
+/**
+ * Indexes objects by their owner references, so that a lookup does not scan them all. An "owner key" is an
+ * owner's uid, or for a Deployment also its `namespace/name`.
+ */
 export class OwnerIndex {
   readonly #objects = new Map<ObjectKey, JsonObject>();
   /** Objects by the keys that owner references use to name them. */

@@ -7,7 +7,7 @@ import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionStatus } from "../status-fields.ts";
 import { findPodRevisions } from "./revisions.ts";
 
-/** The most pods named in one message. */
+/** The maximum number of pods that one message names. */
 const NAMES_MAX = 5;
 
 /** Pods of an older template that their controller does not replace. */
@@ -19,9 +19,9 @@ export interface UnreplacedPods {
 }
 
 /**
- * The pods that have to be deleted by hand: all old ones under `OnDelete`, and under `OrderedReady`
- * those that are not ready, because the controller replaces no pod until all are. Pods below the
- * partition are excluded, because they would be recreated from the old template.
+ * The pods that have to be deleted by hand: all old ones under `OnDelete`, and under `OrderedReady` those that
+ * are not ready, because the controller replaces no pod until all are ready. Pods below the partition are
+ * excluded, because they would be recreated from the old template.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback
  */

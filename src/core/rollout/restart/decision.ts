@@ -13,9 +13,9 @@ export type ConfigSourceState =
       readonly isLive: boolean;
     }
   | { readonly kind: "absent" }
-  /** Changes to it do not restart this workload. */
+  /** Changes to this Secret or ConfigMap do not restart the workload. */
   | { readonly kind: "unwatched" }
-  /** It is unreadable, so the workload's restart annotations are kept. */
+  /** The Secret or ConfigMap is unreadable, so the workload's restart annotations are kept. */
   | { readonly kind: "unknown" };
 
 /** A Secret or ConfigMap that a workload uses. It combines all references to that object. */
@@ -72,8 +72,8 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
         [source.slot, { source, ...decideMark(source, before.get(source.slot), inputs) }] as const,
     ),
   );
-  // A source that Git no longer references keeps its template annotation until Git changes the
-  // template.
+  // A source that Git no longer references keeps its annotation on the pod template until Git changes the
+  // template, because removing it would restart the pods.
   const unreferenced = [...before]
     .filter(([slot]) => !decisions.has(slot) && !inputs.isTemplateChanging)
     .map(([slot, mark]) => [slot, withoutRestart(withoutBaseline(mark))] as const);
@@ -149,7 +149,8 @@ function decidePresent(
     return withoutRestart({ baseline, content: mark?.content });
   }
   const isSame = mark.baseline !== ABSENT && keys.isSame(object, mark.baseline);
-  // A digest under an unknown or rotated key is not a change.
+  // `isSame` is `undefined` if the digest's key no longer exists. Neither that nor a key rotation counts as a
+  // change.
   if (isSame !== false) return withoutRestart({ baseline, content: mark.content });
   return { recorded: mark, restarted: updated, isChanged: true };
 }
@@ -163,8 +164,8 @@ function withoutBaseline({ content }: RestartMark): RestartMark | undefined {
 }
 
 /**
- * The uids of the sources, for the workload's labels. While any source is unreadable, all existing
- * ones are kept.
+ * The uids of the sources, for the workload's labels. While any source is unreadable, all existing uid labels
+ * are kept.
  */
 function findUids(
   sources: readonly ConfigSource[],

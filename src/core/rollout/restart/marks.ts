@@ -24,8 +24,8 @@ export interface RestartMarks {
   /** The mark of each source, by its slot: the hash in its annotation key (`slotOf`). */
   readonly bySlot: ReadonlyMap<string, RestartMark>;
   /**
-   * The uids of the sources. `kubectl get deploy -l source.lockstep.dev/<uid>` lists the users of
-   * one.
+   * The uids of the sources. `kubectl get deploy -l source.lockstep.dev/<uid>` lists the Deployments that use
+   * a source.
    */
   readonly uids: ReadonlySet<string>;
 }
@@ -41,8 +41,8 @@ export const ABSENT = "absent";
 const SLOT_LENGTH = 16;
 
 /**
- * Drops the baselines of a released workload that is managed again, so that its pod template does
- * not change.
+ * Drops the baselines of a released workload that is managed again. Its sources may have changed in the
+ * meantime, and that must not restart its pods.
  */
 export function withoutBaselines({ bySlot, uids }: RestartMarks): RestartMarks {
   const templateMarks = [...bySlot].flatMap(([slot, { content }]) =>

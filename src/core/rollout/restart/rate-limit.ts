@@ -14,9 +14,9 @@ import type { ObjectKey } from "../../model/object/object-id.ts";
 import type { RestartRules } from "./rules.ts";
 
 /**
- * The restart history of one workload. It reuses the type that limits reverts in fights: `paths`
- * has the history by key of each Secret or ConfigMap ("source"), and `whole` that of all together.
- * A source that keeps changing slows restarts down but never stops them, so its last content always
+ * The restart history of one workload. It reuses the type that limits reverts in fights: `paths` has one
+ * history for each Secret or ConfigMap ("source"), by object key, and `whole` has one for all sources
+ * together. A source that keeps changing slows restarts down but never stops them, so its last content always
  * reaches the pods.
  */
 export type RestartRateLimit = ObjectFights;

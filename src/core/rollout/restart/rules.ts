@@ -17,7 +17,7 @@ export interface RestartRules {
   readonly windowMs: number;
   /** Whether changes to image pull secrets restart pods. */
   readonly imagePullSecrets: boolean;
-  /** The most workloads that restart at the same time. */
+  /** The maximum number of workloads that restart at the same time. */
   readonly rollAtOnce: number;
   /**
    * How many restarts one Secret or ConfigMap may cause before they are delayed. They are counted
@@ -62,14 +62,18 @@ export function restartAnnotationOf(manifest: JsonObject): "on" | "off" | undefi
   return text === "on" || text === "off" ? text : undefined;
 }
 
-/** The `restart` annotation in Git, or else `on` if the chart asks for restarts in its own way. */
+/**
+ * The `restart` annotation in Git. Without one, `on` if the chart forces restarts with a random pod annotation
+ * or label.
+ */
 export function restartSettingOf(manifest: Manifest): "on" | "off" | undefined {
   return restartAnnotationOf(manifest.body) ?? (hasRandomPodMetadata(manifest) ? "on" : undefined);
 }
 
 /**
- * Whether a chart puts a random value or the time into the pods' annotations or labels, so that
- * each Helm upgrade restarts them. Lockstep keeps that value, and restarts them when needed.
+ * Whether a chart puts a random value or the time into the pods' annotations or labels, so that each Helm
+ * upgrade restarts them. Lockstep keeps that value unchanged, and instead restarts the pods when a Secret or
+ * ConfigMap that they use changes.
  */
 function hasRandomPodMetadata({ rendering }: Manifest): boolean {
   return (rendering?.generated ?? []).some(({ path }) =>

@@ -21,7 +21,7 @@ export interface UsedConfigSource {
   readonly isLabelOnly?: boolean;
 }
 
-/** The most sources tracked for one workload. Each needs an annotation. */
+/** The maximum number of Secrets and ConfigMaps tracked for one workload. Each needs an annotation. */
 const SOURCES_MAX = 200;
 
 interface SearchResult {

@@ -33,7 +33,10 @@ export function explainWatchLimit(unwatchedCount: number): string {
   return `workloads with ${CONTROL_KEYS.restart}: "on" reference too many Secrets and ConfigMaps to watch individually: changes to ${unwatchedCount} of them do not restart pods; label those ${CONTROL_KEYS.watchedBy}, or set secrets.watch: all`;
 }
 
-/** Only a denial has advice: a slow or failed request is retried. */
+/**
+ * The warning for a failed read. It gives advice only for a denied permission, because a slow or failed
+ * request is retried.
+ */
 function warning(what: string, failure: Parameters<typeof isDenial>[0]): Warning {
   const advice = isDenial(failure)
     ? "; grant the agent read access, or set secrets.watch: off"

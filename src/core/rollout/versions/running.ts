@@ -197,8 +197,8 @@ function readPodVersions(
 }
 
 /**
- * The containers that run the image. Their names then apply to every pod, so that old pods still
- * count after a switch to another image.
+ * The names of the pod's containers that run the image. The caller looks for these names in every pod, so that
+ * old pods still count after a switch to another image.
  */
 function containersRunning(pod: JsonObject, image: string): readonly string[] {
   return listAt(pod, "spec", "containers")

@@ -30,7 +30,7 @@ const PRERELEASE =
   /^(?:(?:alpha|beta|rc|cr|ea|pre|preview|prerelease|dev|devel|snapshot|nightly|canary|next|unstable|milestone)(?:\d+)?|[abm]\d{1,2})(?:\.\w+)*$/i;
 
 /**
- * The most digits of a major-only version. A longer number is a year, a date, a build number or a
+ * The maximum number of digits in a major-only version. A longer number is a year, a date, a build number or a
  * commit hash.
  */
 const MAJOR_ONLY_DIGITS_MAX = 3;
@@ -115,7 +115,10 @@ export function mayExceed(a: Version, b: Version, precision: Edge["compare"]): b
   return compareLowest(a, b, precision) > 0;
 }
 
-/** Why two versions of one major cannot be compared. */
+/**
+ * Explains that two versions cannot be compared, because one is only a major version and the other is within
+ * it.
+ */
 export function explainMajorOnly(a: Version, b: Version): string {
   const [majorOnly, other] = a.isMajorOnly ? [a, b] : [b, a];
   return `${majorOnly.text} may be above or below ${other.text}; use a more specific version`;

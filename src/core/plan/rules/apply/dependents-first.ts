@@ -25,7 +25,7 @@ export function checkDependentsFirst(subject: GateSubject): ApplyCheck {
   const { item, edges, context } = subject;
   if (edges.skew.blockers.some(({ reason }) => reason === "VersionAhead")) return PASS;
   const blocker = mayWait(subject)
-    ? context.shared(findRollingBackDependents).get(item.key)
+    ? context.computeOncePerPlan(findRollingBackDependents).get(item.key)
     : undefined;
   return blockWith(blocker === undefined ? [] : [blocker], "event");
 }

@@ -15,7 +15,7 @@ import type { ApplyCheck, ObjectSubject } from "./subject.ts";
  */
 export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
   const { nowMs, rules } = context.snapshot;
-  const orphans = context.shared(findActiveOrphans);
+  const orphans = context.computeOncePerPlan(findActiveOrphans);
   const deadlineMs = findDeadlineMs(item.live ?? {}, rules.progressDeadlineMs);
   const ownRun = nowMs < deadlineMs ? findActiveTask(item.key, context) : undefined;
   const runs = ownRun === undefined ? orphans : [ownRun, ...orphans];

@@ -54,7 +54,7 @@ function isRestarting({ step }: ObjectPlan): boolean {
  */
 function findCompetingRollouts(item: ObjectState, context: PlanContext): readonly ObjectKey[] {
   const found: ObjectKey[] = [];
-  for (const [key, state] of context.shared(findRestartRollouts)) {
+  for (const [key, state] of context.computeOncePerPlan(findRestartRollouts)) {
     if (found.length >= context.snapshot.rules.restarts.rollAtOnce) break;
     const other = context.states.get(key);
     if (other === undefined || key === item.key) continue;

@@ -10,8 +10,8 @@ const GROUP_KEY = "kapp.k14s.io/change-group";
 const RULE_KEY = "kapp.k14s.io/change-rule";
 
 /**
- * The most edges that change rules may create. A rule adds one for each member of its group, so the
- * number can be quadratic.
+ * The maximum number of edges that change rules may create. A rule adds one for each member of its group, so
+ * the number can be quadratic.
  */
 const EDGES_MAX = 100_000;
 

@@ -88,9 +88,9 @@ function warnOfTemplateAnnotations({ id, body, where }: GraphObject): readonly W
 }
 
 /**
- * Drops the built-in edges that annotations override. `lockstep.dev/after` replaces them in both
- * directions, and `@none` disables them. Other tools' annotations replace only an edge in the
- * opposite direction: they cannot express a version gate, so one in the same direction must stay.
+ * Drops the built-in edges that annotations override. `lockstep.dev/after` replaces them in both directions,
+ * and `@none` disables them. Other tools' annotations replace only an edge in the opposite direction: they
+ * cannot express a version gate, so a built-in edge in the same direction must stay.
  */
 export function keepBuiltInEdges(builtIn: readonly Edge[], userEdges: UserEdges): readonly Edge[] {
   const { after, disabled, thirdParty } = userEdges;

@@ -20,8 +20,8 @@ import { annotationProblem, readAnnotation } from "./annotation.ts";
 const WAVE_KEY = "argocd.argoproj.io/sync-wave";
 
 /**
- * The most edges that waves may create. Each object waits for every object of the previous wave, so
- * the number can be quadratic.
+ * The maximum number of edges that waves may create. Each object waits for every object of the previous wave,
+ * so the number can be quadratic.
  */
 const EDGES_MAX = 100_000;
 

@@ -1,7 +1,7 @@
 import { type Json, textAt, valueAt } from "../../../model/object/json.ts";
 
 /** The types of Argo Rollouts' API that do not name their target with `kind`, `namespace` and `name`. */
-export type ArgoSelector = "AnalysisTemplateRef" | "IstioVirtualService";
+export type ArgoReferenceFormat = "AnalysisTemplateRef" | "IstioVirtualService";
 
 /**
  * Converts an Argo Rollouts reference to `kind`, `namespace` and `name`.
@@ -9,7 +9,7 @@ export type ArgoSelector = "AnalysisTemplateRef" | "IstioVirtualService";
  * @see https://github.com/argoproj/argo-rollouts/blob/HEAD/utils/istio/istio.go for the form
  * `name.namespace`
  */
-export function toPlainReference(value: Json, selector: ArgoSelector): Json {
+export function toPlainReference(value: Json, selector: ArgoReferenceFormat): Json {
   if (selector === "AnalysisTemplateRef") {
     const name = textAt(value, "templateName") ?? "";
     const isClusterScoped = valueAt(value, "clusterScope") === true;

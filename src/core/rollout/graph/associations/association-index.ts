@@ -7,10 +7,11 @@ import { parseKind } from "../../../model/object/object-id.ts";
 import type { Edge } from "../model/edge.ts";
 
 /**
- * The format of a reference field. `any` is a name or an object with a name, and `labels` is a
- * label selector. `source` marks a Secret or ConfigMap reference from `secrets.references`.
+ * The format of a reference field, which the configuration calls `selector`. `any` is a name or an object with
+ * a name, and `labels` is a label selector. `source` marks a Secret or ConfigMap reference from
+ * `secrets.references`.
  */
-export type SelectorName = NonNullable<AssociationEntry["selector"]> | "source";
+export type ReferenceFormatName = NonNullable<AssociationEntry["selector"]> | "source";
 
 /** A field that refers to another object, from the catalogue or the configuration. */
 export interface Association
@@ -25,18 +26,21 @@ export interface Association
   /** `lockstep`, `rolled-out`, `ready`, `exists`, or a semver range. */
   readonly gate: string;
   readonly enabled: boolean;
-  /** Creates edges only to objects of the same stack, and ignores invalid references. */
+  /**
+   * If true, the association creates edges only to objects of the same stack, and invalid references are
+   * ignored.
+   */
   readonly optional?: boolean | undefined;
-  readonly selector?: SelectorName | undefined;
+  readonly selector?: ReferenceFormatName | undefined;
   /**
    * For Secret and ConfigMap references: whether the dependent gets a label with the target's uid.
    */
   readonly uidLabel?: boolean;
 }
 
-/** An association whose `selector` default is filled in. */
+/** An association whose `selector` (the format of its reference field) has its default filled in. */
 export interface ResolvedAssociation extends Association {
-  readonly selector: SelectorName;
+  readonly selector: ReferenceFormatName;
 }
 
 /** The enabled associations, by the dependent's `Kind.group`. */
@@ -146,8 +150,8 @@ export function findDependentKinds(
 }
 
 /**
- * Whether an association can point to this kind. With the selector `any`, a reference may name any
- * kind in the target's group.
+ * Whether an association can point to this kind. With the format `any`, a reference may name any kind in the
+ * target's group.
  */
 function mayReferTo({ target, selector }: ResolvedAssociation, kind: string): boolean {
   return (

@@ -15,18 +15,20 @@ import { acceptsTarget, findFieldReferences } from "../../references/field-refer
 import { type Edge, makeEdge, parseGate } from "../model/edge.ts";
 import type { FoundEdges, GraphObject, ObjectSet } from "../model/object-set.ts";
 import { toPlainReference } from "./argo-references.ts";
-import type { AssociationIndex, ResolvedAssociation, SelectorName } from "./association-index.ts";
+import type {
+  AssociationIndex,
+  ReferenceFormatName,
+  ResolvedAssociation,
+} from "./association-index.ts";
 import { type Reference, type ReferenceFieldError, readReference } from "./reference.ts";
 
 /**
  * Reads the edges of an object's reference fields, and the errors of invalid references.
  *
- * @param object A manifest or a live object. Holding a target's downgrade needs the references of
- * running dependents.
- * @param set The objects in Git. Label selectors and client certificates resolve only against
- * these.
- * @returns One edge for each reference except self-references. A target may be missing or
- * unmanaged.
+ * @param object A manifest or a live object. Live objects are read because their references hold a target's
+ * downgrade.
+ * @param set The objects in Git. Label selectors and client certificates resolve only against these.
+ * @returns One edge for each reference except self-references. A target may be missing or unmanaged.
  */
 export function findAssociationEdges(
   object: GraphObject,
@@ -54,7 +56,7 @@ export function findAssociationEdges(
   };
 }
 
-/** One value of a reference field, with its object and the association that describes it. */
+/** One value of a reference field, with its object and the association (`entry`) that describes it. */
 interface Field {
   readonly object: GraphObject;
   readonly entry: ResolvedAssociation;
@@ -99,7 +101,7 @@ function readEntry(context: Omit<Field, "value">): FoundInField {
   };
 }
 
-function readField(field: Field, selector: Exclude<SelectorName, "source">): FoundInField {
+function readField(field: Field, selector: Exclude<ReferenceFormatName, "source">): FoundInField {
   if (selector === "labels" || selector === "labelsInAllNamespaces") return readLabels(field);
   if (selector === "AnalysisTemplateRef" || selector === "IstioVirtualService") {
     const value = { ...field.value, value: toPlainReference(field.value.value, selector) };
@@ -134,12 +136,12 @@ function hasOtherAssociation({ entry, entries }: Field, kind: string): boolean {
   );
 }
 
-/** The target's kind and group. Those in the reference override the association's default. */
+/** The target's kind and group. A kind or group in the reference overrides the association's default. */
 function kindOf({ entry, entries, value: { value } }: Field): Pick<ObjectId, "kind" | "group"> {
   const defaultKind = parseKind(entry.target);
   if (entry.selector !== "any") return defaultKind;
-  const explicitValue = textAt(value, "kind") ?? "";
-  const kind = explicitValue === "" ? defaultKind.kind : explicitValue;
+  const explicitKind = textAt(value, "kind") ?? "";
+  const kind = explicitKind === "" ? defaultKind.kind : explicitKind;
   const apiVersion = textAt(value, "apiVersion") ?? "";
   if (apiVersion !== "") return { kind, group: groupOf(apiVersion) };
   const matchingEntry = [entry, ...entries].find(
@@ -193,8 +195,8 @@ function readLabels(field: Field): FoundInField {
 /** The labels that Git gives a Namespace, and the one that the API server gives every Namespace. */
 function namespaceLabels(name: string, set: ObjectSet): JsonObject {
   const id = { group: "", kind: "Namespace", namespace: "", name };
-  const explicitValue = objectAt(set.byKey.get(objectKey(id))?.body, "metadata", "labels");
-  return { ...explicitValue, "kubernetes.io/metadata.name": name };
+  const labelsInGit = objectAt(set.byKey.get(objectKey(id))?.body, "metadata", "labels");
+  return { ...labelsInGit, "kubernetes.io/metadata.name": name };
 }
 
 function edgeTo({ object, entry }: Field, target: ObjectId): Edge {

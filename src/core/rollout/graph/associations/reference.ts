@@ -1,7 +1,7 @@
 import type { FieldValue } from "../../../model/object/field-values.ts";
 import { isJsonObject, type JsonObject, textAt, valueAt } from "../../../model/object/json.ts";
-import type { ArgoSelector } from "./argo-references.ts";
-import type { SelectorName } from "./association-index.ts";
+import type { ArgoReferenceFormat } from "./argo-references.ts";
+import type { ReferenceFormatName } from "./association-index.ts";
 
 /** The fields of one reference. An unset field is the empty string. */
 export interface Reference {
@@ -28,7 +28,10 @@ type ReferenceResult =
   | { readonly ok: false; readonly errors: readonly ReferenceFieldError[] };
 
 /** The format of a reference by name. `any` is a plain name, or an object with any `FIELDS`. */
-type Selector = Exclude<SelectorName, "labels" | "labelsInAllNamespaces" | "source" | ArgoSelector>;
+type ReferenceFormat = Exclude<
+  ReferenceFormatName,
+  "labels" | "labelsInAllNamespaces" | "source" | ArgoReferenceFormat
+>;
 
 interface Fields extends Reference {
   readonly serviceName: string;
@@ -43,10 +46,10 @@ const FIELDS = [
 ] as const satisfies readonly (keyof Fields)[];
 
 /**
- * How many of the leading `FIELDS` each selector type allows. The capitalized names are Go types of
+ * How many of the leading `FIELDS` each reference format allows. The capitalized names are Go types of
  * Elastic's operator.
  */
-const FIELD_COUNT: Readonly<Record<Selector, number>> = {
+const FIELD_COUNT: Readonly<Record<ReferenceFormat, number>> = {
   name: 1,
   LocalObjectSelector: 3,
   ObjectSelector: 4,
@@ -59,19 +62,18 @@ const FIELD_COUNT: Readonly<Record<Selector, number>> = {
  * Parses and validates one reference. The rules are those of the Elastic operator's admission
  * webhook.
  */
-export function readReference(fieldValue: FieldValue, selector: Selector): ReferenceResult {
-  if (selector === "any" && typeof fieldValue.value === "string") {
+export function readReference(fieldValue: FieldValue, format: ReferenceFormat): ReferenceResult {
+  if (format === "any" && typeof fieldValue.value === "string") {
     return { ok: true, reference: fieldsOf({ name: fieldValue.value }) };
   }
   if (!isJsonObject(fieldValue.value)) {
-    const expected =
-      selector === "any" ? "a name or an object with a name" : "an object with a name";
+    const expected = format === "any" ? "a name or an object with a name" : "an object with a name";
     return { ok: false, errors: [{ path: fieldValue.path, what: "is not a reference", expected }] };
   }
   const reference = fieldsOf(fieldValue.value);
   const errors = [
     ...findWrongTypes(fieldValue),
-    ...findUnknownFields(fieldValue, reference, selector),
+    ...findUnknownFields(fieldValue, reference, format),
     ...findContradictions(fieldValue, reference),
   ];
   return errors.length > 0 ? { ok: false, errors } : { ok: true, reference };
@@ -96,10 +98,10 @@ function findWrongTypes({ path, value }: FieldValue): readonly ReferenceFieldErr
 function findUnknownFields(
   { path }: FieldValue,
   reference: Fields,
-  selector: Selector,
+  format: ReferenceFormat,
 ): readonly ReferenceFieldError[] {
-  const expected = `one of ${FIELDS.slice(0, FIELD_COUNT[selector]).join(", ")}`;
-  return FIELDS.slice(FIELD_COUNT[selector])
+  const expected = `one of ${FIELDS.slice(0, FIELD_COUNT[format]).join(", ")}`;
+  return FIELDS.slice(FIELD_COUNT[format])
     .filter((field) => reference[field] !== "")
     .map((field) => ({
       path: `${path}.${field}`,

@@ -39,7 +39,7 @@ export interface Edge {
    * `target` is the Secret that describes it.
    */
   readonly external: string;
-  /** Dropped if it is part of a dependency cycle. */
+  /** The edge is dropped if it is part of a dependency cycle. */
   readonly isOptional?: boolean;
 }
 
@@ -56,8 +56,8 @@ export interface Graph {
   /** Sorted by dependent, then target, then origin; one per (dependent, target). */
   readonly edges: readonly Edge[];
   /**
-   * Each object's longest path of gated (not informational) edges to an object without
-   * dependencies. Targets outside the set do not count.
+   * Each object's tier: the length of its longest chain of targets. Informational edges and targets outside
+   * the set do not count.
    */
   readonly tiers: ReadonlyMap<ObjectKey, number>;
   /** In each cycle, every object waits for the next, and the last waits for the first. */
@@ -80,7 +80,10 @@ export interface Cycle {
   readonly text: string;
 }
 
-/** Creates a gated edge. Each option defaults to its strictest value. */
+/**
+ * Creates an edge. Each option defaults to its strictest value, so by default the dependent waits for the
+ * target.
+ */
 export function makeEdge(
   required: Pick<Edge, "dependent" | "target" | "gate" | "origin">,
   options: Partial<Edge> = {},

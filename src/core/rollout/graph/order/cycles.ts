@@ -1,7 +1,7 @@
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
 import type { Cycle, Edge, EdgeIds } from "../model/edge.ts";
 
-/** The most cycles reported for one strongly connected component. */
+/** The maximum number of cycles reported for one strongly connected component. */
 const CYCLES_MAX = 10;
 
 /**
@@ -16,14 +16,14 @@ export function findCycles<L extends EdgeIds>(
   edgesOf: (member: ObjectKey) => readonly L[],
 ): readonly (readonly L[])[] {
   const memberKeys = new Set(members);
-  const covered = new Set<ObjectKey>();
+  const keysInCycles = new Set<ObjectKey>();
   const cycles: (readonly L[])[] = [];
   for (const member of members) {
-    if (covered.has(member) || cycles.length === CYCLES_MAX) continue;
+    if (keysInCycles.has(member) || cycles.length === CYCLES_MAX) continue;
     const edges = shortestCycle(member, (key) =>
       edgesOf(key).filter(({ target }) => memberKeys.has(objectKey(target))),
     );
-    for (const { dependent } of edges) covered.add(objectKey(dependent));
+    for (const { dependent } of edges) keysInCycles.add(objectKey(dependent));
     cycles.push(rotateToSmallestKey(edges));
   }
   return cycles;
@@ -88,7 +88,7 @@ export function describeCycles(
   }));
 }
 
-/** The most objects shown in a cycle's description. */
+/** The maximum number of objects shown in a cycle's description. */
 const SHOWN_MAX = 12;
 
 /** Formats a cycle as `A → B (…) → A (…)`. `describe` supplies the text in parentheses. */

@@ -58,10 +58,7 @@ export function findOrder(
   };
 }
 
-/**
- * The gated (not informational) edges by dependent; every key has a list. Their targets need not be
- * in Git.
- */
+/** The edges that are waited for, by dependent. Every key has a list. The targets need not be in Git. */
 function groupByDependent(
   keys: readonly ObjectKey[],
   edges: readonly Edge[],

@@ -9,10 +9,10 @@ import { crdsByKind, type GraphObject, type ObjectSet } from "../model/object-se
 import { findPrerequisites, type Prerequisite } from "./prerequisites.ts";
 
 /**
- * Finds the edges that Kubernetes itself implies, such as an object's Namespace or a pod's
- * ConfigMaps. The gate is `exists`, except that these must be `ready`: a CRD, and the Service and
- * workloads behind an aggregated API or a fail-closed admission webhook. Two objects may have
- * several edges.
+ * Finds the edges that Kubernetes itself implies, such as an object's Namespace or a pod's ConfigMaps. The
+ * gate is `exists`, except that these must be `ready`: a CRD, and the Service and workloads behind an
+ * aggregated API or a fail-closed admission webhook. The result may have several edges between the same two
+ * objects.
  */
 export function findStructureEdges(set: ObjectSet): readonly Edge[] {
   const crds = crdsByKind(set);
@@ -98,7 +98,10 @@ export function isFoundByLabels({ dependent, target, origin }: Edge): boolean {
  */
 const LONG_RUNNING_GROUPS: ReadonlySet<string> = new Set(["", "apps"]);
 
-/** The workloads behind a Service that must be ready. A Service without a selector has none. */
+/**
+ * If the prerequisite is a Service that must be ready, the workloads behind it. A Service without a selector
+ * has none.
+ */
 function findBackends(
   { id, gate }: Prerequisite,
   set: ObjectSet,

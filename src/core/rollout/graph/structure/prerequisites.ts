@@ -14,7 +14,7 @@ import type { GraphObject } from "../model/object-set.ts";
 export interface Prerequisite {
   readonly id: ObjectId;
   readonly gate: Extract<Gate["kind"], "exists" | "ready">;
-  /** The dependent waits for it even if it is not in Git. */
+  /** The dependent waits for this object even if it is not in Git. */
   readonly isRequiredOutsideGit?: boolean;
 }
 
@@ -136,8 +136,8 @@ function webhookPrerequisites({ body }: GraphObject): readonly Prerequisite[] {
 }
 
 /**
- * The policy of a binding with parameters. Until it exists, the API server accepts the binding only
- * from a user who may read every kind.
+ * The admission policy of a binding with parameters. Until the policy exists, the API server accepts the
+ * binding only from a user who may read every kind.
  */
 function policyBindingPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
   if (objectAt(body, "spec", "paramRef") === undefined) return [];

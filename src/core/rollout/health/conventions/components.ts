@@ -49,14 +49,14 @@ export function readComponentCounts(
 }
 
 /**
- * The health signals of the components. `waiting` means that one is clearly unhealthy, and
- * `unknown` is any other state that is not clearly ready.
+ * The health signals of the components. `waiting` means that a component is clearly unhealthy, and `unknown`
+ * is any other state that is not clearly ready.
  */
 export function readComponents(groups: ComponentGroups, object: JsonObject): readonly Signal[] {
   const generation = numberAt(object, "metadata", "generation") ?? 0;
   return groups.flatMap((group) => {
     const signals = group.map((component) => readComponent(component, generation));
-    // Go omits `ready: false`, so an item without a state next to one with a state may not be
+    // Go omits `ready: false` from JSON. So if some items report a state, an item that reports none may not be
     // ready.
     const someLackState =
       signals.some((componentSignals) => componentSignals.length > 0) &&
@@ -95,7 +95,7 @@ function readComponent({ body, steps }: Component, generation: number): readonly
     }
     const meaning = meaningOfField(key, value, generation);
     if (meaning === undefined) return [];
-    // Other values are left out, since some operators keep credentials in the status.
+    // Only a state's text is quoted in the message, because some operators keep credentials in the status.
     const isState = MAIN_STATE_KEYS.includes(key) && typeof value === "string";
     const text = isState ? quoted(value) : (flagOf(value) ?? "set");
     return [{ meaning, message: `${statusPath(...steps, key)} is ${text}` }];
@@ -109,7 +109,8 @@ function meaningOfField(key: string, value: Json, generation: number): Meaning |
   // The generation may be that of another object, so a mismatch is only `unknown`.
   if (key === "observedGeneration") return value === generation ? undefined : "unknown";
   if (!isUnhealthyWord(key)) return undefined;
-  // Errors, or names sorted by state as in `members: {ready: [a], unready: [b]}`.
+  // A field with an unhealthy name lists errors or unhealthy members, as in `members: {ready: [a], unready:
+  // [b]}`.
   if (isJsonList(value)) return value.length > 0 ? "waiting" : undefined;
   return EMPTY_VALUES.has(value) ? undefined : "unknown";
 }

@@ -123,7 +123,7 @@ function readConditionList(parent: Json, kind: string): readonly Signal[] {
 
 /** What a true condition indicates, from the meanings of its type and of its reason. */
 function meaningIfTrue(condition: Condition, context: Context): Meaning {
-  if (isStale(condition, context)) return "unknown";
+  if (isLeftFromFinishedWork(condition, context)) return "unknown";
   const { kind, isReady } = context;
   const reason = meaningOf(condition.reason, kind);
   switch (meaningOf(condition.type, kind)) {
@@ -143,7 +143,10 @@ function meaningIfTrue(condition: Condition, context: Context): Meaning {
  * Whether a true condition describes work that has already finished. Some operators never reset
  * such conditions.
  */
-function isStale({ type, reason }: Condition, { kind, isReady, isCompleted }: Context): boolean {
+function isLeftFromFinishedWork(
+  { type, reason }: Condition,
+  { kind, isReady, isCompleted }: Context,
+): boolean {
   if (type === "Running") return isCompleted && reason !== "Running";
   if (isReady && FIRST_START.test(type)) return true;
   if (!isWorkInProgress(type)) return false;

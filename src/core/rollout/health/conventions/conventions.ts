@@ -68,10 +68,11 @@ export function readSignals(rollout: RolloutStatus): readonly Signal[] {
     ...readStates(status, kind),
     ...readFlags(status, kind),
     ...readErrors(status),
-    // A task, such as a backup, has ready pods long before it finishes.
+    // A kind that runs to completion, such as a backup, has ready pods long before it finishes. So its ready
+    // counts are ignored.
     ...counts.filter(({ meaning }) => meaning !== "ready" || !isTaskKind(kind)),
     ...components.filter(({ meaning }) => meaning === "waiting"),
-    // These show whether the rest of the status describes an earlier spec.
+    // Generations and versions show whether the rest of the status describes an earlier spec.
     ...readGenerations(rollout),
     ...readVersions(rollout),
   ];
@@ -164,7 +165,7 @@ function readVersions({ object }: RolloutStatus): readonly Signal[] {
   const targetKey = TARGET_VERSION_KEYS.find((key) => versionAt(object, key) !== "");
   const currentKey = CURRENT_VERSION_KEYS.find((key) => versionAt(object, key) !== "");
   if (targetKey === undefined || currentKey === undefined) return [];
-  // A target of 8.0 is met by 8.0.32 and by 8.0-alpine.
+  // A target version of 8.0 is met by 8.0.32 and by 8.0-alpine.
   return `${versionAt(object, currentKey)}.`.startsWith(`${versionAt(object, targetKey)}.`)
     ? []
     : [{ meaning: "waiting", message: `status.${currentKey} is not yet status.${targetKey}` }];
@@ -191,7 +192,8 @@ function isReconciledWithoutSignals({ object, facts: { statusSchema } }: Rollout
     (value) =>
       (typeof value === "string" && value !== "") || (typeof value === "number" && value > 0),
   );
-  // Unless the schema rules out later conditions, trust only kinds that start no workload.
+  // If the schema allows other status fields, conditions may still appear. Then trust this status only for
+  // kinds that start no workload.
   const isStatusFinal =
     statusSchema === undefined || statusSchema.isOpen
       ? isRecordKind(idOf(object).kind)
@@ -209,8 +211,8 @@ function reportsOnlyVersion(status: JsonObject): boolean {
 }
 
 /**
- * Whether a field shows that the operator has reconciled the object. An outdated
- * `observedGeneration` was rejected earlier.
+ * Whether a field shows that the operator has reconciled the object. `assessHealth` has already ruled out an
+ * outdated `observedGeneration`.
  */
 function provesReconcile(key: string): boolean {
   return key === "observedGeneration" || IDENTIFIER.test(key);

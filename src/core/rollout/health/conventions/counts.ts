@@ -25,7 +25,10 @@ const ROLES: readonly (readonly [CountRole, ReadonlySet<string>])[] = [
 ];
 const IGNORED_WORDS = wordSet("count num number of scheduled");
 
-/** Other words for a replica. A count of anything else, such as available addresses, may be spare capacity. */
+/**
+ * Words that mean a replica. Only replicas and the workers below are counted, because a count of anything
+ * else, such as available addresses, may be spare capacity.
+ */
 const REPLICA_WORDS = wordSet("instance member node pod replica");
 const WORKER_WORDS = wordSet("agent broker component machine runner server shard worker");
 
@@ -39,7 +42,8 @@ interface Count {
 
 export function readCounts({ object, facts }: RolloutStatus): readonly Signal[] {
   const status = objectAt(object, "status") ?? {};
-  // Go omits a count of zero.
+  // Go omits a count of zero from JSON, so a missing `readyReplicas` that the schema declares means that none
+  // is ready.
   const isNoneReady =
     numberAt(status, "replicas") !== undefined &&
     facts.statusSchema?.fields.includes("readyReplicas") === true &&
@@ -115,7 +119,8 @@ function countsIn(parent: JsonObject): readonly Count[] {
     const words = wordsOf(key.replace(/upToDate/i, "Uptodate"));
     if (words.some((word) => /^(?:last|max|min|prev|previous)$/.test(word))) return [];
     const role = ROLES.find(([, set]) => words.some((word) => set.has(word)))?.[0] ?? "total";
-    // A total such as `expectedUpdatedReplicas` is not the total of all replicas.
+    // For a total, keep the words of other roles in its unit: `expectedUpdatedReplicas` is not the total of
+    // all replicas.
     const strippedRoles = ROLES.filter(([each]) => role !== "total" || each === "total");
     const unit = words
       .filter((word) => !IGNORED_WORDS.has(word) && !strippedRoles.some(([, set]) => set.has(word)))
@@ -134,7 +139,8 @@ function isWorker(unit: string): boolean {
 function workerCountOf({ key, unit, value }: Count): number | undefined {
   if (unit === "" ? key === "available" : !isWorker(unit)) return undefined;
   if (typeof value === "number") return value;
-  // A non-number under a key such as `ready` or `podsReady` may be a boolean, so it is no count.
+  // Under a key such as `ready` or `podsReady`, a value that is not a number may be a flag, so it is not read
+  // as a count.
   if (!/^number|s$/.test(key)) return undefined;
   return isJsonList(value) && unit !== "replica" && unit !== "" ? value.length : 0;
 }

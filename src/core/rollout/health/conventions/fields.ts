@@ -157,7 +157,10 @@ export function unexpectedTypeSignal(...steps: readonly Step[]): Signal {
 const REQUIRED_FLAG = /^(?:ready|isReady|readyToUse|available|healthy|synced|applied|valid)$/;
 /** Flags that may be false, as they are for an idle object. */
 const OPTIONAL_FLAG = /^(?:is)?(?:active|running)$/i;
-/** Flags that repeat a setting, or may be true of an object that has failed or not started. */
+/**
+ * Flags that say nothing about health: they repeat a setting, or may be true of an object that has failed or
+ * not started.
+ */
 const NEUTRAL_FLAG = /(?:^configured|enabled|finished|idle|open|updated|upgraded)$/i;
 
 /** Flags about the whole object, such as `ready` or `isValid`, and those that report unfinished work. */

@@ -24,7 +24,7 @@ const WAITING_WORDS = wordSet(`
   yellow`);
 
 /**
- * Words in -ing that describe a steady state. Any other leading one, as in `Upgrading` or
+ * Words ending in -ing that describe a steady state. Any other -ing word at the start, as in `Upgrading` or
  * `ReplacingNodes`, means work in progress.
  */
 const STEADY_WORDS = wordSet(`
@@ -49,7 +49,7 @@ const FINISHED_WORDS = wordSet(`
  */
 const RUNNING_WORDS = wordSet("accepted active admitted running");
 
-/** Words that mean ready, except for a task. */
+/** Words that mean ready, except for a kind that runs to completion. */
 const READY_WORDS = wordSet(`
   alive attached balanced bound configured connected deployed enabled enforced established formed functional good green
   healthy injected installed insync issued joined listening live loaded met normal online operational programmed propagated
@@ -131,8 +131,8 @@ function isBusy(words: readonly string[]): boolean {
 }
 
 /**
- * Whether a positive state covers only a prerequisite or part of a task. Words in the kind's name
- * are exempt: `SecretSynced` is final for an ExternalSecret.
+ * Whether a positive state covers only a prerequisite or one step of a kind that runs to completion. Words in
+ * the kind's name are exempt: `SecretSynced` is final for an ExternalSecret.
  */
 export function isIntermediateStep(text: string, kind: string): boolean {
   const name = kind.toLowerCase();
@@ -141,7 +141,7 @@ export function isIntermediateStep(text: string, kind: string): boolean {
   return !isRecordKind(kind) && wordsNotInKind.some((word) => PREREQUISITE_WORDS.has(word));
 }
 
-/** Words that do not count as naming a step of a task. */
+/** Words that `isIntermediateStep` ignores for a kind that runs to completion, because they name no step. */
 const TASK_WORDS = wordSet("all is job jobs successfully to use");
 
 /** Whether the text names work in progress, as `Progressing` does and `Degraded` does not. */
