@@ -170,7 +170,7 @@ export class TrackedContext implements PlanContext {
     return findDifferentKeys(before, this.#edgesFrom);
   }
 
-  /** Recomputes the shared values that are still in use, and returns those that changed. */
+  /** Recomputes the `computeOncePerPlan` results that are in use, and returns those that changed. */
   refreshShared(isUsed: (input: Input) => boolean): readonly Input[] {
     const before = this.#sharedResults;
     this.#sharedResults = new Map();
