@@ -35,9 +35,9 @@ import { openSourceCache } from "../source/render/source-cache.ts";
 import { type DraftCommit, readEditable } from "./draft-commit.ts";
 import { SharedFiles } from "./shared-files.ts";
 
-/** The most renders of the declaring stack for one change of a value. */
+/** The maximum number of renders of the declaring stack for one change of a value. */
 const TRIALS_MAX = 8;
-/** The most files that are searched for the declarations of other clusters. */
+/** The maximum number of files that are searched for the declarations of other clusters. */
 const FILES_MAX = 5_000;
 
 interface Request {

@@ -15,7 +15,7 @@ import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { ChildrenStatus } from "../../core/report/documents/children-status.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import type { Beginning, ChildRollout } from "../../core/report/history/children.ts";
+import type { ChildRollout, RolloutStart } from "../../core/report/history/children.ts";
 import {
   type ChildState,
   childStateOf,
@@ -128,7 +128,7 @@ export class ChildStacks {
   }
 
   /** Requeues the descendants of `ancestor` whose status still says that they wait for a manual sync. */
-  requeueManual(ancestor: string): void {
+  requeueAwaitingSync(ancestor: string): void {
     for (const stack of this.#tree.stacks) {
       const child = descendsFrom(stack, ancestor) ? this.#running(stack.name) : undefined;
       if (child !== undefined && hasMissedSync(child)) child.queue.requestPass();
@@ -288,9 +288,11 @@ export class ChildStacks {
    * Makes a child's ancestors store their rollouts before the child begins its own.
    * @throws {ClusterError}
    */
-  async recordAbove({ parent }: StackConfig, beginning: Beginning): Promise<void> {
+  async recordAncestorRollouts({ parent }: StackConfig, beginning: RolloutStart): Promise<void> {
     if (parent === undefined) return;
-    await this.#running(parent.name)?.rollouts.cover(parent.sharesCommit ? [beginning] : []);
+    await this.#running(parent.name)?.rollouts.recordForChildren(
+      parent.sharesCommit ? [beginning] : [],
+    );
   }
 
   /** The parent's unreadable inputs, if they keep a child that has no declaration from being removed. */

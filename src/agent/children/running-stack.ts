@@ -1,6 +1,6 @@
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import type { Beginning } from "../../core/report/history/children.ts";
+import type { RolloutStart } from "../../core/report/history/children.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackErrors } from "../runtime/errors.ts";
@@ -33,7 +33,7 @@ export interface RunningStack {
   readonly reports: { remove(): boolean };
   readonly rollouts: {
     readonly records: readonly RolloutRecord[];
-    cover(below: readonly Beginning[]): Promise<void>;
+    recordForChildren(childRollouts: readonly RolloutStart[]): Promise<void>;
   };
   readonly status: StackStatus;
   readonly ownStatus: StackStatus;

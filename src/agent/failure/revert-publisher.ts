@@ -26,7 +26,7 @@ import type { LocalStacks } from "../stacks/tip-state.ts";
 import type { StateStore } from "../state/store.ts";
 import { RevertDraft } from "./revert-draft.ts";
 
-/** The most stacks whose files one pull request restores. Each takes several renders. */
+/** The maximum number of stacks whose files one pull request restores. Each takes several renders. */
 const STACKS_MAX = 20;
 /** The maximum number of commits, and of stacks, in the stored record of a revert. */
 const STORED_MAX = 100;

@@ -23,7 +23,7 @@ export interface Proposal extends Pick<ProposalChange, "base" | "files" | "messa
 }
 
 /** The state of a branch's pull request, as last read from the forge. */
-export type PullRequestSighting =
+export type KnownPullRequest =
   | { readonly state: "none" }
   | Pick<PullRequest, "state" | "number" | "url">;
 
@@ -67,7 +67,7 @@ export class BranchPullRequest {
   readonly #timer: Timer;
   #goal: Goal | undefined;
   #reachedGoal: Goal | undefined;
-  #current: PullRequestSighting | undefined;
+  #current: KnownPullRequest | undefined;
   #delivery: Promise<void> | undefined;
   #isDue = false;
   #isStopped = false;
@@ -81,7 +81,7 @@ export class BranchPullRequest {
   }
 
   /** `undefined` until the forge has been read. A change requests a pass. */
-  get current(): PullRequestSighting | undefined {
+  get current(): KnownPullRequest | undefined {
     return this.#current;
   }
 
@@ -224,7 +224,7 @@ export class BranchPullRequest {
   }
 
   #recordState(found: PullRequest | undefined): void {
-    const seen: PullRequestSighting =
+    const seen: KnownPullRequest =
       found === undefined
         ? { state: "none" }
         : { state: found.state, number: found.number, url: found.url };

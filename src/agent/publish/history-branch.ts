@@ -13,7 +13,7 @@ import {
 import type { LinkedStack } from "../../core/report/messages/forge-urls.ts";
 import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 
-/** The most pages in one read. */
+/** The maximum number of pages in one read. */
 const READ_PAGES_MAX = 20;
 
 /** The rollouts of one stack on the report branch. Every method throws `SourceError`. */

@@ -175,8 +175,8 @@ export class Notifier {
       rollouts: rollouts.records,
       rollsBack: setup.config.onFailure?.rollback === true,
       hasFailed: parseFailure(state.current?.content.failure).failure !== undefined,
-      isObserved: ["observe", "off"].includes(setup.config.parent?.modeMax ?? setup.config.mode),
-      failingAbove: ancestorErrors.map(({ service }) => service),
+      isObserveMode: ["observe", "off"].includes(setup.config.parent?.modeMax ?? setup.config.mode),
+      failingAncestorServices: ancestorErrors.map(({ service }) => service),
       nowMs,
     };
   }

@@ -52,7 +52,7 @@ export class ManualSync {
    */
   async onPassEnded({ status, isSettled, isLeader }: Progress): Promise<boolean> {
     const { recorder, registry, setup, state } = this.#parts;
-    if (this.isRunning) registry.children.requeueManual(setup.config.name);
+    if (this.isRunning) registry.children.requeueAwaitingSync(setup.config.name);
     if (!this.isRunning || !isSettled() || !isLeader()) {
       this.#restEndsAtMs = undefined;
       return false;

@@ -38,7 +38,7 @@ import { ManualSync } from "./manual-sync.ts";
 import { type PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import { Recorder } from "./recorder.ts";
 import { RolloutRecorder } from "./rollout-recorder.ts";
-import { SecretCollector } from "./secret-collector.ts";
+import { PassSecretCollector } from "./secret-collector.ts";
 import { StatusTracker } from "./status-tracker.ts";
 
 /**
@@ -115,7 +115,7 @@ export class Reconciler {
   readonly #dependencies: StackDependencies;
   readonly #healthChecks: HealthChecks;
   readonly #manualSync: ManualSync;
-  readonly #secretCollector: SecretCollector;
+  readonly #secretCollector: PassSecretCollector;
   /** The leadership term for which the stored state has been restored. */
   #restoredTerm: number | undefined;
   #passEndedAtMs: number | undefined;
@@ -177,7 +177,7 @@ export class Reconciler {
       registry.children,
       overrides.summarizer,
     );
-    this.#secretCollector = new SecretCollector(parts, this.#status);
+    this.#secretCollector = new PassSecretCollector(parts, this.#status);
     this.#registry = registry;
     registry.add(setup.config.name, this);
   }
@@ -441,7 +441,10 @@ export class Reconciler {
       planned.plan,
       { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },
       () =>
-        mayWrite && isLeader() && !planning.otherAgent.hasReturned && !this.hotfixes.hasNewRequest,
+        mayWrite &&
+        isLeader() &&
+        !planning.otherAgent.hasStartedSincePlan &&
+        !this.hotfixes.hasNewRequest,
     );
     const execution = isPreview ? { ...rawExecution, results: new Map() } : rawExecution;
     const { plan } = execution;

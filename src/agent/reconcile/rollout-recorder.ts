@@ -15,10 +15,10 @@ import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
-  type Beginning,
   findChildChanges,
   findChildRollouts,
   listSharedRollouts,
+  type RolloutStart,
   withChildProgress,
 } from "../../core/report/history/children.ts";
 import { findManualRepairs } from "../../core/report/history/manual-repairs.ts";
@@ -53,7 +53,7 @@ interface Parts {
   readonly source: SourceTracker;
   readonly state: Pick<StateStore, "allowsWrites" | "current" | "suspension" | "write">;
   readonly elector: Pick<LeaderElector, "isLeader">;
-  readonly children: Pick<ChildStacks, "listRollouts" | "recordAbove">;
+  readonly children: Pick<ChildStacks, "listRollouts" | "recordAncestorRollouts">;
 }
 
 /**
@@ -68,7 +68,7 @@ export class RolloutRecorder {
   /** The last commit that was fully rolled out. Only a change of its inputs can make it roll out again. */
   #doneCommit = "";
   readonly #memos = new Memos();
-  readonly #coverQueue = pLimit(1);
+  readonly #childRecordQueue = pLimit(1);
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -120,9 +120,9 @@ export class RolloutRecorder {
    * record.
    * @throws {ClusterError}
    */
-  async cover(childRollouts: readonly Beginning[]): Promise<void> {
+  async recordForChildren(childRollouts: readonly RolloutStart[]): Promise<void> {
     const { elector, source, state } = this.#parts;
-    await this.#coverQueue(async () => {
+    await this.#childRecordQueue(async () => {
       const { desired, pins } = source;
       function mayWrite(): boolean {
         return elector.isLeader && state.allowsWrites && source.isCurrent(desired?.revision ?? "");
@@ -233,7 +233,7 @@ export class RolloutRecorder {
   /** Whether a rollout begins although none of the stack's own objects may change. */
   async #beginsWithoutWrites(
     origin: Origin,
-    childRollouts: readonly Beginning[],
+    childRollouts: readonly RolloutStart[],
   ): Promise<boolean> {
     const { setup, source } = this.#parts;
     const [newest] = this.records;
@@ -262,7 +262,7 @@ export class RolloutRecorder {
 
   async #beginAfterAncestors(records: Records, origin: Origin): Promise<Records> {
     const { children, setup } = this.#parts;
-    await children.recordAbove(setup.config, { ...origin, start: this.#now });
+    await children.recordAncestorRollouts(setup.config, { ...origin, start: this.#now });
     return this.#begin(records, origin);
   }
 

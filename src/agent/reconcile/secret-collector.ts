@@ -16,7 +16,7 @@ interface Parts {
  * Collects secret values for masking. This is needed only if a pass reports live values or messages
  * from the cluster.
  */
-export class SecretCollector {
+export class PassSecretCollector {
   readonly #parts: Parts;
   readonly #status: Pick<StatusTracker, "maskDrift">;
   readonly #unwatchedSecrets: UnwatchedSecrets;

@@ -108,7 +108,8 @@ export class ChartTracker {
     await this.#checkIfDue();
     const floor = keptVersion(chart, await readApplied());
     const newest = this.#newestMatch;
-    const isBelowFloor = newest !== undefined && floor !== undefined && isLower(newest, floor);
+    const isBelowFloor =
+      newest !== undefined && floor !== undefined && isLowerVersion(newest, floor);
     const version = (isBelowFloor ? floor : (newest ?? floor)) ?? chart.version;
     const previous = this.#pinned.helm;
     this.#pinned = {
@@ -191,7 +192,7 @@ export class ChartTracker {
 }
 
 /** Whether one semantic version is lower than another. False for digests, which have no order. */
-export function isLower(version: string, other: string): boolean {
+export function isLowerVersion(version: string, other: string): boolean {
   return [version, other].every((each) => semver.valid(each) !== null) && semver.lt(version, other);
 }
 

@@ -13,13 +13,13 @@ export const RETRY_MS = 30_000;
 const RESULTS_MAX = 8;
 
 /** A commit, and the id of its inputs. */
-export interface Point {
+export interface CommitWithInputs {
   readonly commit: string;
   readonly inputs?: string | undefined;
 }
 
 /**
- * The names of the stack and its descendants whose content differs between two points. `pending`: a child
+ * The names of the stack and its descendants whose content differs between two commits with their inputs. `pending`: a child
  * is starting. `unknown`: a commit or its inputs cannot be read.
  */
 export type Difference = ReadonlySet<string> | "pending" | "unknown";
@@ -56,7 +56,11 @@ export class Comparer {
     this.#parts = parts;
   }
 
-  async compare(before: Point, after: Point, options: CompareOptions = {}): Promise<Difference> {
+  async compare(
+    before: CommitWithInputs,
+    after: CommitWithInputs,
+    options: CompareOptions = {},
+  ): Promise<Difference> {
     const key = [
       before.commit,
       before.inputs,

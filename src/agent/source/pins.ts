@@ -15,7 +15,7 @@ import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { Checkout } from "./checkout.ts";
-import { type CompareChildren, Comparer, type Point, RETRY_MS } from "./comparer.ts";
+import { type CommitWithInputs, type CompareChildren, Comparer, RETRY_MS } from "./comparer.ts";
 import type { InputOptions, RenderedInputs, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer, Rendered } from "./release-renderer.ts";
 import { digestContent } from "./revision-content.ts";
@@ -73,7 +73,10 @@ interface Loader {
 
 interface Choice {
   /** Set if the newest valid revision must not be active. */
-  readonly pin?: { readonly point?: Point; readonly loaded?: LoadedRevision | undefined };
+  readonly pin?: {
+    readonly point?: CommitWithInputs;
+    readonly loaded?: LoadedRevision | undefined;
+  };
   readonly rollback?: StoredRollback;
   readonly window?: WindowDecision;
 }
@@ -144,7 +147,7 @@ export class Pins {
    * Whether the windows are closed. Any remaining work then belongs to a rollout that began while they were
    * open.
    */
-  get hasBegun(): boolean {
+  get areWindowsClosed(): boolean {
     return ["held", "unchanged"].includes(this.#choice.window?.kind ?? "");
   }
 
@@ -182,7 +185,8 @@ export class Pins {
   get retryAtMs(): number | undefined {
     const { window, rollback } = this.#choice;
     const laterMs = this.#setup.ports.clock.now() + RETRY_MS;
-    if (window?.kind !== "held") return rollback && this.#review.isUncompared ? laterMs : undefined;
+    if (window?.kind !== "held")
+      return rollback && this.#review.hasComparisonFailed ? laterMs : undefined;
     const opensAtMs = Date.parse(window.status.opensAt) || undefined;
     return typeof window.difference === "string"
       ? Math.min(laterMs, opensAtMs ?? laterMs)
@@ -229,7 +233,7 @@ export class Pins {
    * Puts a choice into effect. Call it when its revision is activated.
    * @param isTip Whether `active` is the stack's valid tip.
    */
-  adopt(choice: Choice, active: LoadedRevision | undefined, isTip: boolean): void {
+  applyChoice(choice: Choice, active: LoadedRevision | undefined, isTip: boolean): void {
     const { pin, rollback, window } = choice;
     this.#choice = choice;
     const parent = this.#parts.parentPin();
@@ -301,9 +305,9 @@ export class Pins {
     const { commit, inputsId: inputs, revision } = newest;
     if (config.parent?.isRemoved === true || this.#inheritRollback(commit)) return undefined;
     const content = (): string => this.#digestContent(revision.desired.manifests, ports.digest);
-    const isOverriddenAbove = this.#parts.parentPin()?.overrodeWindow === true;
+    const isOverriddenByAncestor = this.#parts.parentPin()?.overrodeWindow === true;
     return decideWindow(
-      { commit, inputs, message: revision.message, isOverriddenAbove, content },
+      { commit, inputs, message: revision.message, isOverriddenByAncestor, content },
       { ...this.#parts, ...this.#loader, setup: this.#setup, comparer: this.comparer },
     );
   }
@@ -347,7 +351,7 @@ export class Pins {
 
   /** `undefined` if the revision is unavailable, which becomes the stack's error. */
   async #load(
-    point: Point,
+    point: CommitWithInputs,
     active: LoadedRevision | undefined,
     isRollback: boolean,
   ): Promise<LoadedRevision | undefined> {
@@ -375,7 +379,10 @@ export class Pins {
   }
 
   /** @throws {SourceError} */
-  async #render({ commit, inputs: id }: Point, isRollback: boolean): Promise<LoadedRevision> {
+  async #render(
+    { commit, inputs: id }: CommitWithInputs,
+    isRollback: boolean,
+  ): Promise<LoadedRevision> {
     const { inputs, renderer, load } = this.#loader;
     const options = await inputs.find(id);
     if (options === undefined) {

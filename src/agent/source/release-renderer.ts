@@ -6,7 +6,7 @@ import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { CheckOutResult, Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
-import { readHelmRecord, warnOfLeftovers } from "./release/helm-records.ts";
+import { readHelmRecord, warnOfDroppedObjects } from "./release/helm-records.ts";
 import {
   digestOutput,
   type ReleaseRevision,
@@ -138,7 +138,7 @@ export class ReleaseRenderer {
    * Renders the same revision again if a user has edited a value that the chart preserves with `lookup`.
    * Returns `undefined` if there is no such edit, or if the output stays the same.
    */
-  async followEdits(
+  async renderLiveEdits(
     release: ReleaseRevision,
     inputs: InputOptions,
     snapshot: Snapshot,
@@ -204,7 +204,7 @@ export class ReleaseRenderer {
       warnings: [
         ...warnings,
         ...warnOfDenials((probe ?? release).lookups),
-        ...warnOfLeftovers(helmIds ?? [], desired.manifests),
+        ...warnOfDroppedObjects(helmIds ?? [], desired.manifests),
       ],
     };
     return {

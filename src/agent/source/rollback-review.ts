@@ -7,8 +7,14 @@ import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { InputsBaseline, StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
-import { isLower } from "./chart-tracker.ts";
-import { type Comparer, type Difference, isChange, isSame, type Point } from "./comparer.ts";
+import { isLowerVersion } from "./chart-tracker.ts";
+import {
+  type CommitWithInputs,
+  type Comparer,
+  type Difference,
+  isChange,
+  isSame,
+} from "./comparer.ts";
 import type { RenderedInputs, StackInputs } from "./inputs.ts";
 
 /** What a parent's declarations were rendered from. */
@@ -44,7 +50,7 @@ export function originOf({ commit, inputs, inputsId }: Revision, config: StackCo
 export class RollbackReview {
   readonly #setup: Pick<StackSetup, "config" | "ports">;
   readonly #parts: Parts;
-  #isUncompared = false;
+  #hasComparisonFailed = false;
   #hasNewInputs = false;
 
   constructor(setup: Pick<StackSetup, "config" | "ports">, parts: Parts) {
@@ -52,14 +58,14 @@ export class RollbackReview {
     this.#parts = parts;
   }
 
-  get isUncompared(): boolean {
-    return this.#isUncompared;
+  get hasComparisonFailed(): boolean {
+    return this.#hasComparisonFailed;
   }
 
   warningsOf({ from }: StoredRollback): readonly Warning[] {
     const resume = `run: lockstep resume ${this.#setup.config.name}`;
     const texts = [
-      this.#isUncompared &&
+      this.#hasComparisonFailed &&
         `the newest commit cannot be compared with ${shortCommit(from)}, which was rolled back, so it does not end the rollback; to apply it, ${resume}`,
       this.#hasNewInputs &&
         `variables or values have changed since the rollback, which keeps the earlier ones; to apply them, fix Git or ${resume}`,
@@ -128,7 +134,7 @@ export class RollbackReview {
       inputs: isDeclaredChange || isAsSeen ? rollback.fromInputs : tip.inputs,
     };
     const sinceFrom = await this.#compare(from, tip);
-    this.#isUncompared = sinceFrom === "unknown";
+    this.#hasComparisonFailed = sinceFrom === "unknown";
     if (isSame(sinceFrom)) return "stays";
     if (sinceFrom === "pending" || (await this.#mayLag(tip.commit, from.commit))) return "open";
     const before = {
@@ -144,7 +150,7 @@ export class RollbackReview {
   }
 
   /** Whether the tip has the content that the stack has returned to. */
-  async #isRestored({ to, toInputs }: StoredRollback, tip: Point): Promise<boolean> {
+  async #isRestored({ to, toInputs }: StoredRollback, tip: CommitWithInputs): Promise<boolean> {
     // Do not end a rollback that has not begun: a closed window would then keep the stack at the bad
     // rollout.
     const [newest] = parseRollouts((await this.#parts.state.read()).content.rollouts);
@@ -152,7 +158,7 @@ export class RollbackReview {
     return isSame(await this.#compare({ commit: to, inputs: toInputs }, tip));
   }
 
-  async #compare(before: Point, after: Point): Promise<Difference> {
+  async #compare(before: CommitWithInputs, after: CommitWithInputs): Promise<Difference> {
     return this.#parts.comparer.compare(before, after, { ignoresSuffix: true });
   }
 
@@ -188,5 +194,5 @@ function nextBaseline(before: InputsBaseline, now: InputsBaseline): InputsBaseli
 
 /** Whether the chart version went down, as when a repository withdraws the version that failed. */
 function isOlderChart(before: InputsBaseline, now: InputsBaseline): boolean {
-  return isLower(now.chart ?? "", before.chart ?? "");
+  return isLowerVersion(now.chart ?? "", before.chart ?? "");
 }

@@ -307,7 +307,7 @@ export class SourceTracker {
     }
     const inputs = await this.inputs.readLastGood();
     const edited = await this.#renderer
-      .followEdits(release, inputs, snapshot)
+      .renderLiveEdits(release, inputs, snapshot)
       .catch((error: unknown) => {
         if (!(error instanceof SourceError)) throw error;
         throw new ClusterError("unreachable", error.message);
@@ -383,7 +383,7 @@ export class SourceTracker {
     }
     if (epoch !== this.#epoch) return;
     this.#setActive(choice.pin === undefined ? this.#newest : choice.pin.loaded);
-    this.pins.adopt(
+    this.pins.applyChoice(
       choice,
       this.#active,
       this.#active?.commit === this.#tip && !this.isTipRejected,

@@ -5,7 +5,7 @@ import type { WindowHoldStatus } from "../../core/report/documents/incident-stat
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { type Comparer, type Difference, isSame, type Point } from "./comparer.ts";
+import { type CommitWithInputs, type Comparer, type Difference, isSame } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
 
 interface Parts {
@@ -20,11 +20,11 @@ interface Parts {
 }
 
 /** The newest valid revision. */
-interface Candidate extends Point {
+interface Candidate extends CommitWithInputs {
   readonly message: string;
   readonly content: () => string;
   /** Whether an ancestor passes it on after a trailer has overridden the windows. */
-  readonly isOverriddenAbove: boolean;
+  readonly isOverriddenByAncestor: boolean;
 }
 
 export type WindowDecision =
@@ -32,7 +32,7 @@ export type WindowDecision =
   | {
       readonly kind: "held";
       /** Where the stack stays. `undefined` if it has applied nothing yet. */
-      readonly point: Point | undefined;
+      readonly point: CommitWithInputs | undefined;
       readonly difference: Difference;
       readonly status: WindowHoldStatus;
     };
@@ -52,11 +52,12 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
     isStillPendingFor(each, newest, config),
   );
   const isLeftOut = await wasLeftOut(isInAncestorRollout, parts.state);
-  const hasBegunInAncestor = candidate.isOverriddenAbove || (isInAncestorRollout && !isLeftOut);
+  const hasBegunInAncestor =
+    candidate.isOverriddenByAncestor || (isInAncestorRollout && !isLeftOut);
   const windows = config.windows?.filter((each) => !hasBegunInAncestor || !each.inheritedFrom);
   const verdict = parts.calendar.assess({ ...config, windows }, nowMs, message);
   if (verdict.kind !== "closed") {
-    return candidate.isOverriddenAbove ? { kind: "overridden" } : verdict;
+    return candidate.isOverriddenByAncestor ? { kind: "overridden" } : verdict;
   }
   // For a stack without children, compare with the digest in the rollout's record, which saves rendering
   // that commit.
@@ -111,7 +112,7 @@ function isStillPendingFor(
 async function findBegunRollout(
   newest: RolloutRecord | undefined,
   { state, inputs, comparer }: Parts,
-): Promise<Point | undefined> {
+): Promise<CommitWithInputs | undefined> {
   const { revision } = (await state.read()).content;
   if (newest === undefined) {
     // A revision is recorded even while all its objects are held, for example by another stack. It has not

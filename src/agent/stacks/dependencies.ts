@@ -207,7 +207,7 @@ export class StackDependencies {
     if (window === undefined) return { status, tip };
     const { registry, setup } = this.#parts;
     const isLater =
-      registry.get(setup.config.name)?.source.pins.hasBegun === true ||
+      registry.get(setup.config.name)?.source.pins.areWindowsClosed === true ||
       descendsFrom(setup.config, window.inheritedFrom ?? status.name);
     return isLater ? { status: begun, tip: status.revision } : { status, tip };
   }

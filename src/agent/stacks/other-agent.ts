@@ -45,7 +45,7 @@ export class OtherAgent {
   }
 
   /** Whether the other agent has started since the pass began, so that its plan must not be executed. */
-  get hasReturned(): boolean {
+  get hasStartedSincePlan(): boolean {
     return this.#status === undefined && this.#find() !== undefined;
   }
 

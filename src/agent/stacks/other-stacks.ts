@@ -84,7 +84,7 @@ export class OtherStacks {
   }
 
   /** The names of the Namespaces that this stack's ancestors have in Git. */
-  async readNamespacesAbove(): Promise<ReadonlySet<string>> {
+  async readAncestorNamespaces(): Promise<ReadonlySet<string>> {
     const manifests = (await this.#reader.readAncestors()).flatMap(
       (each) => each.desired.manifests,
     );

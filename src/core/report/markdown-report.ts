@@ -18,7 +18,7 @@ import {
   markdownTable,
 } from "./messages/markdown.ts";
 
-/** The most rows in a table or list. Forges render longer ones slowly. */
+/** The maximum number of rows in a table or list. Forges render longer ones slowly. */
 const ROWS_MAX = 200;
 /**
  * The size limit of the report. GitHub shows no diff of a file over 500 KB, and GitLab no file over
@@ -81,7 +81,7 @@ function countAll(report: DriftReport, list: "held" | "ignored"): number {
 
 /** With more entries than this, the summary names their managers. */
 const UNSUMMARIZED_ROWS_MAX = 10;
-/** The most managers that the summary names. */
+/** The maximum number of managers that the summary names. */
 const NAMES_MAX = 4;
 
 /** Counts the objects, and names the managers with the most changes first. */
@@ -236,7 +236,7 @@ function orphansTable(orphans: NonNullable<DriftReport["orphans"]>): MarkdownTab
   return { columns: ["Object", "Action", "Reason"], rows };
 }
 
-/** The most workloads that one line names. The JSON file has all of them. */
+/** The maximum number of workloads that one line names. The JSON file has all of them. */
 const CONSUMERS_MAX = 10;
 
 function restartLine({ at, consumers, source }: RestartStatus): string {

@@ -245,7 +245,7 @@ function commitMessage(report: DriftReport): string {
   return `${[subject, ...body.filter((text) => text !== "")].join("\n\n")}\n`;
 }
 
-/** The most entries that a message lists. */
+/** The maximum number of entries that a message lists. */
 const LINES_MAX = 20;
 
 function entryLines(newest: readonly ReportEntry[]): string {

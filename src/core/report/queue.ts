@@ -32,7 +32,7 @@ export const EMPTY_QUEUE: ReportQueue = {
   lastFoundAtMs: undefined,
 };
 
-/** The most entries in one report. */
+/** The maximum number of entries in one report. */
 export const REPORT_ENTRIES_MAX = 1000;
 
 /**

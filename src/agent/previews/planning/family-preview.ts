@@ -39,7 +39,7 @@ import {
 import type { Impact, RunningFamily } from "./running-family.ts";
 import { type DeclaredBase, hasSecrets, readDeclaredInputs } from "./settings.ts";
 
-/** The most stacks that one preview renders. */
+/** The maximum number of stacks that one preview renders. */
 const RENDERED_MAX = 200;
 /**
  * The maximum length of the footprint (the paths that a preview read) in a comment. A longer one is
@@ -56,7 +56,7 @@ export interface FamilyResult extends Preview {
 
 /** A stack that the pull request may affect. */
 interface Entry extends Pick<StackReview, "name" | "change"> {
-  readonly isForeign: boolean;
+  readonly followsOtherSource: boolean;
   readonly notes: readonly string[];
   readonly work:
     | Preview
@@ -178,8 +178,9 @@ export class FamilyPreview {
         ? await this.#render(stack, running, isRedeclared)
         : { review: { ...reviewOf([]), summary: `not previewed: over ${RENDERED_MAX} stacks` } };
     if (isRedeclared && change !== "removed") this.#addFootprint(stack);
-    const isHidden = isForeign(stack, this.#tree) || isForeign(running, this.#family.tree);
-    this.#entries.push({ name, change, isForeign: isHidden, notes, work });
+    const isHidden =
+      followsOtherSource(stack, this.#tree) || followsOtherSource(running, this.#family.tree);
+    this.#entries.push({ name, change, followsOtherSource: isHidden, notes, work });
   }
 
   #baseOf(running: StackConfig | undefined): StackConfig | undefined {
@@ -210,9 +211,9 @@ export class FamilyPreview {
     const { problems = [] } = parent?.invalid ?? {};
     const isNew = findNewProblems(problems, running?.parent?.invalid?.problems).length > 0;
     if (!isNew && !this.#impact.touched.has(name)) return;
-    const isHidden = isForeign(this.#tree.byName.get(parent?.name ?? ""), this.#tree);
+    const isHidden = followsOtherSource(this.#tree.byName.get(parent?.name ?? ""), this.#tree);
     const work = { review: reviewOf(problems) };
-    this.#entries.push({ name, change, isForeign: isHidden, notes: [], work });
+    this.#entries.push({ name, change, followsOtherSource: isHidden, notes: [], work });
   }
 
   async #render(
@@ -297,7 +298,7 @@ export class FamilyPreview {
       0,
     );
     const previews = new Map<Entry, Preview>();
-    const origins = this.#entries.flatMap(({ name, isForeign: isHidden, work }) =>
+    const origins = this.#entries.flatMap(({ name, followsOtherSource: isHidden, work }) =>
       isHidden || !("planner" in work)
         ? []
         : { planner: work.planner, running: this.#family.get(name)?.source.desired, name },
@@ -372,7 +373,9 @@ export class FamilyPreview {
         notes: [...notes, ...counted.notes],
       };
       const hold = explainHold(stack, merged);
-      return [{ name, change, hold, review: entry.isForeign ? withoutValues(review) : review }];
+      return [
+        { name, change, hold, review: entry.followsOtherSource ? withoutValues(review) : review },
+      ];
     });
     const isTransient = [...previews.values()].some((each) => each.isTransient === true);
     return stacks.every(({ name }) => name === this.#family.root.setup.config.name)
@@ -464,7 +467,7 @@ function describeDeclaration(
   tree: StackTree,
 ): readonly string[] {
   if (change !== "changed") return change === "added" ? [describeAdded(after)] : [];
-  const showsValues = !isForeign(tree.byName.get(after.parent?.name ?? ""), tree);
+  const showsValues = !followsOtherSource(tree.byName.get(after.parent?.name ?? ""), tree);
   // Settings that are restored from the state may be partial.
   const isComparable = before.parent?.invalid?.hasLastGood !== false;
   return [
@@ -483,8 +486,8 @@ function findNewProblems(
 }
 
 /** Whether a stack or one of its parents follows another repository or ref. */
-function isForeign(stack: StackConfig | undefined, tree: StackTree): boolean {
+function followsOtherSource(stack: StackConfig | undefined, tree: StackTree): boolean {
   const { parent } = stack ?? {};
   if (parent === undefined) return false;
-  return !parent.sharesCommit || isForeign(tree.byName.get(parent.name), tree);
+  return !parent.sharesCommit || followsOtherSource(tree.byName.get(parent.name), tree);
 }

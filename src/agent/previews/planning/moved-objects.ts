@@ -3,7 +3,7 @@ import { objectKey } from "../../../core/model/object/object-id.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { MovedObjects, PreviewPlanner } from "./planner.ts";
 
-/** The most stacks whose objects are compared after a move, because each may take a render. */
+/** The maximum number of stacks whose objects are compared after a move, because each may take a render. */
 const ORIGINS_MAX = 200;
 
 /** A stack that may lose objects to another. */

@@ -21,7 +21,7 @@ import {
 } from "./planner.ts";
 import { withoutSecrets } from "./settings.ts";
 
-/** The most stacks whose renders are kept for the next pull request. */
+/** The maximum number of stacks whose renders are kept for the next pull request. */
 const PLANNERS_MAX = 100;
 
 export interface FamilyPorts extends PreviewPorts {

@@ -6,9 +6,9 @@ import type {
 } from "../../../ports/preview-forge.ts";
 import { SharedReads } from "./reads.ts";
 
-/** The most head commits whose merge base is kept. */
+/** The maximum number of head commits whose merge base is kept. */
 const HEADS_MAX = 2_000;
-/** The most commit ids that are kept, over all comparisons. */
+/** The maximum number of commit ids that are kept, over all comparisons. */
 const COMMITS_MAX = 100_000;
 
 interface CachedComparison extends CommitComparison {

@@ -6,7 +6,7 @@ import type { Changes } from "./merged-source.ts";
 import { PullRequestList } from "./pull-request-list.ts";
 import { SharedReads } from "./reads.ts";
 
-/** The most changed files that are kept, over all pull requests. */
+/** The maximum number of changed files that are kept, over all pull requests. */
 const CHANGED_FILES_MAX = 100_000;
 /** The total length of the comments that are kept. */
 const COMMENTS_LENGTH_MAX = 8 * 1024 * 1024;

@@ -60,7 +60,7 @@ interface Parts extends QueryParts {
   readonly state: StateStore;
   readonly otherStacks: Pick<
     OtherStacks,
-    "closeOutdated" | "describe" | "invalidate" | "readNamespacesAbove" | "refresh"
+    "closeOutdated" | "describe" | "invalidate" | "readAncestorNamespaces" | "refresh"
   >;
   readonly dependencies: StackDependencies;
   readonly family: FamilyMember;
@@ -181,7 +181,7 @@ export class PlannerState {
         }
         const isPreview = options.isSinglePass && !options.mayWrite;
         if (isPreview && [...snapshot.dryRuns.values()].some(isNamespaceMissing)) {
-          const { namespacesAbove = await otherStacks.readNamespacesAbove() } = snapshot;
+          const { namespacesAbove = await otherStacks.readAncestorNamespaces() } = snapshot;
           snapshot = { ...snapshot, namespacesAbove };
         }
         if (external.size > 0) {

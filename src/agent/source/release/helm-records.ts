@@ -72,7 +72,7 @@ function readIds(release: Json | undefined): readonly ObjectId[] {
 }
 
 /** Warns of the objects that `helm upgrade` would delete. Lockstep prunes only what it has applied. */
-export function warnOfLeftovers(
+export function warnOfDroppedObjects(
   recordedIds: readonly ObjectId[],
   manifests: readonly Manifest[],
 ): readonly Warning[] {

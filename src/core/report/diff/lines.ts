@@ -8,7 +8,7 @@ import { type FieldDiff } from "../documents/status-document.ts";
 const LINE_LENGTH_MAX = 240;
 const CONTEXT_LINES = 2;
 /**
- * The most differing lines in a line diff, which takes quadratic time. Beyond that, the value is
+ * The maximum number of differing lines in a line diff, which takes quadratic time. Beyond that, the value is
  * shown as replaced.
  */
 const EDITS_MAX = 500;

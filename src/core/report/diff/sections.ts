@@ -1,11 +1,11 @@
 import { countText } from "../../model/base/text.ts";
 
-/** Renders one stack's part of a text in about `lengthMax` characters. */
+/** Renders one stack's section in about `lengthMax` characters. */
 type Section = (lengthMax: number) => string;
 
-/** The least room that a section gets. */
+/** The minimum length that a section is allowed. */
 const SECTION_LENGTH_MIN = 2_000;
-/** The room for a section's wrapper, or for the closing notice. */
+/** The characters reserved for a section's wrapper, or for the closing notice. */
 const MARGIN = 400;
 
 /**
@@ -15,12 +15,12 @@ const MARGIN = 400;
 export function joinSections(sections: readonly Section[], lengthMax: number): string {
   const room = lengthMax - MARGIN;
   const wholeTexts = sections.map((render) => render(room - MARGIN));
-  const share = Math.max(SECTION_LENGTH_MIN, findShare(wholeTexts, room));
+  const sectionLengthMax = Math.max(SECTION_LENGTH_MIN, findSectionLengthMax(wholeTexts, room));
   const texts: string[] = [];
   let length = 0;
   for (const [index, render] of sections.entries()) {
     const whole = wholeTexts[index] ?? "";
-    const text = whole.length < share ? whole : render(share - MARGIN);
+    const text = whole.length < sectionLengthMax ? whole : render(sectionLengthMax - MARGIN);
     if (length + text.length > room) continue;
     texts.push(text);
     length += text.length + 1;
@@ -31,12 +31,12 @@ export function joinSections(sections: readonly Section[], lengthMax: number): s
 }
 
 /** The greatest length to which all texts can be cut, so that they fit together. */
-function findShare(texts: readonly string[], room: number): number {
+function findSectionLengthMax(texts: readonly string[], room: number): number {
   const lengths = texts.map(({ length }) => length + 1).toSorted((a, b) => a - b);
   let remaining = room;
   for (const [index, length] of lengths.entries()) {
-    const share = remaining / (lengths.length - index);
-    if (length > share) return share;
+    const sectionLengthMax = remaining / (lengths.length - index);
+    if (length > sectionLengthMax) return sectionLengthMax;
     remaining -= length;
   }
   return room;

@@ -1,13 +1,13 @@
 import { z } from "zod";
 
-/** The most children that a parent's status names. */
+/** The maximum number of children that a parent's status names. */
 export const LISTED_CHILDREN_MAX = 50;
 
 /** A parent's summary of its direct children. Each of them includes its own children. */
 export const childrenSchema = z.object({
   total: z.int(),
   inSync: z.int(),
-  /** How many have rolled out their commit. Drift and pending prunes do not count against that. */
+  /** How many children have rolled out their commit, even if they have drift or pending prunes. */
   rolledOut: z.int(),
   /** How many still have objects to prune, or are being removed. Absent if none has. */
   pruning: z.int().optional(),
@@ -15,12 +15,12 @@ export const childrenSchema = z.object({
   progressing: z.int(),
   /** How many are out of sync only because of a rollback, a window or a hot-fix. Absent if none is. */
   onHold: z.object({ rollback: z.int(), window: z.int(), hotfix: z.int() }).partial().optional(),
-  /** The children that are not in sync, those that make no progress first. Bounded. */
+  /** The children that are not in sync, starting with those that make no progress. The list is truncated. */
   notInSync: z.array(
     z.object({
       name: z.string(),
       isProgressing: z.boolean(),
-      /** The first stacks below it, at any depth, that are not in sync either. */
+      /** The first of the child's descendants that are not in sync either. */
       below: z.array(z.string()).optional(),
     }),
   ),

@@ -15,7 +15,7 @@ const stackDisown = z.object({
   dryRun: z.boolean(),
   /** The workloads whose ownerReferences were removed, or would be in a dry run. */
   disowned: z.array(z.string()),
-  /** The disowned workloads that still carry Wave's finalizer. */
+  /** The workloads in `disowned` that still carry Wave's finalizer. */
   finalizers: z.array(z.string()),
   /** Owners that Wave added and that stay, because they are not workloads of this stack. */
   kept: z.array(z.string()),

@@ -12,7 +12,7 @@ export type ListedRollout = Published<typeof rollout>;
 
 const stackHistory = z.object({
   name: z.string(),
-  /** The newest rollout that succeeded, and that no rollback has left. It may be beyond the limit. */
+  /** The newest rollout that succeeded and was not rolled back. It may be older than those in `rollouts`. */
   lastGood: rollout.exactOptional(),
   /** Newest first. */
   rollouts: z.array(rollout),

@@ -20,7 +20,7 @@ export function findHold(stack: StackStatus): Hold | undefined {
     : undefined;
 }
 
-/** The stack's own rollback, window or hot-fix, whatever else is going on. */
+/** The stack's own rollback, window or hot-fix, even if the stack also has errors or unfinished work. */
 export function findOwnHold(stack: StackStatus): Hold | undefined {
   const { hotfixes = [], rollback, window } = stack;
   if (rollback !== undefined) return "rollback";
@@ -47,7 +47,8 @@ function hasErrors({ children, notEnforcing, problems, refusals }: StackStatus):
 function hasWorkLeft(stack: StackStatus): boolean {
   const { drift, healthChecks, hotfixes = [], objects, orphans, rollback } = stack;
   const isHeld = waitsForOtherWindow(stack);
-  // A rollback leaves the objects that hold data, and prunes wait for held changes.
+  // Orphans are expected during a rollback, which keeps objects with data, and while prunes wait for held
+  // changes.
   const mayKeepOrphans = rollback !== undefined || isHeld;
   const hotfixed = new Set(hotfixes.map(({ id }) => id));
   return (

@@ -3,11 +3,11 @@ import type { Published } from "./published-schemas.ts";
 
 const pullRequestLink = z.object({ number: z.int(), url: z.string() });
 
-/** A return to an earlier commit. It lasts until a commit changes the stack, or it is resumed. */
+/** A return to an earlier commit. It lasts until a commit changes the stack, or until `lockstep resume`. */
 export const rollbackSchema = z.object({
   /** The commit that the stack stays at. */
   to: z.string(),
-  /** The commit that it left. */
+  /** The commit that was rolled back. */
   from: z.string(),
   /** RFC 3339. */
   since: z.string(),
@@ -46,7 +46,7 @@ const hotfixSchema = z.object({
   pullRequest: pullRequestLink.exactOptional(),
   /** The number of fields that differ from Git. */
   edits: z.int().exactOptional(),
-  /** Why it has no pull request, or which edits that leaves out. */
+  /** Why the hot-fix has no pull request, or which edits its pull request leaves out. */
   note: z.string().exactOptional(),
 });
 export type HotfixStatus = Published<typeof hotfixSchema>;
@@ -57,7 +57,7 @@ export const endedHotfixSchema = hotfixSchema
   .extend({
     /** RFC 3339. */
     at: z.string(),
-    /** `merged`: its commit was applied. `closed`: its pull request was. `ended`: on request. */
+    /** `merged`: its commit was applied. `closed`: its pull request was closed. `ended`: a user ended it. */
     why: z.enum(["merged", "closed", "expired", "ended"]),
   });
 

@@ -32,20 +32,20 @@ export const notificationSchema = z.object({
   subject: z.string().optional(),
   /** The id of the object that a hot-fix is for. */
   object: z.string().optional(),
-  /** What to do about it. */
+  /** The suggested next step for the reader. */
   next: z.string().optional(),
   /** The web page of its pull request. */
   url: z.string().optional(),
   /** With `rolled-out`: the commit changed nothing in the stack or its children. */
   unchanged: z.literal(true).optional(),
-  /** The events that have said the same already. */
+  /** Earlier events that already reported the same thing. A receiver that gets all of them skips this one. */
   repeats: z.array(z.enum(NOTIFICATION_EVENTS)).readonly().optional(),
 });
 
 /** One change in a stack's state. */
 export type Notification = Readonly<z.output<typeof notificationSchema>>;
 
-/** A notification without what follows from its stack. `commit` defaults to the active revision. */
+/** A notification without the fields that the notifier fills in. `commit` defaults to the active revision. */
 export type Change = Omit<Notification, "time" | "stack" | "commit" | "subject"> & {
   readonly commit?: string;
 };
@@ -67,7 +67,8 @@ export function isWanted(
   { type, events }: ReceiverConfig,
 ): boolean {
   if (!events.includes(event)) return false;
-  // A program may act on each commit that is in sync.
+  // A webhook gets every `rolled-out`, even an unchanged or repeated one, because a program may act on each
+  // commit.
   if (event === "rolled-out" && type === "webhook") return true;
   const isRepeat = repeats.length > 0 && repeats.every((each) => events.includes(each));
   return unchanged !== true && !isRepeat;

@@ -25,13 +25,13 @@ export const rollbackDocumentSchema = z.object({
     "suspended",
     "in-progress",
   ]),
-  /** Absent if the stack was under this rollback already. */
+  /** The rollout to return to. Absent if the same rollback was already active. */
   target: rolloutRecordSchema.exactOptional(),
   /** The rollouts since the target, newest first. */
   undone: z.array(rolloutRecordSchema),
   /** The versions that change, according to the records. */
   versions,
-  /** The descendants that go back too, according to their records. `plan` does not cover them. */
+  /** The descendants that are rolled back too, according to their records. `plan` does not cover them. */
   children: z
     .array(
       z.object({

@@ -483,7 +483,10 @@ export const stackSchema = z.object({
   /** What in Git suspends the stack: a field of a Flux or Argo CD object. It is then only observed. */
   suspendedInGit: z.string().exactOptional(),
   ...incidentFields,
-  /** The objects that were edited or skipped during a rollout, and so keep it from succeeding. Bounded. */
+  /**
+   * The objects that users edited or skipped during a rollout. The rollout does not count as succeeded
+   * while they remain. The list is truncated.
+   */
   manualRepairs: z.array(z.string()).exactOptional(),
   /** Set while Flux or Argo CD may still reconcile the stack. It is then only observed. */
   otherAgent: otherAgent.exactOptional(),

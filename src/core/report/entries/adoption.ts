@@ -49,7 +49,7 @@ function whereOf({ file, line }: { readonly file?: string; readonly line?: numbe
   return file === undefined ? "" : `${file}:${String(line ?? 1)}`;
 }
 
-/** The most added plus removed lines in a diff, which takes quadratic time. */
+/** The maximum number of added plus removed lines in a diff, which takes quadratic time. */
 const CHANGED_LINES_MAX = 4_000;
 
 /**

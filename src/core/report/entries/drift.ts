@@ -37,7 +37,7 @@ export function describeDrift(
   };
 }
 
-/** The most fights in a status. The oldest uncontested ones are dropped first. */
+/** The maximum number of fights in a status. The oldest uncontested ones are dropped first. */
 const FIGHTS_MAX = 100;
 
 /**

@@ -1,7 +1,7 @@
 import type { SkippedInput } from "../../manifests/manifest.ts";
 import type { LeftOutStatus } from "../documents/status-document.ts";
 
-/** The most files that a document names. The rest are only counted. */
+/** The maximum number of files that a document names. The rest are only counted. */
 const LISTED_FILES_MAX = 100;
 
 /** The skipped files, as the public field `leftOut`. It is absent if there are none. */

@@ -11,7 +11,9 @@ import {
   listRolloutNotes,
 } from "../messages/rollouts.ts";
 
-/** The most lines in one page. A commit rewrites only the last page, so its cost does not grow. */
+/**
+ * The maximum number of lines in one page. A commit rewrites only the last page, so its cost does not grow.
+ */
 export const PAGE_LINES_MAX = 100;
 
 export interface HistoryLocation {
@@ -55,21 +57,26 @@ export function parseIndex(text = ""): number {
   return Number.isSafeInteger(number) && number > 0 ? number : 1;
 }
 
-/** Oldest first. The number comes second, because it starts again if a stack's state is deleted. */
+/**
+ * Orders rollouts oldest first. The number only breaks ties, because it restarts at 1 if a stack's state is
+ * deleted.
+ */
 function compareRollouts(a: RolloutRecord, b: RolloutRecord): number {
   return Date.parse(a.start) - Date.parse(b.start) || a.number - b.number;
 }
 
-/** One record for each rollout, newest first. Of two for the same rollout, the later one counts. */
+/**
+ * One record for each rollout, newest first. If a rollout has several records, the last one in `records` is
+ * used.
+ */
 export function mergeRollouts(records: readonly RolloutRecord[]): readonly RolloutRecord[] {
   const byRollout = new Map(records.map((each) => [`${each.number} ${each.start}`, each]));
   return [...byRollout.values()].toSorted((a, b) => compareRollouts(b, a));
 }
 
 /**
- * The commit that adds the ended rollouts that the branch lacks; `undefined` if it has them all. No
- * line is ever changed: a rollout that succeeds after it has failed gets a second one.
- *
+ * The commit that adds the ended rollouts that the branch lacks, or `undefined` if it has them all.
+ * Existing lines are never changed: a rollout that succeeds after it has failed gets a second line.
  * @param records Newest first.
  */
 export function appendRollouts(
@@ -159,7 +166,9 @@ function renderRow(record: RolloutRecord, links: LinkedStack): string {
   ]);
 }
 
-/** It has no subject or author of a commit, which could mention a user or close an issue. */
+/**
+ * The commit message. It quotes no subject or author, because those could mention a user or close an issue.
+ */
 function renderMessage(
   { cluster, stack }: HistoryLocation,
   newest: RolloutRecord,

@@ -17,44 +17,49 @@ export interface ChildRollout {
 
 type Revision = Pick<RolloutRecord, "commit" | "inputs" | "trigger">;
 
-/** What a parent needs to know of a child's rollout before that is stored. */
-export type Beginning = Pick<RolloutRecord, "commit" | "trigger" | "start">;
+/** The start of a child's rollout, which its parent is told about before the child stores it. */
+export type RolloutStart = Pick<RolloutRecord, "commit" | "trigger" | "start">;
 
 /** The newest rollouts of the children that are at their parent's commit. */
 export function listSharedRollouts(children: readonly ChildRollout[]): readonly RolloutRecord[] {
   return children.flatMap(({ hasOwnSource, newest }) => (hasOwnSource ? [] : (newest ?? [])));
 }
 
-/** The rollouts of children that the parent's `revision` began, and that `previous` does not cover. */
-export function findChildRollouts<Rollout extends Beginning>(
+/**
+ * The rollouts of children that the parent's `revision` caused, and that are not part of its `previous`
+ * rollout.
+ */
+export function findChildRollouts<Rollout extends RolloutStart>(
   rollouts: readonly Rollout[],
   revision: Revision,
   previous: RolloutRecord | undefined,
 ): readonly Rollout[] {
   const hasNewInputs = previous !== undefined && previous.inputs !== revision.inputs;
-  function isCaused({ trigger }: Beginning): boolean {
+  function isCaused({ trigger }: RolloutStart): boolean {
     if (trigger === "inputs") return hasNewInputs;
     return trigger === "rollback" ? revision.trigger === "rollback" : trigger !== "found";
   }
-  function isLater({ commit, start }: Beginning): boolean {
+  function isLater({ commit, start }: RolloutStart): boolean {
     if (previous === undefined) return true;
     if (commit === previous.commit && !hasNewInputs) return false;
-    // A child stays at the last commit that touched it, so another commit may belong to either.
+    // A child stays at the last commit that touched it, so its commit may match neither of the parent's
+    // rollouts. The start time then decides.
     const isAtRevision = commit === revision.commit && commit !== previous.commit;
     return isAtRevision ? start >= previous.start : start > (previous.end ?? previous.start);
   }
   return rollouts.filter((each) => isCaused(each) && isLater(each));
 }
 
-/** When the declarations first changed after the last good rollout. */
-function findRedeclaration(records: readonly RolloutRecord[]): string | undefined {
+/** When the parent's declarations first changed after its last good rollout. */
+function findRedeclarationTime(records: readonly RolloutRecord[]): string | undefined {
   const goodIndex = records.findIndex(({ outcome }) => outcome === "succeeded");
-  const open = goodIndex === -1 ? records : records.slice(0, goodIndex);
-  return open.findLast((each) => each.declarations !== records[goodIndex]?.declarations)?.start;
+  const sinceLastGood = goodIndex === -1 ? records : records.slice(0, goodIndex);
+  return sinceLastGood.findLast((each) => each.declarations !== records[goodIndex]?.declarations)
+    ?.start;
 }
 
-/** The newest rollout of a child with its own source, if it may be due to a changed declaration. */
-function findRedeclared(
+/** The newest rollout of a child with its own source, if a change of its declaration may have caused it. */
+function findRedeclaredRollout(
   { hasOwnSource, newest }: ChildRollout,
   since: string | undefined,
 ): RolloutRecord | undefined {
@@ -72,7 +77,7 @@ export function findChildChanges(
   const since = newest.declarations === previous?.declarations ? undefined : newest.start;
   return [
     ...findChildRollouts(listSharedRollouts(children), newest, previous),
-    ...children.flatMap((each) => findRedeclared(each, since) ?? []),
+    ...children.flatMap((each) => findRedeclaredRollout(each, since) ?? []),
   ];
 }
 
@@ -82,11 +87,11 @@ export function withChildProgress(
   children: readonly ChildRollout[],
   records: readonly RolloutRecord[],
 ): Progress {
-  const since = findRedeclaration(records);
+  const since = findRedeclarationTime(records);
   const all = [
     own,
     ...children.map((each) =>
-      each.hasOwnSource ? assessOwnSource(each, since) : assessChild(each),
+      each.hasOwnSource ? assessChildWithOwnSource(each, since) : assessChild(each),
     ),
   ];
   return {
@@ -96,24 +101,28 @@ export function withChildProgress(
   };
 }
 
-/** A parent answers for such a child's declaration, but not for the commits of its source. */
-function assessOwnSource(child: ChildRollout, since: string | undefined): Progress {
+/**
+ * The progress of a child with its own source. Only a change of its declaration is part of the parent's
+ * rollout, not the commits of its source.
+ */
+function assessChildWithOwnSource(child: ChildRollout, since: string | undefined): Progress {
   const { name, status } = child;
   if (since === undefined || status?.suspended !== undefined) return { isDone: true, held: [] };
   if (childStateOf(name, status).isProgressing) return { isDone: false, held: [] };
-  const newest = findRedeclared(child, since);
+  const newest = findRedeclaredRollout(child, since);
   if (newest === undefined) return { isDone: true, held: [] };
-  // A changed declaration reaches it as a change of inputs.
+  // The child records a changed declaration with the trigger `inputs`, which `assessChild` would ignore.
   return assessChild({ ...child, newest: { ...newest, trigger: "commit" } });
 }
 
 function assessChild({ name, status, newest }: ChildRollout): Progress {
   if (status === undefined) return { isDone: false, held: [] };
   if (status.suspended !== undefined) return { isDone: true, held: [] };
-  const refusal = explainRefusal(status);
+  const refusal = explainNotApplied(status);
   if (refusal !== undefined) return { isDone: false, cause: `stack ${name}: ${refusal}`, held: [] };
   const state = childStateOf(name, status);
-  // A change of its inputs, such as a new chart version in a range, is not from the parent's commit.
+  // A rollout for changed inputs, such as a new chart version in a range, does not come from the parent's
+  // commit.
   if (newest === undefined || newest.outcome === "succeeded" || newest.trigger === "inputs") {
     return assessUnchanged(state, status);
   }
@@ -141,7 +150,7 @@ function assessUnchanged(
 }
 
 /** Why a child does not apply its parent's commit at all. */
-function explainRefusal({ problems: [problem], rollback }: StackStatus): string | undefined {
+function explainNotApplied({ problems: [problem], rollback }: StackStatus): string | undefined {
   if (rollback !== undefined && rollback.inheritedFrom === undefined) return "it was rolled back";
   return problem && describeValidationError(problem);
 }

@@ -15,19 +15,19 @@ interface Context {
 }
 
 /**
- * The objects that people have edited or skipped during the rollouts since the last good one. The
- * stack may owe its health to that, and then its health says nothing about the commit.
+ * The objects that people have edited or skipped during the rollouts since the last good one. The stack may
+ * be healthy only because of those changes, so its health does not show that the commit works.
  */
 export function findManualRepairs(
   status: StackStatus,
   { previous, records, people = [] }: Context,
 ): readonly string[] {
   const goodIndex = records.findIndex(({ outcome }) => outcome === "succeeded");
-  const open = goodIndex === -1 ? records : records.slice(0, goodIndex);
-  const start = open.at(-1)?.start;
+  const sinceLastGood = goodIndex === -1 ? records : records.slice(0, goodIndex);
+  const start = sinceLastGood.at(-1)?.start;
   if (start === undefined) return [];
-  const hasFailed = open.some(({ outcome }) => outcome === "failed");
-  // Edits without a hot-fix may stay for ever, so they count only after a failure.
+  const hasFailed = sinceLastGood.some(({ outcome }) => outcome === "failed");
+  // An edit without a hot-fix may stay indefinitely, so it counts only after a rollout has failed.
   const edits = status.drift.filter(
     (each) =>
       isLiveEdit(each) &&
@@ -38,7 +38,10 @@ export function findManualRepairs(
   return [...new Set(ids)].toSorted().slice(0, LISTED_MAX);
 }
 
-/** An object's own labels and annotations rarely decide its health, and include the skip label. */
+/**
+ * Whether drift is an edit that is still live. Edits of metadata do not count: they rarely affect health,
+ * and include the skip label.
+ */
 function isLiveEdit({ action, class: kind, mode, path }: DriftStatus): boolean {
   return (
     ["changed", "added", "removed"].includes(kind) &&
@@ -48,13 +51,16 @@ function isLiveEdit({ action, class: kind, mode, path }: DriftStatus): boolean {
   );
 }
 
-/** A skipped object shows no health, so only the status before the skip tells. */
+/**
+ * The skipped objects that were unready before the skip. The previous status is used, because a skipped
+ * object reports no health.
+ */
 function findSkippedUnready({ objects }: StackStatus, previous: StackStatus): readonly string[] {
   const skipped = withoutReady(objects).filter(({ skip }) => skip !== undefined);
   if (skipped.length === 0) return [];
   const unready = withoutReady(previous.objects).filter(({ phase }) =>
     ["Stalled", "ApplyingChanges"].includes(phase),
   );
-  const known = new Set([...unready.map(({ id }) => id), ...(previous.manualRepairs ?? [])]);
-  return skipped.map(({ id }) => id).filter((id) => known.has(id));
+  const unreadyIds = new Set([...unready.map(({ id }) => id), ...(previous.manualRepairs ?? [])]);
+  return skipped.map(({ id }) => id).filter((id) => unreadyIds.has(id));
 }

@@ -13,7 +13,7 @@ import type { StepResult } from "../status/summary.ts";
 /** What a rollout changes, as far as one plan or one child shows it. */
 export type Changes = Pick<RolloutRecord, "versions" | "secrets" | "startedHooks">;
 
-/** How far a stack, or one of its children, is with the active revision. */
+/** The progress of a stack, or of one of its children, in rolling out the active revision. */
 export interface Progress {
   readonly isDone: boolean;
   /** Set if it has failed. */
@@ -50,7 +50,10 @@ function isSecret({ ref }: Pick<ObjectPlan, "ref">): boolean {
   return kindKey(ref.id) === "Secret";
 }
 
-/** Compares values, because a chart changes the labels of its Secrets with every version. */
+/**
+ * Whether the write replaces a value of a Secret. Only `data` is compared, because a chart changes the
+ * labels with every version.
+ */
 function replacesData({ step, pending }: ObjectPlan): boolean {
   const live = objectAt(step?.live ?? pending?.live, "data") ?? {};
   const wanted = objectAt(step?.expected ?? pending?.wanted, "data") ?? {};
@@ -76,16 +79,16 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Chan
     ...changed.flatMap(({ ref, step, version }) => {
       const id = objectKey(ref.id);
       if (snapshot.hotfixes?.objects.get(id) !== "active") return change(id, version.declared);
-      // A hot-fix may keep another version than Git's, which only the write shows.
+      // A hot-fix may keep a version that differs from Git's, so take the version from the planned write.
       return step === undefined ? [] : change(id, versionOf(step.expected) ?? undefined);
     }),
     ...orphans.flatMap(({ ref, step }) => (step ? change(objectKey(ref.id), undefined) : [])),
   ];
-  // A recreate only deletes the hook's previous run.
+  // A recreate does not start a hook: it only deletes the previous run.
   const startsHook = changed.some(
     (each) => hooks.has(objectKey(each.ref.id)) && writesChange(each) && each.action !== "recreate",
   );
-  // A generator replaces a Secret with one of another name.
+  // Include pruned Secrets, because a kustomize generator replaces a Secret with one of another name.
   const secrets = [
     ...changed.filter((each) => isSecret(each) && replacesData(each)),
     ...orphans.filter((each) => isSecret(each) && each.action !== "keep" && each.hook !== true),
@@ -98,8 +101,8 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Chan
 }
 
 /**
- * The progress of a stack's own objects. Objects that are only observed never roll out, and a prune
- * may be held for ever, so neither keeps a rollout open.
+ * The progress of a stack's own objects. Objects that are only observed never roll out, and a prune may be
+ * held indefinitely, so neither keeps a rollout in progress.
  */
 export function assessProgress(
   status: StackStatus,
@@ -132,7 +135,8 @@ function explainFailure(
   if (result?.kind === "refused" && result.error.retry !== "after-wait") {
     return withSubject(id, result.error.message);
   }
-  // The restart for a changed Secret or ConfigMap may be what repairs it.
+  // Do not report a stall while a restart for a changed Secret or ConfigMap is due, because the restart may
+  // fix it.
   const isRestarting = action === "restart" || conditions.some(({ type }) => type === "RestartDue");
   if (phase !== "Stalled" || isRestarting) return undefined;
   if (cause === undefined) return `${id} is stalled`;

@@ -4,12 +4,12 @@ import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
 import { gatherSecrets, type RolloutRecord } from "../documents/rollout-record.ts";
 import type { Changes, Progress } from "./observation.ts";
 
-/** The most versions, and the most held objects, in one record. */
+/** The maximum number of versions, and of held objects, in one record. */
 const LISTED_MAX = 20;
 
 const LENGTHS_MAX = { subject: 200, author: 100, cause: 600, version: 80 };
 
-/** Newest first. A transition that changes nothing returns the same array. */
+/** A stack's rollouts, newest first. Each function here returns the same array if it changes nothing. */
 type Records = readonly RolloutRecord[];
 
 /** Masks the secrets that are known to a stack. */
@@ -83,8 +83,8 @@ export function addChanges(records: Records, changes: readonly Changes[], mask: 
 }
 
 /**
- * Ends the newest rollout if it is done or has failed. A crash loop leaves `Stalled` again and again,
- * so a failure and its first cause stand until the rollout succeeds.
+ * Ends the newest rollout if it is done or has failed. A crash-looping object leaves `Stalled` repeatedly,
+ * so a failure and its first cause are kept until the rollout succeeds.
  */
 export function endRollout(
   records: Records,
@@ -106,14 +106,17 @@ export function endRollout(
   return [{ ...newest, end, outcome: "failed", ...failure }, ...older];
 }
 
-/** Masks before it truncates, because a part of a secret would not be recognised. */
+/**
+ * Makes a text one masked line. It masks before it truncates, because part of a secret would not be
+ * recognised.
+ */
 function toLine(text: string, lengthMax: number, mask: Mask): string {
   return truncate(escapeInvisibleCharacters(maskCredentials(mask(text))), lengthMax);
 }
 
 /**
- * The commit that first failed with the newest rollout's content, if that is another one. Only for a
- * stack without children, which `content` does not cover.
+ * The commit that first failed with the newest rollout's content, if that is an earlier commit. Use it only
+ * for a stack without children, because `content` does not cover them.
  */
 export function findFirstFailure([newest, ...earlier]: Records): string | undefined {
   const sinceGood = earlier.findIndex(

@@ -27,7 +27,7 @@ export interface CommitState {
 export function describeCommits(stack: StackStatus, lengthMax: number): readonly CommitState[] {
   const { revision, rollback, tip } = stack;
   const verdicts = new Map<string, Verdict>();
-  if (revision !== "") verdicts.set(revision, judgeActiveCommit(stack));
+  if (revision !== "") verdicts.set(revision, describeActiveCommit(stack));
   if (rollback !== undefined) {
     const reason = rollback.reason === "" ? "" : `: ${rollback.reason}`;
     const target = shortCommit(rollback.to);
@@ -57,7 +57,7 @@ export function describeCommits(stack: StackStatus, lengthMax: number): readonly
  * (the errors in `refusals` without an object id) are ignored, because the commit did not cause
  * them.
  */
-function judgeActiveCommit(stack: StackStatus): Verdict {
+function describeActiveCommit(stack: StackStatus): Verdict {
   const { notEnforcing: _, children: __, window: ___, ...withoutOutage } = stack;
   const { revision } = stack;
   const revisionStatus: StackStatus = {
@@ -68,7 +68,7 @@ function judgeActiveCommit(stack: StackStatus): Verdict {
   };
   const { text, tone } = describeState(revisionStatus);
   if (stack.manualRepairs !== undefined) return { state: "failure", text };
-  // A hold concerns what comes after this commit.
+  // A window or rollback holds only later changes, so this commit still counts as rolled out.
   const held = { ...revisionStatus, ...(stack.window && { window: stack.window }) };
   const own: Verdict =
     findHold(held) === undefined || waitsForOtherWindow(held)
@@ -86,9 +86,9 @@ interface Verdict {
 }
 
 /**
- * A commit succeeds once all children have rolled it out and pruned, and fails once the others cannot
- * progress. A prune may wait for a confirmation, and a child for its window, so they keep the commit
- * pending.
+ * Adds the children to a commit status. It succeeds once all children have rolled out and pruned, and fails
+ * once the remaining ones cannot progress. It stays pending while a prune waits for a confirmation, or a
+ * child for its window.
  */
 function withChildren(own: Verdict, children: NonNullable<StackStatus["children"]>): Verdict {
   const { total, inSync, rolledOut, progressing, notInSync, rejected } = children;

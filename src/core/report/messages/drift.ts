@@ -171,7 +171,7 @@ function legacyStateOf({
   return contested ? "contested" : "uncontested";
 }
 
-/** The most paths that one sentence names. */
+/** The maximum number of paths that one sentence names. */
 const PATHS_MAX = 5;
 
 /** Lists the paths that the sync stops managing; empty if there are none. */
@@ -199,7 +199,7 @@ export function describeWriter(
   return others === "" ? manager : `${manager} (or ${others})`;
 }
 
-/** The most characters of a value that are shown. */
+/** The maximum number of characters of a value that are shown. */
 const LENGTH_MAX = 60;
 
 /** Formats a value as JSON, truncated for use in a sentence. */

@@ -124,7 +124,7 @@ export function explainLostCommit(commit: string, cause: "unreachable" | "lost")
 }
 
 /**
- * The most kinds that the warning names. A restricted service account may be forbidden to list
+ * The maximum number of kinds that the warning names. A restricted service account may be forbidden to list
  * dozens.
  */
 const LISTED_KINDS_MAX = 5;

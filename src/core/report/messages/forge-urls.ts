@@ -20,7 +20,10 @@ export interface LinkedStack {
   readonly forge?: ForgeAddress | undefined;
 }
 
-/** Takes the forge that the root's settings name, without its credentials. It may host a child's repository too. */
+/**
+ * The repository and forge for a stack's links. The forge comes from the top-level stack's settings,
+ * without credentials, and is also used for a child's repository on the same host.
+ */
 export function linksOf({ source }: StackConfig, root: StackConfig): LinkedStack {
   const settings = root.previews ?? forgeOf(root);
   if (settings === undefined) return { source };
@@ -31,7 +34,7 @@ export function linksOf({ source }: StackConfig, root: StackConfig): LinkedStack
 
 const COMMIT_HASH = /^[0-9a-f]{7,64}$/;
 
-/** Like the other addresses, `undefined` if the forge is unknown. */
+/** The web page of a commit. Like the other URLs here, it is `undefined` if the forge is unknown. */
 export function commitUrl(stack: LinkedStack, commit: string): string | undefined {
   return COMMIT_HASH.test(commit) ? pageUrl(stack, "commit", commit) : undefined;
 }
@@ -70,11 +73,12 @@ function locateRepository(
   source: LinkedStack["source"],
   settings: LinkedStack["forge"],
 ): { readonly forge: keyof typeof PATHS; readonly url: string } | undefined {
-  // The user of an SSH URL is masked, and would not parse.
+  // Remove the user from an SSH URL: it is masked, and would not parse.
   const sourceUrl = webUrl(source.url) ?? source.url.replace(/(?<=:\/\/)[^/]*@/, "");
   const { forge, api, repository } = inferForge(sourceUrl, settings ?? {});
   if (forge === undefined || api === undefined || repository === undefined) return undefined;
-  // GitHub's hosted services have a host for the API. Every other forge has a path for it.
+  // Derive the web URL from the API URL. GitHub's hosted services serve the API on its own host, and every
+  // other forge under a path.
   const site = api
     .replace(/^https:\/\/api\.(github\.com|[\w-]+\.ghe\.com)$/, "https://$1")
     .replace(/\/api\/v\d+$/, "");

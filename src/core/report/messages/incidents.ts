@@ -20,7 +20,7 @@ export interface IncidentNote {
   readonly pullRequest?: HotfixStatus["pullRequest"] | undefined;
 }
 
-/** The most hot-fixes that get a note. The stack's state counts all of them. */
+/** The maximum number of hot-fixes that get a note. The stack's state counts all of them. */
 const HOTFIXES_MAX = 20;
 
 /**
@@ -73,7 +73,10 @@ export function noteRollback(rollback: RollbackStatus, stack: string): IncidentN
   };
 }
 
-/** A child that follows a rollback leaves this to its ancestor, whose list covers all children. */
+/**
+ * Warns that a rollback restores earlier values of Secrets. A child that inherits the rollback does not
+ * warn, because its ancestor's list covers all children.
+ */
 export function warnOfSecrets(rollback: RollbackStatus | undefined): readonly string[] {
   if (rollback?.secrets === undefined || rollback.inheritedFrom !== undefined) return [];
   const ids = rollback.secrets.join(", ");
@@ -125,13 +128,16 @@ function noteOnFailure(
   return notes.flatMap(([label, text]) => (text ? [{ label, parts: [text] }] : []));
 }
 
-/** An error of the API server names its own next step, and a hot-fix may be what stalls its object. */
+/**
+ * Suggests what to do about a stall. An object with an API error is left out, because that error has its
+ * own advice, and so is one with a hot-fix, which may be the cause.
+ */
 function noteStall(stack: StackStatus): IncidentNote | undefined {
   const { hotfixes = [], name, notEnforcing, objects, refusals, rollback } = stack;
   if (rollback !== undefined || notEnforcing !== undefined) return undefined;
-  const explained = new Set([...refusals, ...hotfixes].map(({ id }) => id));
+  const explainedIds = new Set([...refusals, ...hotfixes].map(({ id }) => id));
   const hasStall = withoutReady(objects).some(
-    ({ id, phase }) => phase === "Stalled" && !explained.has(id),
+    ({ id, phase }) => phase === "Stalled" && !explainedIds.has(id),
   );
   if (!hasStall) return undefined;
   return {

@@ -106,7 +106,7 @@ export function escapeForgeCommands(text: string): string {
     .replaceAll(ISSUE_CLOSING_KEYWORD, "$1$2\\u0020");
 }
 
-/** The most characters of one name in a commit message. */
+/** The maximum number of characters of one name in a commit message. */
 const COMMIT_TEXT_MAX = 80;
 
 /**

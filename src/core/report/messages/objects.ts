@@ -57,7 +57,7 @@ export function describeVersion(
   const wanted = `${isRollback ? "going back to" : "Git says"} ${declared}`;
   const runningText = running.length === 0 ? "" : `runs ${running.join(" and ")}`;
   if (declared === null) return runningText;
-  // A Job that a rollback does not run again is not going anywhere.
+  // A rollback may not rerun a Job, so do not say "going back to" when nothing runs.
   if (runningText === "") return isRollback ? `declares ${declared}` : wanted;
   return running.every((version) => version === declared) ? declared : `${runningText}, ${wanted}`;
 }

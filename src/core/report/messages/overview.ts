@@ -73,7 +73,7 @@ export function assessStack(listed: ListedStack): Assessment {
   const fault = findFault(stack, name);
   const quietGroup = fault === undefined ? findQuietGroup(stack, tone) : undefined;
   if (quietGroup !== undefined) return { group: quietGroup, state, cause: "" };
-  // The objects of a stack that is not enforced are as last seen, so they explain nothing.
+  // The objects of a stack that is not enforced may be out of date, so they are not used as the cause.
   const cause = fault ?? (stack.notEnforcing === undefined ? findDelay(stack, name) : "") ?? "";
   return {
     group: fault === undefined ? findDelayedGroup(stack, tone) : "failing",
@@ -82,7 +82,7 @@ export function assessStack(listed: ListedStack): Assessment {
   };
 }
 
-/** The group of a stack without faults, if its state says all that is known. */
+/** The group of a stack without faults, if it needs no `cause` besides its state. */
 function findQuietGroup(stack: StackStatus, tone: StateSummary["tone"]): StackGroup | undefined {
   if (tone === "good") return "in-sync";
   if (findOwnHold(stack) !== undefined && findHold(stack) !== undefined) return "on-hold";
@@ -109,7 +109,7 @@ function isOnlyObserved(stack: StackStatus): boolean {
 }
 
 function isPaused({ status, mode }: ListedStack, tone: StateSummary["tone"]): boolean {
-  // A status shows its mode only on its objects, and a parent may have none.
+  // Use the configured mode: a status has a mode only on its objects, and a parent may have no objects.
   if (tone === "good") return mode === "off" || status.suspendedInGit !== undefined;
   const isSuspended = (status.suspended ?? status.suspendedInGit) !== undefined;
   return tone === "wait" && (isSuspended || isStackOff(status));
@@ -195,7 +195,7 @@ function describeObject(object: ObjectStatus, name: ObjectNamer): string {
   if (phase === "Pending" && object.mode === "observe") {
     return `${name(id)}: differs from Git, and is only observed`;
   }
-  // A hook's phase comes before the conditions that say what it waits for.
+  // A hook's first condition only names its phase. Prefer the next one, which says what it waits for.
   const [first, second] = conditions.filter(({ message }) => message !== "");
   const detail = ((first?.type === "Hook" ? second : undefined) ?? first)?.message;
   return `${name(id)}: ${PHASE_NAMES[phase].toLowerCase()}${detail === undefined ? "" : `; ${detail}`}`;

@@ -6,7 +6,7 @@ type Failed = Pick<ErrorStatus, "message" | "tenant">;
 
 const SERVICE_ACCOUNT_PREFIX = "system:serviceaccount:";
 
-/** The most denied actions that a line names. */
+/** The maximum number of denied actions that a line names. */
 const ACTIONS_MAX = 3;
 
 /** Whether a message quotes an RBAC denial, which `describeMissingPermissions` covers. */

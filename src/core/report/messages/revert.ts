@@ -10,7 +10,7 @@ import {
 } from "./markdown.ts";
 
 const ROWS_MAX = 15;
-/** The most stacks that are described in full. */
+/** The maximum number of stacks that are described in full. */
 const DETAILED_MAX = 3;
 
 /** A failed stack whose files a pull request restores. */
@@ -48,7 +48,9 @@ export function describeRevert(
     ...stacks.slice(0, DETAILED_MAX).map((each) => summarize(each, cluster)),
     ...markdownSection("Before you merge", [
       ...stacks.flatMap((each) => warningsOf(each, others.length > 0)).slice(0, ROWS_MAX),
-      ...(sharing.length === 0 ? [] : [`- **Other stacks read these files:** ${names(sharing)}.`]),
+      ...(sharing.length === 0
+        ? []
+        : [`- **Other stacks read these files:** ${listAsCode(sharing)}.`]),
     ]),
     ...stacks.slice(0, DETAILED_MAX).flatMap((each) => detailsOf(each, others.length > 0)),
     ...markdownSection("Also restored", list(stacks.slice(DETAILED_MAX).map(describeBriefly))),
@@ -90,7 +92,7 @@ function warningsOf(failed: RevertedStack, isNamed: boolean): string[] {
   return [
     ...(secrets === undefined
       ? []
-      : [`- **Secrets go back to earlier values**, which may be revoked: ${names(secrets)}.`]),
+      : [`- **Secrets go back to earlier values**, which may be revoked: ${listAsCode(secrets)}.`]),
     ...newData.map(
       ({ id, loss }) =>
         `- **Data may be deleted.** Merging removes ${markdownCode(id)} from Git. If it were pruned, ${loss}.`,
@@ -132,7 +134,7 @@ function list(rows: readonly string[], columns: readonly string[] = []): readonl
   );
 }
 
-function names(all: readonly string[]): string {
+function listAsCode(all: readonly string[]): string {
   const more = all.length > ROWS_MAX ? ` and ${all.length - ROWS_MAX} more` : "";
   return all.slice(0, ROWS_MAX).map(markdownCode).join(", ") + more;
 }

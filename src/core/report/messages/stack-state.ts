@@ -22,8 +22,8 @@ export function describeState(stack: StackStatus): StateSummary {
   const state = findSevereState(stack);
   const { hotfixes = [], rollback, suspended, window } = stack;
   const { text, tone } = state ?? withMode(summarizeProgress(stack), stack);
-  // The progress includes a rollback, but the more severe states do not.
-  const rollbackText = state && rollback && explainRollback(rollback, hasReturned(stack));
+  // `summarizeProgress` already mentions a rollback. The more severe states do not, so add it for them.
+  const rollbackText = state && rollback && explainRollback(rollback, isRollbackFinished(stack));
   const parts = [
     ...(isRollbackInOutage(stack) ? [rollbackText, text] : [text, rollbackText]),
     window && explainWindow(window, stack),
@@ -46,13 +46,16 @@ function findSevereState(stack: StackStatus): StateSummary | undefined {
   );
 }
 
-/** Whether a rollback is in force although requests fail, whose list would bury it. */
+/**
+ * Whether a rollback is active during an outage. It is then mentioned first, before the list of failed
+ * requests.
+ */
 function isRollbackInOutage({ notEnforcing, refusals, revision, rollback }: StackStatus): boolean {
   const hasOutage = refusals.some(({ id }) => id === "");
   return hasOutage && notEnforcing === undefined && revision === rollback?.to;
 }
 
-function hasReturned({ children, healthChecks, objects }: StackStatus): boolean {
+function isRollbackFinished({ children, healthChecks, objects }: StackStatus): boolean {
   return (
     withoutReady(objects).every(isSettled) &&
     healthChecks === undefined &&
@@ -229,7 +232,7 @@ function findOnHold(stack: StackStatus): StateSummary | undefined {
   if (rollback !== undefined) return { text: explainRollback(rollback, true), tone: "wait" };
   const childHolds = children === undefined ? "" : listChildHolds(children);
   const suffix = childHolds === "" ? "" : `; children: ${childHolds.slice(", ".length)}`;
-  // A hot-fix holds no commit.
+  // A hot-fix delays no commit, so only a window makes the text say "on hold".
   const state = stack.window === undefined ? "out of sync" : "on hold";
   return { text: `${state} at ${shortCommit(revision)}${suffix}`, tone: "wait" };
 }

@@ -3,7 +3,7 @@ import type { Notification } from "../documents/notification.ts";
 import { listNames } from "../messages/child-names.ts";
 import { limitDetails } from "./details.ts";
 
-/** What several children did. */
+/** For each event, the text that follows "3 children" in a merged notification. */
 const SUMMARIES: Readonly<Record<Notification["event"], string>> = {
   "rolled-out": "rolled out a commit",
   stalled: "are stalled",
@@ -27,7 +27,7 @@ export function groupNotifications<Entry extends { readonly notification: Notifi
   const groups = groupBy(entries, ({ notification: { event, repeats, unchanged, url } }) =>
     JSON.stringify([event, repeats, unchanged, url]),
   );
-  // By their latest entry, so that the last message about a child tells its present state.
+  // Order the groups by their latest entry, so that the last message about a child gives its current state.
   const positions = new Map(entries.map((each, index) => [each, index]));
   function lastPosition(group: readonly Entry[]): number {
     return group.reduce((last, each) => positions.get(each) ?? last, 0);
@@ -35,7 +35,7 @@ export function groupNotifications<Entry extends { readonly notification: Notifi
   return [...groups.values()].toSorted((a, b) => lastPosition(a) - lastPosition(b));
 }
 
-/** One notification of the configured stack `root` for a group of its children's. */
+/** Merges a group of children's notifications into one, sent in the name of the top-level stack `root`. */
 export function mergeNotifications(
   root: string,
   last: Notification,

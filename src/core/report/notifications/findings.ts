@@ -11,12 +11,12 @@ import { isResolved } from "../status/history.ts";
 import { describeStall } from "./obstacles.ts";
 
 /**
- * Whether the finding with this key has not been reported yet. From then on it has, for as long as
- * `listPresent` has the key.
+ * Marks the finding with this key as reported, and returns whether it was new. It stays reported for as
+ * long as `listFindingKeys` returns the key.
  */
-type Claim = (key: string) => boolean;
+type MarkReported = (key: string) => boolean;
 
-export interface Advised {
+export interface AdviceInput {
   readonly status: StackStatus;
   /** Newest first. */
   readonly rollouts: readonly RolloutRecord[];
@@ -24,8 +24,11 @@ export interface Advised {
   readonly rollsBack?: boolean;
 }
 
-/** The keys of the findings that a status has, and that are not reported again while they last. */
-export function listPresent(status: StackStatus, isStalledOnly = false): readonly string[] {
+/**
+ * The keys of a status's findings: validation errors, stalls, fights and drift. A finding is not reported
+ * again while its key is present.
+ */
+export function listFindingKeys(status: StackStatus, isStalledOnly = false): readonly string[] {
   // A crash-looping object leaves `Stalled` repeatedly, so its stall lasts until it is ready.
   const unready = withoutReady(status.objects).filter(({ phase }) =>
     isStalledOnly ? phase === "Stalled" : phase !== "Ready",
@@ -39,23 +42,28 @@ export function listPresent(status: StackStatus, isStalledOnly = false): readonl
   ];
 }
 
-/** @param drift What this pass found, which includes the drift that earlier ones left in place. */
-export function findNew(
-  view: Advised,
+/**
+ * The notifications for findings that have not been reported yet.
+ * @param drift What this pass found, which includes the drift that earlier passes left in place.
+ */
+export function findUnreportedFindings(
+  view: AdviceInput,
   drift: readonly DriftStatus[],
-  claim: Claim,
+  markReported: MarkReported,
 ): readonly Change[] {
   const { status } = view;
   const { name, problems, tip, revision } = status;
-  const isRejected = problems.length > 0 && claim(`tip ${tip}`);
+  const isRejected = problems.length > 0 && markReported(`tip ${tip}`);
   // Rejected declarations produce no stack that could report them.
   const declarations = (status.children?.rejected ?? []).filter(({ what }) =>
-    claim(`declaration ${what}`),
+    markReported(`declaration ${what}`),
   );
-  const fights = status.fights.filter((each) => each.contested && claim(`fight ${fieldOf(each)}`));
+  const fights = status.fights.filter(
+    (each) => each.contested && markReported(`fight ${fieldOf(each)}`),
+  );
   const stalls = withoutReady(status.objects).filter(
     ({ id, phase, appliedRevision }) =>
-      phase === "Stalled" && claim(`stall ${id} ${appliedRevision}`),
+      phase === "Stalled" && markReported(`stall ${id} ${appliedRevision}`),
   );
   const changes: readonly Change[] = [
     {
@@ -71,7 +79,7 @@ export function findNew(
       summary: `rejected ${countText(declarations.length, "declaration")} of commit ${shortCommit(tip)}`,
       details: declarations.map(describeValidationError),
     },
-    describeDrift(status, drift, claim),
+    describeDrift(status, drift, markReported),
     {
       event: "fight",
       summary: `another field manager keeps changing ${countText(fights.length, "field")}`,
@@ -88,12 +96,12 @@ export function findNew(
   return changes.filter(({ details }) => details.length > 0);
 }
 
-function explainOrigin({ status, rollouts }: Advised): string {
+function explainOrigin({ status, rollouts }: AdviceInput): string {
   const first = status.children === undefined ? findFirstFailure(rollouts) : undefined;
   return first === undefined ? "" : `, which still has the change of ${shortCommit(first)}`;
 }
 
-function adviseOnStall({ status: { name, rollback }, rollouts, rollsBack }: Advised): string {
+function adviseOnStall({ status: { name, rollback }, rollouts, rollsBack }: AdviceInput): string {
   if (rollback !== undefined) return `lockstep status ${name}`;
   const [newest, ...earlier] = rollouts;
   if (!earlier.some(({ outcome }) => outcome === "succeeded")) return "push a fix";
@@ -106,18 +114,25 @@ function adviseOnStall({ status: { name, rollback }, rollouts, rollsBack }: Advi
  * New drift, except ownership-only drift (`coowned`, `legacy`). It omits values, because a chat
  * channel has more readers than the drift report.
  */
-function describeDrift(status: StackStatus, drift: readonly DriftStatus[], claim: Claim): Change {
+function describeDrift(
+  status: StackStatus,
+  drift: readonly DriftStatus[],
+  markReported: MarkReported,
+): Change {
   const contested = new Set(status.fights.filter((each) => each.contested).map(fieldOf));
   const details = drift
     .filter((each) => each.action !== "ignored" && !["coowned", "legacy"].includes(each.class))
-    .filter((each) => claim(`drift ${fieldOf(each)}`) && !isHotfixDrift(each))
+    .filter((each) => markReported(`drift ${fieldOf(each)}`) && !isHotfixDrift(each))
     .filter((each) => !contested.has(fieldOf(each)) && !contested.has(`${each.id} `))
     .map((each) => `${each.id}: ${explainEdit(each)} (${each.action})`);
   const summary = `drift: ${countText(details.length, "difference")} from Git`;
   return { event: "drift", summary, details, next: `lockstep drift ${status.name}` };
 }
 
-/** Without the value, because a controller may keep changing a field that is not reverted. */
+/**
+ * Identifies a field. The value is left out, because a controller may keep changing a field that is not
+ * reverted.
+ */
 function fieldOf({ id, path }: Pick<DriftStatus, "id" | "path">): string {
   return `${id} ${path}`;
 }

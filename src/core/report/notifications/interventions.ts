@@ -7,7 +7,10 @@ import type { Notified } from "./notified.ts";
 /** The states that people, or `onFailure`, put a stack in. */
 export type Interventions = Pick<Notified, "suspension" | "rollback" | "hotfixes">;
 
-/** @param suspension The stack's own. An inherited one is its ancestor's to report. */
+/**
+ * The current suspension, rollback and hot-fixes.
+ * @param suspension The stack's own. An inherited suspension is reported by the ancestor.
+ */
 export function listInterventions(
   { rollback, hotfixes = [], reconciling, tip }: StackStatus,
   suspension: SuspensionStatus | undefined,
@@ -100,7 +103,7 @@ function isSameHotfix(a: Record<"id" | "since", string>): (b: typeof a) => boole
   return (b) => a.id === b.id && a.since === b.since;
 }
 
-/** The time comes from the cluster, and a summary may not quote that. */
+/** Reformats a time. It comes from the cluster, and a summary must not quote text from there. */
 function timeText(time: string): string | undefined {
   const atMs = Date.parse(time);
   return Number.isNaN(atMs) ? undefined : new Date(atMs).toISOString().replace(/\.\d+Z$/, "Z");

@@ -3,21 +3,26 @@ import { takeFitting } from "../../model/base/encoding.ts";
 import { parseJson } from "../../model/object/json.ts";
 import { notificationSchema } from "../documents/notification.ts";
 
-/** The most findings that are stored. After a restart, the stored status stands in for the rest. */
+/**
+ * The maximum number of stored findings. If the limit was reached, a restart treats all findings in the
+ * stored status as reported.
+ */
 export const FINDINGS_MAX = 2_000;
 const OUTBOX_BYTES_MAX = 30_000;
 
 const outageSchema = z.object({
   sinceMs: z.number(),
-  /** Since when there is a reason that no `stalled` or `commit-rejected` event names. */
+  /** When an obstacle appeared that no `stalled` or `commit-rejected` event has reported. */
   unreportedSinceMs: z.number().optional(),
-  /** `repeat`: `blocked` was sent, but only repeated those events. */
+  /** Set once `blocked` was sent. `repeat`: it only repeated a `stalled` or `commit-rejected` event. */
   sent: z.enum(["repeat", "new"]).optional(),
 });
 export type Outage = Readonly<z.output<typeof outageSchema>>;
 
 const notifiedSchema = z.object({
-  /** How many notifications the stack has had. It tells which of two states is the later one. */
+  /**
+   * How many notifications the stack has produced. Of two records, the one with the higher count is newer.
+   */
   count: z.int().optional(),
   /** The last commit that was in sync, and the number of the newest rollout at that time. */
   rolledOut: z.object({ commit: z.string(), rollout: z.int() }).optional(),
@@ -25,9 +30,9 @@ const notifiedSchema = z.object({
   findings: z.array(z.string()).readonly().optional(),
   outage: outageSchema.optional(),
   suspension: z.object({ since: z.string(), until: z.string() }).optional(),
-  /** `tip` is the newest commit that has not ended it. */
+  /** `tip` is the newest commit that has not ended the rollback. */
   rollback: z.object({ since: z.string(), tip: z.string() }).optional(),
-  /** Set from the message of an automatic rollback until that of its end. */
+  /** Set after an automatic rollback is reported, until its end is reported. */
   isRollingBack: z.literal(true).optional(),
   /** The URL of the last revert pull request. */
   revert: z.string().optional(),

@@ -9,14 +9,14 @@ import { describeApiError, describeValidationError } from "../messages/errors.ts
 /** Why a stack cannot deploy. */
 export interface Obstacle {
   readonly text: string;
-  /** The event that has named it already. */
+  /** The event that has already reported this obstacle. */
   readonly reportedAs?: NotificationEvent | undefined;
 }
 
 /**
- * - `hidden`: it waits for a relative, which reports its own obstacles, or for a pod to end.
- * - `paused`: it is suspended, so it is unknown whether it could deploy.
- * - `free`: it has nothing to do, or waits deliberately.
+ * Whether a stack can deploy. `hidden`: it waits for a pod to end, or for a parent or child, which reports
+ * its own obstacles. `paused`: it is suspended, so it is unknown whether it could deploy. `free`: it has
+ * nothing to do, or waits on purpose.
  */
 export type Assessment =
   | { readonly kind: "blocked"; readonly obstacles: readonly Obstacle[] }
@@ -24,25 +24,31 @@ export type Assessment =
 
 export interface AssessedStack {
   readonly status: StackStatus;
-  /** The services that fail for an ancestor, which reports that itself. */
-  readonly failingAbove: readonly ErrorStatus["service"][];
-  /** Whether its mode, or an ancestor's, keeps it from being removed. */
-  readonly isObserved: boolean;
+  /** The services that are failing for an ancestor. The ancestor reports those errors itself. */
+  readonly failingAncestorServices: readonly ErrorStatus["service"][];
+  /** Whether the stack or an ancestor has mode `observe` or `off`, so that a removed child is not deleted. */
+  readonly isObserveMode: boolean;
 }
 
-export function assessObstacles({ status, failingAbove, isObserved }: AssessedStack): Assessment {
+export function assessObstacles({
+  status,
+  failingAncestorServices,
+  isObserveMode,
+}: AssessedStack): Assessment {
   const { refusals, suspended } = status;
   if (suspended !== undefined && suspended.manual !== true) return { kind: "paused" };
-  // A stack deploys without its report branch and its forge.
+  // Errors of the report branch and the forge do not keep a stack from deploying.
   const errors = refusals.filter(
     ({ id, service }) => id === "" && service !== "reports" && service !== "forge",
   );
   if (
-    errors.some((each) => each.code === "held-by-parent" || failingAbove.includes(each.service))
+    errors.some(
+      (each) => each.code === "held-by-parent" || failingAncestorServices.includes(each.service),
+    )
   ) {
     return { kind: "hidden" };
   }
-  if (isObserved && status.removed === true) return { kind: "paused" };
+  if (isObserveMode && status.removed === true) return { kind: "paused" };
   const problems = [...status.problems, ...(status.children?.rejected ?? [])];
   const obstacles: Obstacle[] = [
     ...errors.map((each) => ({ text: describeApiError(each) })),
@@ -106,7 +112,7 @@ function findInRollout(status: StackStatus, objects: readonly ObjectStatus[]): r
       .map((each) => ({ text: describeApiError(each) })),
     ...findHolds(status, objects, idsOf(rejections)),
   ];
-  // Prunes and health checks wait for the objects, which are then the cause.
+  // While objects are unfinished, prunes and health checks only wait for them, and are not listed.
   if (objects.length > 0) return ownObstacles;
   return [
     ...ownObstacles,
@@ -122,15 +128,16 @@ export function describeStall({ id, cause }: ObjectStatus): string {
 }
 
 /**
- * The gates at the ends of the chains of held objects, one for each target. A target that rolls
- * out, is stalled or rejected, or waits deliberately accounts for the objects behind it.
+ * The root causes of held objects: the gates at the ends of the chains of blockers, one for each target. A
+ * gate is left out if its target is rolling out, is stalled or rejected, or waits on purpose, because that
+ * already explains the hold.
  */
 function findHolds(
   { hotfixes = [], objects: all }: StackStatus,
   objects: readonly ObjectStatus[],
   rejectedIds: ReadonlySet<string>,
 ): readonly Obstacle[] {
-  const accountedIds = new Set([
+  const explainedIds = new Set([
     ...rejectedIds,
     ...idsOf(hotfixes),
     ...idsOf(withoutReady(all).filter(({ mode }) => mode === "observe")),
@@ -139,10 +146,12 @@ function findHolds(
   const held = objects.filter(({ id, blockers }) => blockers.length > 0 && !rejectedIds.has(id));
   const heldIds = idsOf(held);
   const gates = held.flatMap(({ id, blockers }) => blockers.map((blocker) => ({ id, blocker })));
-  const ends = gates.filter(({ id, blocker }) => blocker.to === id || !heldIds.has(blocker.to));
-  // Objects that hold each other form no chain with an end.
-  const causes = (ends.length === 0 ? gates : ends).filter(
-    ({ blocker }) => !accountedIds.has(blocker.to) && !isStackRollingOut(blocker),
+  const rootGates = gates.filter(
+    ({ id, blocker }) => blocker.to === id || !heldIds.has(blocker.to),
+  );
+  // Objects that hold each other in a cycle form no chain with an end, so use all gates then.
+  const causes = (rootGates.length === 0 ? gates : rootGates).filter(
+    ({ blocker }) => !explainedIds.has(blocker.to) && !isStackRollingOut(blocker),
   );
   return [...groupBy(causes, ({ blocker }) => blocker.to).values()].flatMap(([first, ...more]) => {
     if (first === undefined) return [];

@@ -19,15 +19,17 @@ interface OutageStep {
 }
 
 /** Starts, reports or ends the period in which a stack cannot deploy. */
-export function followOutage(before: Outage | undefined, observation: Observation): OutageStep {
+export function advanceOutage(before: Outage | undefined, observation: Observation): OutageStep {
   const { assessment, deadlineMs, nowMs, status } = observation;
   if (assessment.kind !== "blocked") {
     if (before?.sent === undefined) {
-      // After a restart, relatives hide an obstacle for a moment. That must not restart the clock.
+      // After a restart, a child or parent that is still starting hides the obstacle for a moment. Keep the
+      // outage's start time.
       const isKept = assessment.kind === "hidden" && nowMs < (findDueTime(before, deadlineMs) ?? 0);
       return { outage: isKept ? before : undefined, changes: [] };
     }
-    // A crash-looping object seems to progress after each restart, which is no recovery.
+    // Progress alone does not end a reported outage, because a crash-looping object seems to progress after
+    // each restart.
     if (assessment.kind !== "free") {
       return { outage: { sinceMs: before.sinceMs, sent: before.sent }, changes: [] };
     }
@@ -63,7 +65,10 @@ function continueOutage(
   };
 }
 
-/** When `blocked` is due. After one that only repeated other events, a new reason gets its own. */
+/**
+ * When the `blocked` event is due. If the last one only repeated other events, a new obstacle causes
+ * another.
+ */
 export function findDueTime(outage: Outage | undefined, deadlineMs: number): number | undefined {
   if (outage === undefined || outage.sent === "new") return undefined;
   const sinceMs = outage.sent === "repeat" ? outage.unreportedSinceMs : outage.sinceMs;

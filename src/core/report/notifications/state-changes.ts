@@ -5,7 +5,7 @@ import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus, SuspensionStatus } from "../documents/status-document.ts";
 import { isStackOff, withoutReady } from "../documents/status-predicates.ts";
-import { type Advised, findNew, listPresent } from "./findings.ts";
+import { type AdviceInput, findUnreportedFindings, listFindingKeys } from "./findings.ts";
 import {
   findHotfixChanges,
   findRollbackChange,
@@ -14,7 +14,7 @@ import {
 } from "./interventions.ts";
 import { FINDINGS_MAX, type Notified } from "./notified.ts";
 import { type AssessedStack, assessObstacles } from "./obstacles.ts";
-import { describeRecovery, findDueTime, followOutage } from "./outage.ts";
+import { advanceOutage, describeRecovery, findDueTime } from "./outage.ts";
 
 const DIGEST_LENGTH = 10;
 
@@ -25,7 +25,7 @@ interface Settings {
   readonly digest: Digest;
 }
 
-export interface StackView extends AssessedStack, Advised {
+export interface StackView extends AssessedStack, AdviceInput {
   /** The stack's own suspension, not an inherited one. */
   readonly suspension: SuspensionStatus | undefined;
   /** Whether `onFailure` has acted on the stack itself, and not only on a child. */
@@ -33,7 +33,7 @@ export interface StackView extends AssessedStack, Advised {
   readonly nowMs: number;
 }
 
-/** Turns the passes of one stack into one change for each state that begins or ends. */
+/** Compares the passes of one stack, and produces one notification for each state that begins or ends. */
 export class StateChanges {
   readonly #settings: Settings;
   #notified: Notified = {};
@@ -55,19 +55,21 @@ export class StateChanges {
 
   /**
    * Continues from what an earlier run or another leader stored.
-   * @param stored Without `notified`, as after an upgrade, the states in its status count as reported.
+   * @param stored The stored status. If `notified` is missing, as after an upgrade, everything in this
+   * status counts as reported.
    */
   restore(notified: Notified | undefined, stored?: StackView): void {
     this.#notified = notified ?? {};
     if (stored === undefined) return;
     if (notified !== undefined && (notified.findings?.length ?? 0) < FINDINGS_MAX) return;
-    const findings = listPresent(stored.status, true).map(this.#digest);
+    const findings = listFindingKeys(stored.status, true).map(this.#digest);
     this.#notified = { ...(notified ?? this.#assumeReported(stored)), findings };
   }
 
   #assumeReported(stored: StackView): Notified {
     const { status, suspension, rollouts, nowMs } = stored;
-    // A status without a result says only that a pass was under way.
+    // A status without `rollout` or errors was stored during a pass, and does not show whether the stack
+    // was blocked.
     const isAssessed =
       status.rollout !== undefined || status.refusals.length + status.problems.length > 0;
     const isBlocked = isAssessed && assessObstacles(stored).kind === "blocked";
@@ -81,8 +83,9 @@ export class StateChanges {
   }
 
   /**
-   * @param drift What the pass found. It is `undefined` if the pass had no complete plan, and so
-   * cannot show that anything has ended.
+   * Returns the notifications for a pass.
+   * @param drift What the pass found. It is `undefined` if the pass had no complete plan, and so cannot
+   * show that anything has ended.
    */
   next(view: StackView, drift: readonly DriftStatus[] | undefined): readonly Change[] {
     const { status, suspension, nowMs } = view;
@@ -95,7 +98,7 @@ export class StateChanges {
     };
     const changes = [
       ...findSuspensionChange(before.suspension, suspension, { name: status.name, nowMs }),
-      ...this.#findNew(view, drift),
+      ...this.#findUnreported(view, drift),
       ...(isComplete ? findRollbackChange(before.rollback, status) : []),
       ...(isComplete ? findHotfixChanges(before.hotfixes, status) : []),
       ...this.nextOutage(view),
@@ -109,7 +112,7 @@ export class StateChanges {
   nextOutage(view: StackView): readonly Change[] {
     const { status, nowMs } = view;
     const assessment = assessObstacles(view);
-    const { outage, changes } = followOutage(this.#notified.outage, {
+    const { outage, changes } = advanceOutage(this.#notified.outage, {
       status,
       assessment,
       nowMs,
@@ -125,20 +128,25 @@ export class StateChanges {
     return changes;
   }
 
-  #findNew(view: StackView, drift: readonly DriftStatus[] | undefined): readonly Change[] {
+  #findUnreported(view: StackView, drift: readonly DriftStatus[] | undefined): readonly Change[] {
     const reported = new Set(this.#notified.findings);
-    const changes = findNew(view, drift ?? [], (key) => {
+    const changes = findUnreportedFindings(view, drift ?? [], (key) => {
       const digest = this.#digest(key);
       return !reported.has(digest) && reported.add(digest).has(digest);
     });
-    const isPruned = drift !== undefined && reported.size > 0;
-    const present = isPruned ? new Set(listPresent(view.status).map(this.#digest)) : reported;
+    const mayForgetEnded = drift !== undefined && reported.size > 0;
+    const present = mayForgetEnded
+      ? new Set(listFindingKeys(view.status).map(this.#digest))
+      : reported;
     const findings = [...reported].filter((each) => present.has(each));
     this.#notified = { ...this.#notified, findings };
     return changes;
   }
 
-  /** No command waits for an automatic rollback, and it may finish before `blocked` is due. */
+  /**
+   * Reports the end of an automatic rollback as `recovered`. No command waits for it, and it may finish
+   * before `blocked` is due, so nothing else would report it.
+   */
   #findRollbackEnd({ status, nowMs }: StackView, others: readonly Change[]): readonly Change[] {
     const { rollback } = status;
     const events = new Set(others.map(({ event }) => event));
@@ -163,7 +171,7 @@ export class StateChanges {
     if (!this.#settings.reportsRollouts || isStackOff(status)) return [];
     const before = this.#notified.rolledOut;
     if (status.rollback !== undefined && before !== undefined) {
-      // The commit that it left may roll out again.
+      // Forget the commit that was rolled back, so that it is reported if it rolls out again.
       this.#notified = { ...this.#notified, rolledOut: { ...before, commit: "" } };
     }
     if (!status.inSync && !differsOnlyByHotfixes(status, rollouts)) return [];

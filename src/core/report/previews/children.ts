@@ -88,9 +88,8 @@ export function joinReviews(stacks: readonly StackReview[], ref: string): Review
 }
 
 /**
- * One comment for a parent and its children: the total, a row for each stack, and as many sections
- * as fit, the most urgent first. Missing permissions are listed once for all.
- *
+ * One comment for a parent and its children: the total, a row for each stack, and as many sections as fit,
+ * the most urgent first. Missing permissions are listed once for all stacks.
  * @param title Markdown.
  */
 export function renderStackReviews(

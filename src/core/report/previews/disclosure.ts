@@ -125,9 +125,9 @@ export function reviewPullRequest(input: PreviewInput): Review {
 }
 
 /**
- * Labels an object that exists before the stack has it. One from another stack counts as changed if
- * its manifests differ. Otherwise the diff is the whole manifest, which would show the passwords of
- * a Secret as new.
+ * Marks an existing object that the stack takes over. An object from another stack counts as changed
+ * instead if its manifests differ. The fields of a Secret are hidden, because the diff is the whole
+ * manifest and would show its passwords as new.
  */
 function asTakenOver({ takesOver = [], ...object }: ObjectStatus, isMoved: boolean): ObjectStatus {
   const { action, diff, id } = object;

@@ -59,7 +59,10 @@ function findDependents({ name }: StackConfig, { stacks }: StackTree): readonly 
   );
 }
 
-/** A child gets its commits through each ancestor that it shares them with. */
+/**
+ * The highest ancestor that rejects the merge. It holds the child, which gets its commits through each
+ * ancestor that it shares them with.
+ */
 function findInvalidAncestor({ parent }: StackConfig, merged: MergedTree): string | undefined {
   if (parent?.sharesCommit !== true) return undefined;
   const config = merged.tree.byName.get(parent.name);

@@ -43,7 +43,7 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
     ...(hold && { hold }),
     isInSync: inSync,
     isRolledOut: isAssessed && hasRolledOutTip(status),
-    // A rollback keeps a removed child that has data.
+    // A removed child does not count as pruning during a rollback, which keeps it if it has data.
     isPruning: rollout === "pruning" || (status.removed === true && status.rollback === undefined),
     isProgressing: !inSync && !isFailing && hold === undefined && !(isAssessed && isAtRest(status)),
     // The deepest come first, because they are why the stacks above them are not in sync.

@@ -8,7 +8,10 @@ export interface StatusHealth {
   readonly isSuspended: boolean;
   /** Only a rollback, a window or a hot-fix keeps it, or its children, from being in sync. */
   readonly isOnHold: boolean;
-  /** It has a rollback of its own, so that an ancestor's raises only one alert. */
+  /**
+   * Whether it has a rollback of its own. Inherited ones do not count, so that one rollback raises one
+   * alert.
+   */
   readonly isRolledBack: boolean;
   readonly hotfixCount: number;
 }

@@ -13,7 +13,7 @@ export function withSuspension(
 
 /** How a stack with `apply.manual` reports that it has changes to apply. */
 export function manualSuspension({ name, parent }: StackConfig): SuspensionStatus {
-  // A removed child cannot be selected.
+  // `--stack` cannot select a removed child, so name its parent.
   const stack = parent?.isRemoved === true ? parent.name : name;
   const reason = `it is synced manually; run: lockstep sync --stack ${stack}`;
   return { reason, until: "", since: "", manual: true };

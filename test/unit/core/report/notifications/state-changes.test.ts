@@ -42,7 +42,7 @@ function open(): StateChanges {
 
 function viewOf(status, minute = 0) {
   const nowMs = minute * 60_000;
-  return { status: { ...BASE, ...status }, rollouts: [], failingAbove: [], nowMs };
+  return { status: { ...BASE, ...status }, rollouts: [], failingAncestorServices: [], nowMs };
 }
 
 /** The changes of each status, one a minute. The deadline is two minutes. */
