@@ -149,8 +149,9 @@ export class RevertPublisher {
   #describe(
     current: NonNullable<BranchPullRequest["current"]>,
   ): Pick<Revert, "pullRequest" | "noPullRequest"> {
-    if (current.state === "none")
+    if (current.state === "none") {
       return this.#noFilesReason ? { noPullRequest: this.#noFilesReason } : {};
+    }
     const { number, url, state } = current;
     if (state === "open") return { pullRequest: { number, url } };
     return { noPullRequest: `number ${number} was ${state}` };

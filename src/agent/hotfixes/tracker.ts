@@ -174,8 +174,9 @@ export class HotfixTracker {
   }
 
   #addPending(request: AnnotatedRequest): boolean {
-    if (this.#pendingRequests.size >= HOTFIXES_MAX && !this.#pendingRequests.has(request.id))
+    if (this.#pendingRequests.size >= HOTFIXES_MAX && !this.#pendingRequests.has(request.id)) {
       return false;
+    }
     this.#pendingRequests.set(request.id, { request, seenAtMs: this.#now() });
     return true;
   }

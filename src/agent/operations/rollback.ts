@@ -78,8 +78,9 @@ export async function followRollback(
       const outcome = isSameRequest(stored, rollback) ? assessRollback(status, rollback) : "ended";
       if (signal.aborted) break;
       if (isSameRequest(status.rollback, rollback)) onStatus(status);
-      if (outcome !== "in-progress")
+      if (outcome !== "in-progress") {
         return await withUnfinishedDescendants(stack, { outcome, status });
+      }
       // Keep waiting if an agent was running earlier, because it may only be restarting.
       if (!isWatched && !hasSeenAgent) return { outcome: "no-agent", status, below: [] };
       hasSeenAgent = true;

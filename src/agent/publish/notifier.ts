@@ -91,8 +91,9 @@ export class Notifier {
     if (isAhead) return;
     const { outage } = this.#stateChanges.notified;
     this.#stateChanges.restore(stored, status && this.#view(status));
-    if (this.#hasUnstoredOutage)
+    if (this.#hasUnstoredOutage) {
       this.#stateChanges.restore({ ...this.#stateChanges.notified, outage });
+    }
     this.#notificationCount = Math.max(this.#notificationCount, stored?.count ?? 0);
     this.#outbox.replace(stored?.outbox ?? []);
   }

@@ -19,8 +19,8 @@ export interface CommitWithInputs {
 }
 
 /**
- * The names of the stack and its descendants whose content differs between two commits with their inputs. `pending`: a child
- * is starting. `unknown`: a commit or its inputs cannot be read.
+ * The names of the stack and its descendants whose content differs between two commits with their inputs.
+ * `pending`: a child is starting. `unknown`: a commit or its inputs cannot be read.
  */
 export type Difference = ReadonlySet<string> | "pending" | "unknown";
 

@@ -185,8 +185,9 @@ export class Pins {
   get retryAtMs(): number | undefined {
     const { window, rollback } = this.#choice;
     const laterMs = this.#setup.ports.clock.now() + RETRY_MS;
-    if (window?.kind !== "held")
+    if (window?.kind !== "held") {
       return rollback && this.#review.hasComparisonFailed ? laterMs : undefined;
+    }
     const opensAtMs = Date.parse(window.status.opensAt) || undefined;
     return typeof window.difference === "string"
       ? Math.min(laterMs, opensAtMs ?? laterMs)
@@ -292,8 +293,9 @@ export class Pins {
     if (this.#setup.config.parent?.isRemoved === true) return undefined;
     const content = this.#parts.state.current?.content;
     const text = content === undefined ? this.#storedRollback.text : (content.rollback ?? "");
-    if (text !== this.#storedRollback.text)
+    if (text !== this.#storedRollback.text) {
       this.#storedRollback = { text, rollback: parseRollback(text) };
+    }
     return this.#storedRollback.rollback;
   }
 
