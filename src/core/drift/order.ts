@@ -4,10 +4,13 @@ import type { Drift } from "./drift.ts";
 import { type FieldPath, formatPath, parsePath } from "./ownership/fields/path.ts";
 import { valueIn } from "./ownership/fields/resolution.ts";
 
-// Adoption appends added list items in the order of their drifts. Another order than the live one would
-// restart pods, and break an environment variable that refers to an earlier one.
+// Adoption appends added list items in the order of their drifts. If that differed from the live order, a
+// merge would restart pods, and break an environment variable that refers to an earlier one.
 
-/** The path by which a drift is sorted. Items that were added to a list share one, after its other paths. */
+/**
+ * The path by which a drift is sorted. All items that were added to one list get the same path, which ends in
+ * U+FFFF so that they sort after the list's other drifts.
+ */
 export function sortingPathOf(drift: Pick<Drift, "class" | "path">): string {
   const itemPath = parseAddedItem(drift);
   return itemPath === undefined ? drift.path : `${formatPath(itemPath.slice(0, -1))}/\uffff`;

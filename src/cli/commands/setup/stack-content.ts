@@ -90,7 +90,8 @@ export async function readStackContents(
 }
 
 /**
- * The stacks at the commits that they are rolled back to, or would return to after a failed rollout.
+ * Renders each stack at the commit that it is rolled back to, or at its last good commit if its newest
+ * rollout has not succeeded.
  * A commit that no longer renders is left out, because no rollback to it could work.
  * @throws {AgentError}
  */
@@ -108,8 +109,8 @@ export async function readRollbackContents(
     const commit = findRollbackCommit(states[index]);
     if (commit === undefined) continue;
     const declared = declaresChildren(stack) ? (await stacksByRef.at(commit)).tree.stacks : [];
-    const below = declared.filter(({ parent }) => parent?.lineage.includes(stack.name));
-    wanted.push(...[stack, ...below].map((each) => ({ stack: each, commit })));
+    const descendants = declared.filter(({ parent }) => parent?.lineage.includes(stack.name));
+    wanted.push(...[stack, ...descendants].map((each) => ({ stack: each, commit })));
   }
   const reads = uniqueBy(wanted, ({ stack, commit }) => `${stack.name} ${commit}`).map(
     async ({ stack, commit }) => readIfPresent(stack, stacksByRef, context, commit),

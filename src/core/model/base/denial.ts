@@ -1,3 +1,5 @@
+import { stackObjectName } from "./stack-object-name.ts";
+
 /** Parses the API server's RBAC error, whose verb and namespace are available only as text. */
 const RBAC_DENIAL =
   /cannot (\w+) resource "([^"]+)" in API group "([^"]*)" (?:in the namespace "([^"]+)"|at the cluster scope)/;
@@ -58,7 +60,8 @@ function findMissingRule(message: string): string | undefined {
   const name = /"([^"]+)" is forbidden/.exec(message)?.[1];
   // Restrict the rule for a state ConfigMap to its name. Otherwise the rule would also allow changing the
   // agent's configuration.
-  const isState = verb === "patch" && resource === "configmaps" && name?.startsWith("lockstep-");
+  const isState =
+    verb === "patch" && resource === "configmaps" && name?.startsWith(stackObjectName(""));
   const isNamed = name !== undefined && (verb === "impersonate" || isState === true);
   const names = isNamed ? `, resourceNames: [${name}]` : "";
   const role = namespace === undefined ? "a ClusterRole" : `a Role in namespace ${namespace}`;

@@ -125,14 +125,14 @@ function planOwnershipMoves(
   const owned = unionAll([...ownPathSets, foreignOwned]);
   const dropped = findRemovedPaths(owned, desired.body);
   const removed = differenceSets(dropped, filterUnmanaged(owned, unmanagedPaths));
-  const emptiedMapsAndLists = findEmptiedContainers(owned, desired.body);
+  const emptyContainers = findEmptiedContainers(owned, desired.body);
   const { id } = item.manifest;
   const object = { live, git: desired.created };
   const coOwners = findCoOwners({
     id,
     entries,
     removed,
-    emptyContainers: emptiedMapsAndLists,
+    emptyContainers,
     rules: snapshot.rules,
     object,
   });

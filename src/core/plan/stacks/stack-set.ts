@@ -51,7 +51,7 @@ export class StackSet {
 }
 
 /**
- * Whether `stack` is a child or a later descendant of `other`. If it `dependsOn` that ancestor, it waits only
+ * Whether `stack` is a descendant of `other`. If it `dependsOn` that ancestor, it waits only
  * for the ancestor's own objects.
  */
 export function descendsFrom(stack: StackConfig, other: string): boolean {

@@ -1,4 +1,5 @@
 import { groupBy } from "../../model/base/group-by.ts";
+import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import { findHold } from "../documents/holds.ts";
 import type { NotificationEvent } from "../documents/notification.ts";
 import type { ErrorStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
@@ -14,9 +15,10 @@ export interface Obstacle {
 }
 
 /**
- * Whether a stack can deploy. `hidden`: it waits for a pod to end, or for a parent or child, which reports
- * its own obstacles. `paused`: it is suspended, so it is unknown whether it could deploy. `free`: it has
- * nothing to do, or waits on purpose.
+ * Whether a stack can deploy.
+ * - `hidden`: it waits for a pod to end, or for a parent or child, which reports its own obstacles.
+ * - `paused`: it is suspended, so it is unknown whether it could deploy.
+ * - `free`: it has nothing to do, or waits on purpose.
  */
 export type Assessment =
   | { readonly kind: "blocked"; readonly obstacles: readonly Obstacle[] }
@@ -91,8 +93,8 @@ function isChanging({ phase }: ObjectStatus): boolean {
 }
 
 /** Whether a gate waits for another stack whose rollout is making progress. */
-function isStackRollingOut({ to, reason }: ObjectStatus["blockers"][number]): boolean {
-  return reason === "RollingOut" && to.startsWith("Stack/");
+function isStackRollingOut({ origin, reason }: ObjectStatus["blockers"][number]): boolean {
+  return reason === "RollingOut" && origin === STACK_ORIGIN;
 }
 
 function findInRollout(status: StackStatus, objects: readonly ObjectStatus[]): readonly Obstacle[] {
