@@ -17,7 +17,7 @@ import { suspendAll } from "./commands/suspend-all.ts";
 import { syncStacks } from "./commands/sync/command.ts";
 import { validateManifests } from "./commands/validate/command.ts";
 import { waitForStacks } from "./commands/wait.ts";
-import { loadAdHocConfig, printTarget } from "./context/ad-hoc-stack.ts";
+import { loadAdHocConfig, printAdHocCluster } from "./context/ad-hoc-stack.ts";
 import { type ChildSearch, withChildrenOf, withSelection } from "./context/children/selection.ts";
 import { loadToolRepository } from "./context/children/survey.ts";
 import type { CommandContext } from "./context/command-context.ts";
@@ -32,7 +32,10 @@ type RunnableCommand = Exclude<Command, { readonly text: string }>;
 /** The commands that find child stacks themselves, or need none. */
 type ConfigCommand = CommandOf<"run" | "cluster" | "check" | "install">;
 
-/** Where the commands that render look for child stacks. The others read only their state. */
+/**
+ * Where each command that renders manifests looks for child stacks. Commands that are not listed,
+ * except `plan`, find children only from their state ConfigMaps.
+ */
 const CHILD_SEARCHES: Partial<Record<RunnableCommand["name"], ChildSearch>> = {
   sync: { git: {}, isOnlyForSelection: true },
   graph: { git: { isOffline: true } },
@@ -99,6 +102,7 @@ async function runOnSource(
   return loaded.ok ? run(loaded.value) : showValidationErrors(command, loaded.problems, context);
 }
 
+/** `plan --from`: plans a Flux or Argo CD repository without a configuration file. */
 async function planToolRepository(
   command: CommandOf<"plan"> & Parameters<typeof loadToolRepository>[0],
   context: CommandContext,
@@ -106,7 +110,7 @@ async function planToolRepository(
   const secretHosts = command.allowedHosts ?? [];
   const loaded = await loadToolRepository({ ...command, secretHosts }, context);
   if (!loaded.ok) return showValidationErrors(command, loaded.problems, context);
-  await printTarget(loaded.value, context);
+  await printAdHocCluster(loaded.value, context);
   const search = { git: {}, readsState: true, preview: loaded.value.preview ?? {} };
   const options = { ...command, namespace: undefined };
   return withChildrenOf(loaded.value, { options, search, context }, async (selected) =>
@@ -190,7 +194,7 @@ async function runOnStacks(
 }
 
 async function runOnConfig(command: ConfigCommand, context: CommandContext): Promise<number> {
-  // `check` selects among the children of several commits.
+  // `check` applies `--stack` and `--namespace` itself, once it has found the children at each `--ref`.
   const selection = command.name === "check" ? { stack: undefined, namespace: undefined } : {};
   const parsed = await loadConfig({ ...command, ...selection }, context);
   if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);

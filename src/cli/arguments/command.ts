@@ -4,7 +4,10 @@ import type { SourceArgument } from "../../ports/source-locator.ts";
 
 export const DEFAULT_CONFIG = "agent.config.yaml";
 
-/** The commands that use the installed agent's configuration if there is no file. */
+/**
+ * The commands for on-call engineers. Without a configuration file, they read the configuration of the
+ * agent that is installed in the cluster.
+ */
 export const ON_CALL_COMMANDS: readonly string[] =
   "status history drift suspend resume rollback hotfix".split(" ");
 
@@ -40,17 +43,26 @@ export interface SourceOptions {
   readonly mayBeStack?: boolean;
 }
 
-/** What to plan instead of the branch's tip. */
+/** What a stack reads instead of its branch tip, as for `plan --ref` or `plan --path`. */
 export interface PreviewSource {
   /** A branch of the source's repository, or a commit (40 hex digits). */
   readonly ref?: string;
   /** A local folder that replaces the stack's path. */
   readonly folder?: string;
-  /** Set if the source comes from the command line. Such a source gets no report branch. */
+  /**
+   * Set if the source is a URL or folder on the command line, and says whether its commits or its
+   * working tree are read. Such a source gets no branch for drift reports.
+   */
   readonly adHoc?: "committed" | "working-tree";
-  /** The tip that was found earlier, or the error of that attempt. It stays if the branch moves. */
+  /**
+   * A result of resolving the branch tip earlier in this command: the commit, or the error. It is
+   * reused, so that the command sees one commit even if the branch moves.
+   */
   readonly tip?: string | SourceError;
-  /** What parents and children read instead, by name. */
+  /**
+   * Overrides for individual parent and child stacks, by stack name. An entry replaces the fields
+   * above.
+   */
   readonly byStack?: ReadonlyMap<string, PreviewSource> | undefined;
 }
 
@@ -114,7 +126,10 @@ type SpecificOptions =
     }
   | (SourceOptions & {
       readonly name: "init";
-      /** The tool whose objects `source` has. Without `source`, they are imported from the cluster. */
+      /**
+       * `--from`: Flux or Argo CD, whose objects (such as Kustomizations) `source` contains. Without
+       * `source`, those objects are imported from the cluster or from `filename`.
+       */
       readonly from: Conventions | undefined;
       readonly filename: string | undefined;
       /** The patterns for `children.folders`. */
@@ -123,18 +138,23 @@ type SpecificOptions =
     })
   | {
       readonly name: "check";
+      /** `--as`: the user whose permissions to test. */
       readonly user: string | undefined;
       /** `--self`: test the caller's own permissions. */
       readonly isSelf: boolean;
-      /** Branches, tags or commits to test besides the stacks' own. */
+      /** Branches, tags or commits to test in addition to the ref that each stack follows. */
       readonly refs: readonly string[];
     }
   | {
       readonly name: "install";
       readonly image: string | undefined;
       readonly format: string;
+      /** `derived`: roles with only what the manifests need. `cluster`: every permission. */
       readonly rbac: "derived" | "cluster";
-      /** Branches, tags or commits that derived roles cover besides the stacks' own. */
+      /**
+       * Branches, tags or commits that derived roles cover in addition to the ref that each stack
+       * follows.
+       */
       readonly refs: readonly string[];
     }
   | (SourceOptions & {
@@ -181,9 +201,9 @@ type SpecificOptions =
         readonly name: "plan";
         readonly isMarkdown?: true;
         readonly showsContent?: true;
-        /** The tool whose objects `source` has. */
+        /** `--from`: Flux or Argo CD, whose objects (such as Kustomizations) `source` contains. */
         readonly from?: Conventions;
-        /** The hosts that those objects may send a Secret to. */
+        /** `--allow-host`: the hosts to which those objects' `secretRef` credentials may be sent. */
         readonly allowedHosts?: readonly string[];
       })
   | { readonly name: "graph"; readonly format: Output | "mermaid" }
@@ -198,7 +218,10 @@ type SpecificOptions =
       readonly isConfigOptional: boolean;
       /** The APIs that charts see besides Helm's built-in ones. */
       readonly apiVersions: readonly string[];
-      /** Set with `--from`: a repository of that tool, instead of `path` and a configuration file. */
+      /**
+       * Set with `--from`: a Flux or Argo CD repository to check, instead of `path` and a configuration
+       * file.
+       */
       readonly repository?: { readonly tool: Conventions; readonly source: SourceArgument };
       readonly isOffline?: true;
     };

@@ -2,7 +2,7 @@ import { CommanderError, type Command as Program } from "commander";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import { didYouMean, type Parsed, type Problem } from "../../core/model/base/problem.ts";
 import { suggestKey } from "../../core/model/base/spelling.ts";
-import { configNeedOf, validateAgent } from "./agent.ts";
+import { configFileRequirementOf, validateAgent } from "./agent.ts";
 import type { Command } from "./command.ts";
 import { completionScript, SHELLS } from "./completion.ts";
 import { validateHotfix } from "./hotfix.ts";
@@ -60,7 +60,10 @@ interface ParseState {
   readonly argv: readonly string[];
 }
 
-/** Turns Commander's exception into a result. It also throws after the help or the version. */
+/**
+ * Turns Commander's exception into a result. Commander also throws after printing the help or the
+ * version.
+ */
 function handleCommanderExit(error: CommanderError, state: ParseState): Parsed<Command> {
   const { text } = state.captured;
   switch (error.code) {
@@ -173,7 +176,10 @@ function readCommand(command: Program): Parsed<Command> {
     ...validateHotfix(command),
   ];
   if (problems.length > 0) return { ok: false, problems };
-  return { ok: true, value: { ...commandOf(command, values), ...configNeedOf(command) } };
+  return {
+    ok: true,
+    value: { ...commandOf(command, values), ...configFileRequirementOf(command) },
+  };
 }
 
 function findEmptyOptions(values: OptionValues): readonly Problem[] {
@@ -290,7 +296,7 @@ function findConflicts(command: Program, values: OptionValues): readonly Problem
       return findSourceConflicts(command, values);
     case "suspend":
     case "resume":
-      return findAllConflicts(command, values);
+      return findStackOrAllConflicts(command, values);
     case "validate":
       return findToolConflicts(command, values, ["path", "ref", "tokenEnv"]);
     case "init":
@@ -316,7 +322,7 @@ function findConflicts(command: Program, values: OptionValues): readonly Problem
 }
 
 /** `suspend` and `resume` need either a stack or `--all`. */
-function findAllConflicts(command: Program, values: OptionValues): readonly Problem[] {
+function findStackOrAllConflicts(command: Program, values: OptionValues): readonly Problem[] {
   const [name, stack] = [command.name(), command.args[0]];
   if (stack !== undefined) return findExcludedOptions(values, ["all"], `the stack ${stack}`);
   if (values["all"] === true) return findExcludedOptions(values, ["stack"], "--all");
@@ -347,7 +353,10 @@ function findSourceConflicts(command: Program, values: OptionValues): readonly P
   ];
 }
 
-/** @param toolKeys The options that have no meaning without `--from`. */
+/**
+ * Validates `--from`, which names Flux or Argo CD as the tool that a repository was written for.
+ * @param toolKeys The options that have no meaning without `--from`.
+ */
 function findToolConflicts(
   command: Program,
   values: OptionValues,
@@ -395,6 +404,7 @@ function findInitConflicts(command: Program, values: OptionValues): readonly Pro
   ];
 }
 
+/** An error for each option in `keys` that is set. `conflictsWith` names what rules them out. */
 function findExcludedOptions(
   values: OptionValues,
   keys: readonly string[],

@@ -80,7 +80,7 @@ export function hasConfigOption(command: Program): boolean {
   return command.getOptionValueSourceWithGlobals("config") !== "default";
 }
 
-/** The argument, if it can only be the name of a stack. */
+/** The positional argument if it can only be a stack's name, and not a URL or folder. */
 export function stackArgumentOf(command: Program, values: OptionValues): string | undefined {
   const name = command.name();
   const isPlanOrSyncOfStack =
@@ -89,6 +89,7 @@ export function stackArgumentOf(command: Program, values: OptionValues): string 
   return isStack ? command.args[0] : undefined;
 }
 
+/** Reads the positional argument as a URL or folder. Empty if it is missing or must be a stack's name. */
 export function sourceOf(command: Program, values: OptionValues): SourceOptions {
   const [location] = command.args;
   if (location === undefined) return {};
@@ -133,7 +134,12 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         format: values["output"] === "mermaid" ? "mermaid" : options.output,
       };
     case "validate":
-      return { ...options, name, ...pathOf(command, options), ...validationOf(command, values) };
+      return {
+        ...options,
+        name,
+        ...pathOf(command, options),
+        ...validateCommandOptionsOf(command, values),
+      };
     case "wait":
       return {
         ...options,
@@ -212,6 +218,7 @@ function pathOf(
   return { path, isConfigOptional: path !== undefined && !hasConfig && stack === undefined };
 }
 
+/** The value of `--from`: Flux or Argo CD. `undefined` if it is missing or invalid. */
 export function toolOf(values: OptionValues): Conventions | undefined {
   return CONVENTIONS.find((each) => each === values["from"]);
 }
@@ -221,7 +228,7 @@ function toolOptionsOf(values: OptionValues): Pick<CommandOf<"plan">, "from" | "
   return from === undefined ? {} : { from, allowedHosts: repeatedOption(values, "allowHost") };
 }
 
-function validationOf(
+function validateCommandOptionsOf(
   command: Program,
   values: OptionValues,
 ): Pick<CommandOf<"validate">, "apiVersions" | "repository" | "isOffline"> {

@@ -43,9 +43,11 @@ export async function adoptDrift(
   context: CommandContext,
 ): Promise<number> {
   // The working tree does not have the files of a child from another repository or ref.
-  const tops = topStacks(selection.stacks);
-  const inTree = selection.stacks.filter((each) => tops.some((top) => haveSameCommits(top, each)));
-  const loaded = { ...selection, stacks: inTree };
+  const topLevelStacks = topStacks(selection.stacks);
+  const stacksInWorkTree = selection.stacks.filter((each) =>
+    topLevelStacks.some((top) => haveSameCommits(top, each)),
+  );
+  const loaded = { ...selection, stacks: stacksInWorkTree };
   const problems = findIdProblems(command.ids);
   if (problems.length > 0) return showValidationErrors(command, problems, context);
   const tree = await context.openWorkTree(loaded.stacks, command.folder);

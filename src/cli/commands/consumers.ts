@@ -32,11 +32,12 @@ export async function showConsumers(
   if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);
   const id = parsed.value;
   const results = await withStacks(loaded, context, async ({ stack }) => findConsumers(stack, id));
-  // A broken child does not hide the consumers in the others.
-  const tops = new Set(topStacks(loaded.stacks));
+  // Only a failure of a top-level stack stops the command. For a failed child, the consumers in the
+  // other stacks are still printed.
+  const topLevelStacks = new Set(topStacks(loaded.stacks));
   const [unknownResult] = loaded.stacks.flatMap((stack, index) => {
     const result = results[index];
-    return result?.kind === "unknown" && tops.has(stack) ? [result] : [];
+    return result?.kind === "unknown" && topLevelStacks.has(stack) ? [result] : [];
   });
   if (unknownResult?.error !== undefined) {
     return showApiError(command, unknownResult.error, context);
@@ -46,10 +47,11 @@ export async function showConsumers(
   }
   const stacks = results.flatMap((each) => (each.kind === "known" ? [each.consumers] : []));
   const hasConsumers = !stacks.every(isUnused);
-  // "Nothing uses it" would be read as covering the parent's children.
-  const parents = new Set(hasConsumers ? loaded.stacks.map(({ parent }) => parent?.name) : []);
+  // If any stack has consumers, omit parents that have none: their "nothing uses" line would seem to
+  // cover their children too.
+  const parentNames = new Set(hasConsumers ? loaded.stacks.map(({ parent }) => parent?.name) : []);
   const shown = withoutQuietChildren(stacks, loaded, isUnused).filter(
-    (each) => !isUnused(each) || !parents.has(each.name),
+    (each) => !isUnused(each) || !parentNames.has(each.name),
   );
   showDocument(command, { stacks }, context, (_, view) => renderConsumers({ stacks: shown }, view));
   const failures = results.filter((each) => each.kind === "unknown");

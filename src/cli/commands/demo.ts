@@ -7,7 +7,7 @@ const LOG_LINES_MAX = 100;
 /**
  * Runs the demo on its own cluster and repository. It neither reads nor writes the user's.
  *
- * @returns 0, or 1 if an act fails or the demo is stopped.
+ * @returns 0, or 1 if an act (one scene of the demo) fails or the demo is stopped.
  */
 export async function runDemo(
   { isFast }: { readonly isFast: boolean },

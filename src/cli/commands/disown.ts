@@ -16,7 +16,8 @@ import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 
 /**
- * `disown <id>`: removes the owner references that Wave added to a Secret or ConfigMap.
+ * `disown <id>`: removes the owner references that Wave added to a Secret or ConfigMap. Wave is a
+ * controller that restarts workloads when their configuration changes.
  *
  * @returns the exit code.
  * @throws {ClusterError}

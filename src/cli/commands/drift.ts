@@ -30,6 +30,8 @@ export async function showDrift(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
+  // `installed` is set if the configuration came from the agent in the cluster. Git is then not read,
+  // so show the differences that the agent has stored.
   const { installed } = loaded.config;
   const stacks =
     installed === undefined
@@ -42,7 +44,7 @@ export async function showDrift(
   );
   const hiddenCount = stacks.length - shown.length;
   const note = hiddenCount === 0 ? "" : `no drift in ${countText(hiddenCount, "child stack")}\n`;
-  const origin =
+  const storedResultNote =
     installed === undefined
       ? ""
       : `this is what the agent ${installed} stored; to compare with Git now, pass --config\n`;
@@ -50,7 +52,7 @@ export async function showDrift(
     command,
     { stacks },
     context,
-    (_, view) => renderDifferences({ stacks: shown }, view) + note + origin,
+    (_, view) => renderDifferences({ stacks: shown }, view) + note + storedResultNote,
   );
   return exitCodeOf(stacks);
 }

@@ -13,7 +13,7 @@ import { renderJson } from "../output/document.ts";
 import { renderValidationErrors, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 
-/** The modes of the objects that are not enforced. */
+/** The mode (such as `observe`) of each object whose mode is not `enforce`. */
 function graphModes(
   manifests: readonly Manifest[],
   stack: StackConfig,
@@ -37,9 +37,12 @@ export async function showGraph(
     ...findRejected(loaded),
     ...checkouts.flatMap((each) => (each.ok ? [] : each.problems)),
   ];
-  // A broken child does not hide the other graphs.
-  const hasBrokenTop = topStacks(stacks).some((each) => !checkouts[stacks.indexOf(each)]?.ok);
-  if (hasBrokenTop) return showValidationErrors(command, problems, context);
+  // Only a top-level stack that fails to render stops the command. For a failed child, the other graphs
+  // are still printed.
+  const hasFailedTopLevelStack = topStacks(stacks).some(
+    (each) => !checkouts[stacks.indexOf(each)]?.ok,
+  );
+  if (hasFailedTopLevelStack) return showValidationErrors(command, problems, context);
   const graphs = checkouts.flatMap((each, index) => {
     const stack = stacks[index];
     if (!each.ok || stack === undefined) return [];

@@ -8,15 +8,20 @@ import { showDocument } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { renderHistory } from "../status/history.ts";
 
-/** `history`: lists the rollouts of each stack. Those of a parent cover its children. */
+/**
+ * `history`: lists the rollouts of each top-level stack. A parent's rollouts include its children's
+ * changes.
+ */
 export async function showHistory(
   command: CommandOf<"history">,
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
   const request = { limit: command.limit, mayReadGit: loaded.config.installed === undefined };
-  const tops = { ...loaded, stacks: topStacks(loaded.stacks) };
-  const stacks = await withStacks(tops, context, async ({ stack }) => readHistory(stack, request));
+  const topLevelSelection = { ...loaded, stacks: topStacks(loaded.stacks) };
+  const stacks = await withStacks(topLevelSelection, context, async ({ stack }) =>
+    readHistory(stack, request),
+  );
   showDocument(command, { stacks }, context, renderHistory);
   return EXIT_CODES.success;
 }

@@ -18,7 +18,7 @@ import { showApiError, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { printable } from "../terminal/line.ts";
 
-/** The most namespaces in which an object without one is looked up. */
+/** The most namespaces to search for an object whose id has no namespace. */
 const NAMESPACES_MAX = 10;
 
 /**
@@ -41,12 +41,12 @@ export async function runHotfix(
     return showValidationErrors(command, [{ where: id, what, expected }], context);
   }
   const [exitCode] = await withStacks({ ...loaded, stacks: [owner] }, context, async ({ stack }) =>
-    change({ ...command, id }, stack, context),
+    changeHotfix({ ...command, id }, stack, context),
   );
   return exitCode ?? EXIT_CODES.internalError;
 }
 
-async function change(
+async function changeHotfix(
   command: CommandOf<"hotfix">,
   stack: Reconciler,
   context: CommandContext,
@@ -88,8 +88,8 @@ async function change(
 }
 
 /**
- * Finds an object's stack by its label. Without a namespace, it looks in that of the kubeconfig and
- * those of the stacks.
+ * Finds the stack that manages an object, from the object's stack label. If the id has no namespace, it
+ * searches the kubeconfig's namespace and the stacks' default namespaces.
  * @throws {ClusterError}
  */
 async function findOwner(
@@ -98,35 +98,39 @@ async function findOwner(
   context: CommandContext,
 ): Promise<Parsed<{ readonly id: string; readonly stack: StackConfig }>> {
   const inspector = await context.inspect(config);
-  const typed = parseObjectId(text);
+  const parsedId = parseObjectId(text);
   const kind =
-    typed && (await inspector.cluster.findKind({ group: typed.group, kind: typed.kind }));
-  if (typed === undefined || kind === undefined) {
+    parsedId && (await inspector.cluster.findKind({ group: parsedId.group, kind: parsedId.kind }));
+  if (parsedId === undefined || kind === undefined) {
     return invalid(
       text,
       "invalid object ID",
       "an ID such as deploy/web or ConfigMap/shop/settings",
     );
   }
-  const { namespace: current } = await inspector.findTarget();
-  const known = [...new Set([current, ...stacks.map(({ namespace }) => namespace)])];
-  const guesses = (known.length > NAMESPACES_MAX ? [current] : known).flatMap((each) => each ?? []);
-  const isGuessed = kind.isNamespaced && typed.namespace === "";
-  const apiVersion = apiVersionOf({ group: typed.group, version: kind.version });
+  const { namespace: kubeconfigNamespace } = await inspector.findTarget();
+  const knownNamespaces = [
+    ...new Set([kubeconfigNamespace, ...stacks.map(({ namespace }) => namespace)]),
+  ];
+  const candidateNamespaces = (
+    knownNamespaces.length > NAMESPACES_MAX ? [kubeconfigNamespace] : knownNamespaces
+  ).flatMap((each) => each ?? []);
+  const isNamespaceOmitted = kind.isNamespaced && parsedId.namespace === "";
+  const apiVersion = apiVersionOf({ group: parsedId.group, version: kind.version });
   const observations = await inspector.cluster.readMany(
-    (isGuessed ? guesses : [typed.namespace]).map((namespace) => ({
-      id: { ...typed, namespace },
+    (isNamespaceOmitted ? candidateNamespaces : [parsedId.namespace]).map((namespace) => ({
+      id: { ...parsedId, namespace },
       apiVersion,
     })),
   );
   const matches = [...observations].flatMap(([id, observation]) => {
     // The user may have access to only some of the namespaces.
-    if (isGuessed && observation.kind !== "present") return [];
+    if (isNamespaceOmitted && observation.kind !== "present") return [];
     const live = liveOrThrow(observation, `${id}: `);
     const stack = live && stacks.find(({ name }) => name === labelOf(live, CONTROL_KEYS.stack));
     return live === undefined ? [] : [{ id, stack }];
   });
-  return chooseMatch(objectKey(typed), matches);
+  return chooseMatch(objectKey(parsedId), matches);
 }
 
 function chooseMatch(

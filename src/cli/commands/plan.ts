@@ -50,10 +50,11 @@ export async function showPlan(
 }
 
 /**
- * Rewords the plan of a stack without a configuration file. The revision of a folder is a digest,
- * which looks like a commit.
- *
- * @param hasTool With `--from`, every host is allowed unless it would be sent a Secret.
+ * Rewords a plan for a user who has no configuration file. Errors suggest flags instead of
+ * configuration keys. A folder's revision is shown as "working-tree", because its digest would be
+ * mistaken for a commit.
+ * @param hasTool Whether `--from` was given. A host is then denied only if it would be sent a Secret,
+ * so the error suggests `--allow-host`.
  */
 export function withoutConfigTerms(
   plan: StackStatus,
@@ -80,7 +81,10 @@ export function withoutConfigTerms(
   };
 }
 
-/** Gives each parent the summary of its children's plans. Children follow their parent in `plans`. */
+/**
+ * Adds to each parent's plan a summary of its children's plans. `plans` lists parents before their
+ * children, so it is walked backwards.
+ */
 function withSummaries(
   plans: readonly StackStatus[],
   { stacks, children }: LoadedConfig,

@@ -18,8 +18,9 @@ import { type Line, paintLines } from "../terminal/line.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 
 /**
- * Runs the agent until it is stopped. An edit of the configuration file restarts the stacks that it
- * changes. Only one of `cluster` or `agent` restarts the connection, the servers and all stacks.
+ * Runs the agent until it is stopped. An edit of the configuration file restarts only the stacks that
+ * it changes. An edit of the `cluster` or `agent` section restarts the connection, the servers and all
+ * stacks.
  */
 export async function runUntilStopped(
   options: CommandOptions,
@@ -44,7 +45,10 @@ export async function runUntilStopped(
 
 interface AgentOptions {
   readonly progress: Progress;
-  /** Whether to fail if no stack can start. After an edit, the agent waits for the next one instead. */
+  /**
+   * Whether to exit with an error if no stack can start. False once the configuration file has been
+   * edited: the agent then keeps running until another edit fixes it.
+   */
   readonly mayExit: boolean;
 }
 
@@ -65,14 +69,14 @@ async function runAgent(
     isReady: () => manager.isReady,
     triggerFetch: (repositories) => manager.webhooks.trigger(repositories),
   });
-  function apply(): void {
+  function applyConfig(): void {
     const { config: next, stacks } = watcher.current;
     if (!isDeepStrictEqual({ ...next, stacks: [] }, { ...config, stacks: [] })) restart.abort();
     manager.setStacks(next.stacks, stacks);
   }
   try {
-    watcher.onChange = apply;
-    apply();
+    watcher.onChange = applyConfig;
+    applyConfig();
     logAddresses(config, context);
     await manager.run();
   } finally {
@@ -91,13 +95,16 @@ async function openManager(
   const embedded = await startEmbedded(initial, context);
   const failedStacks = new Set<string>();
   const lastStatuses = new WeakMap<Reconciler, StackStatus>();
-  /** `undefined` until a stack uses the example, and empty once it has been printed. */
+  /**
+   * The commands to suggest once the example repository is in sync. `undefined` until a stack uses the
+   * example, and empty once they have been printed.
+   */
   let hint: string | undefined;
 
   function onStatus(stack: Reconciler, next: StackStatus, outcome?: PassOutcome): void {
     const { otherHolder } = stack.elector;
     progress.show(next, otherHolder, outcome?.steps);
-    // Log the rejection too: progress lines in a pipe have no level that a log collector could
+    // Also log a rejected commit: progress lines in a pipe have no level that a log collector could
     // alert on.
     if (!context.stderr.isTerminal && context.stderr.log === undefined) {
       logRejection(context.log, { previous: lastStatuses.get(stack), next });
@@ -133,8 +140,8 @@ async function openManager(
     refresh: async () => void (await watcher.reload()),
     onStatus,
     onStartError({ name }, error) {
-      const hasNoStack = failedStacks.add(name).size === initial.stacks.length;
-      if (hasNoStack && mayExit && watcher.current === initial) throw error;
+      const haveAllStacksFailed = failedStacks.add(name).size === initial.stacks.length;
+      if (haveAllStacksFailed && mayExit && watcher.current === initial) throw error;
       const { code, message } = error;
       context.log.error(`the stack cannot start: ${message}`, { stack: name, code });
     },
@@ -147,7 +154,8 @@ async function startEmbedded(
   context: CommandContext,
 ): Promise<RunningEmbedded | undefined> {
   if (config.cluster.connect !== "embedded") return undefined;
-  // This comes first, so that an unusable work folder is reported as `no-work-folder`.
+  // Create the example repository before starting the cluster, so that an unusable work folder is
+  // reported as `no-work-folder`.
   for (const stack of stacks) await context.seedExample(config, stack);
   const embedded = await context.openEmbedded(config);
   const { isStartedHere, kubeconfig } = embedded;

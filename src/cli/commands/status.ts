@@ -41,8 +41,8 @@ export async function readStatuses(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<readonly StackStatus[]> {
-  const tops = { ...loaded, stacks: topStacks(loaded.stacks) };
-  const families = await withStacks(tops, context, async ({ stack }) => {
+  const topLevelSelection = { ...loaded, stacks: topStacks(loaded.stacks) };
+  const families = await withStacks(topLevelSelection, context, async ({ stack }) => {
     const status = (await readStatusWithLiveness(stack)) ?? (await statusBeforeFirstSync(stack));
     const children = loaded.stacks.flatMap((config) => {
       const live = loaded.childStates?.get(config.name)?.live;

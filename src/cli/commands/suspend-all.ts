@@ -20,20 +20,21 @@ import { EXIT_CODES } from "../output/exit-code.ts";
 import { printable } from "../terminal/line.ts";
 import { resolveEndTime } from "./suspend.ts";
 
-type Request = Pick<Suspension, "reason" | "until">;
+type SuspensionRequest = Pick<Suspension, "reason" | "until">;
 
-/** A stack after the command. */
+/** The state of one stack after the command, and the `text` to print for it. */
 interface Result {
   readonly name: string;
-  readonly suspended: Request | null;
-  /** The commit that it stays rolled back to. */
+  readonly suspended: SuspensionRequest | null;
+  /** The commit that the stack stays rolled back to. */
   readonly rolledBackTo?: string;
   readonly text: string;
 }
 
 /**
- * Suspends or resumes every configured stack, and so their children. Neither undoes a decision about
- * one stack: a longer suspension, a child's own suspension and a rollback all remain, and are listed.
+ * `suspend --all` and `resume --all`: suspends or resumes every top-level stack. Children inherit that.
+ * Decisions about single stacks are kept and listed: `suspend --all` does not shorten a longer
+ * suspension, and `resume --all` ends neither a child's own suspension nor a rollback.
  * @throws {ClusterError} after the text output has listed the stacks that were changed.
  */
 export async function suspendAll(
@@ -47,10 +48,10 @@ export async function suspendAll(
       ? undefined
       : { reason: command.reason, until: resolveEndTime(command.until, nowMs) };
   await printContext(loaded.config, context);
-  const top = { ...loaded, stacks: topStacks(loaded.stacks) };
-  const outcomes = await withAllStacks(top, context, async (opened) => {
+  const topLevelSelection = { ...loaded, stacks: topStacks(loaded.stacks) };
+  const outcomes = await withAllStacks(topLevelSelection, context, async (opened) => {
     await requireStackInCluster(opened.map(({ stack }) => identityOfStack(stack.setup)));
-    return Promise.allSettled(opened.map(async ({ stack }) => change(stack, request)));
+    return Promise.allSettled(opened.map(async ({ stack }) => suspendOrResume(stack, request)));
   });
   const results = outcomes.flatMap((each) => (each.status === "fulfilled" ? each.value : []));
   const failure = outcomes.find((each) => each.status === "rejected");
@@ -58,7 +59,9 @@ export async function suspendAll(
     if (command.output !== "json") context.stdout(renderLines(results));
     throw failure.reason;
   }
-  if (request === undefined) results.push(...findHeldChildren(loaded, top, nowMs));
+  if (request === undefined) {
+    results.push(...findSuspendedOrRolledBackChildren(loaded, topLevelSelection, nowMs));
+  }
   const stacks = results.map(({ name, suspended, rolledBackTo }) => ({
     name,
     suspended,
@@ -68,41 +71,58 @@ export async function suspendAll(
   return EXIT_CODES.success;
 }
 
-async function change(stack: Reconciler, request: Request | undefined): Promise<Result> {
+async function suspendOrResume(
+  stack: Reconciler,
+  request: SuspensionRequest | undefined,
+): Promise<Result> {
   const { name } = stack.setup.config;
   await stack.state.read();
-  const before = stack.state.suspension;
+  const previousSuspension = stack.state.suspension;
   const state = stack.state.current?.content;
-  if (request !== undefined && before !== undefined && endOf(before) >= endOf(request)) {
-    return resultOf(name, before, state, `already ${describe(before)}`);
+  if (
+    request !== undefined &&
+    previousSuspension !== undefined &&
+    endOf(previousSuspension) >= endOf(request)
+  ) {
+    return resultOf(name, previousSuspension, state, `already ${describe(previousSuspension)}`);
   }
-  if (request !== undefined || before !== undefined) await suspendStack(stack, request);
+  if (request !== undefined || previousSuspension !== undefined) await suspendStack(stack, request);
   if (request !== undefined) {
     return resultOf(name, request, state, describe({ ...request, reason: "" }));
   }
   const remaining = stack.state.suspension;
   if (remaining) return resultOf(name, remaining, state, `still ${describe(remaining)}`);
-  const text = before === undefined ? "not suspended" : `resumed; it was ${describe(before)}`;
+  const text =
+    previousSuspension === undefined
+      ? "not suspended"
+      : `resumed; it was ${describe(previousSuspension)}`;
   return resultOf(name, undefined, state, text);
 }
 
-function findHeldChildren(
+function findSuspendedOrRolledBackChildren(
   { stacks, childStates }: LoadedConfig,
-  top: LoadedConfig,
+  topLevelSelection: LoadedConfig,
   nowMs: number,
 ): readonly Result[] {
   return stacks.flatMap((stack) => {
-    const live = top.stacks.includes(stack) ? undefined : childStates?.get(stack.name)?.live;
+    const live = topLevelSelection.stacks.includes(stack)
+      ? undefined
+      : childStates?.get(stack.name)?.live;
     const state = live && readStoredState(live);
-    const own = activeSuspension(state, nowMs);
-    const result = resultOf(stack.name, own, state, own ? `still ${describe(own)}` : "");
+    const ownSuspension = activeSuspension(state, nowMs);
+    const result = resultOf(
+      stack.name,
+      ownSuspension,
+      state,
+      ownSuspension ? `still ${describe(ownSuspension)}` : "",
+    );
     return result.text === "" ? [] : [result];
   });
 }
 
 function resultOf(
   name: string,
-  suspension: Request | undefined,
+  suspension: SuspensionRequest | undefined,
   state: StoredState | undefined,
   text: string,
 ): Result {
@@ -113,11 +133,11 @@ function resultOf(
   return { name, suspended, rolledBackTo: to, text: text === "" ? note : `${text}; ${note}` };
 }
 
-function endOf({ until }: Request): number {
+function endOf({ until }: SuspensionRequest): number {
   return Date.parse(until) || Number.POSITIVE_INFINITY;
 }
 
-function describe({ reason, until }: Request): string {
+function describe({ reason, until }: SuspensionRequest): string {
   return `suspended${until === "" ? "" : ` until ${until}`}${reason === "" ? "" : `: ${reason}`}`;
 }
 

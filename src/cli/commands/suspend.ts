@@ -32,9 +32,10 @@ export async function suspendStacks(
       ? undefined
       : { reason: command.reason, until: resolveEndTime(command.until, context.now()) };
   await printContext(loaded.config, context);
-  // Children follow their parent's suspension, and keep one of their own when it is resumed.
-  const top = { ...loaded, stacks: topStacks(loaded.stacks) };
-  const [outcome] = await withStacks(top, context, async ({ stack }) => {
+  // Only the named stack is changed. Its children inherit its suspension, and a child's own suspension
+  // remains when the parent is resumed.
+  const topLevelSelection = { ...loaded, stacks: topStacks(loaded.stacks) };
+  const [outcome] = await withStacks(topLevelSelection, context, async ({ stack }) => {
     await requireStackInCluster([identityOfStack(stack.setup)]);
     if (suspension === undefined) return resume(stack);
     await suspendStack(stack, suspension);
@@ -46,30 +47,36 @@ export async function suspendStacks(
 }
 
 /**
- * Ends a suspension, or else a rollback. Ending both at once would apply the bad commit again for a
- * user who only wants the rollback to begin.
+ * Ends the stack's suspension or, if it is not suspended, its rollback. It never ends both: a user who
+ * resumes a stack so that its rollback can begin must not get the bad commit applied again.
  */
 async function resume(
   stack: Reconciler,
 ): Promise<Pick<SuspensionResult, "inherited" | "rollback">> {
   const { content } = await stack.state.read();
   const wasSuspended = stack.state.suspension !== undefined;
-  const own = parseRollback(content.rollback);
-  const above = readStatus(content.status)?.rollback;
+  const ownRollback = parseRollback(content.rollback);
+  const statusRollback = readStatus(content.status)?.rollback;
   await suspendStack(stack, undefined);
-  const remaining = stack.state.suspension;
-  const inherited = remaining && { reason: remaining.reason, until: remaining.until };
-  const isEnded = own !== undefined && !wasSuspended;
+  const inheritedSuspension = stack.state.suspension;
+  const inherited = inheritedSuspension && {
+    reason: inheritedSuspension.reason,
+    until: inheritedSuspension.until,
+  };
+  const isEnded = ownRollback !== undefined && !wasSuspended;
   if (isEnded) await endRollback(stack);
-  if (own !== undefined) {
-    const left = parseRollouts(content.rollouts).find(
-      ({ commit, inputs }) => commit === own.from && inputs === own.fromInputs,
+  if (ownRollback !== undefined) {
+    const undoneRollout = parseRollouts(content.rollouts).find(
+      ({ commit, inputs }) => commit === ownRollback.from && inputs === ownRollback.fromInputs,
     );
-    const failure = isEnded ? left?.cause : undefined;
-    return { inherited, rollback: { to: own.to, from: own.from, isEnded, failure } };
+    const failure = isEnded ? undoneRollout?.cause : undefined;
+    return {
+      inherited,
+      rollback: { to: ownRollback.to, from: ownRollback.from, isEnded, failure },
+    };
   }
-  if (above?.inheritedFrom === undefined) return { inherited };
-  const { to, from, inheritedFrom } = above;
+  if (statusRollback?.inheritedFrom === undefined) return { inherited };
+  const { to, from, inheritedFrom } = statusRollback;
   return { inherited, rollback: { to, from, inheritedFrom, isEnded } };
 }
 
@@ -85,12 +92,18 @@ export interface SuspensionResult {
   readonly stack: string;
   /** `undefined` after `resume`. `until` is an RFC 3339 time, or empty for no end. */
   readonly suspension: { readonly reason: string; readonly until: string } | undefined;
-  /** The suspension of an ancestor or a former name, which `resume` does not end. */
+  /**
+   * A suspension that the stack inherits from an ancestor or from its former name. `resume` does not
+   * end it.
+   */
   readonly inherited?: SuspensionResult["suspension"];
-  /** The rollback that `resume` found. */
+  /** The rollback that was active when `resume` ran. `isEnded` says whether `resume` ended it. */
   readonly rollback?: Pick<RollbackStatus, "to" | "from" | "inheritedFrom"> & {
     readonly isEnded: boolean;
-    /** Why the rollout that the stack returns to has failed, if it has. */
+    /**
+     * Set if ending the rollback returns the stack to a commit whose rollout failed: the cause of that
+     * failure.
+     */
     readonly failure?: string | undefined;
   };
 }

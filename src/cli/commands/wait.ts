@@ -23,9 +23,9 @@ import { showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { renderStatus, statusAgeText } from "../status/report.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
-import { readStatusesBelow } from "./sync/children.ts";
+import { readDescendantStatuses } from "./sync/children.ts";
 
-/** How long after the timeout the statuses of children may take to read. */
+/** The extra time allowed, after `--timeout` has expired, for reading the statuses of child stacks. */
 const CHILDREN_READ_MS = 5_000;
 
 export async function waitForStacks(
@@ -33,7 +33,8 @@ export async function waitForStacks(
   selection: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  // A parent is rolled out only when its children are.
+  // Waiting for the top-level stacks is enough, because a parent is rolled out only when its children
+  // are.
   const loaded = { ...selection, stacks: topStacks(selection.stacks) };
   const [first] = loaded.stacks;
   const mismatchedStack = first && loaded.stacks.find((each) => !haveSameCommits(first, each));
@@ -83,8 +84,8 @@ export async function waitForStacks(
   const timeoutSuffix = hasTimedOut ? `; timed out after ${durationText(command.timeoutMs)}` : "";
   showDocument(command, { stacks }, context, (_, view) => {
     // `watch` (whether an agent holds the Lease) is set once the stack's status has been read.
-    const observedStacks = unfinishedStacks.filter(({ watch }) => watch !== undefined);
-    const shown = [...observedStacks, ...children.slice(0, DETAILED_STACKS_MAX)];
+    const stacksWithStatus = unfinishedStacks.filter(({ watch }) => watch !== undefined);
+    const shown = [...stacksWithStatus, ...children.slice(0, DETAILED_STACKS_MAX)];
     const lines = results.map(({ status, hasCommit, isRolledOut, isHeld }): Line => {
       const result = isRolledOut
         ? describeSuccess(status, view.nowMs)
@@ -96,7 +97,10 @@ export async function waitForStacks(
   return unfinishedStacks.length === 0 ? EXIT_CODES.success : EXIT_CODES.notInSync;
 }
 
-/** The stacks below these that are not in sync, failing ones first. None if they cannot be read in time. */
+/**
+ * The descendants of `parents` that are not in sync, failing ones first. Empty if they cannot be read
+ * in time.
+ */
 async function readUnfinishedChildren(
   parents: readonly StackStatus[],
   loaded: LoadedConfig,
@@ -105,7 +109,7 @@ async function readUnfinishedChildren(
   const names = parents.flatMap(({ name, children }) => (children?.notInSync.length ? [name] : []));
   const reads = loaded.stacks
     .filter(({ name }) => names.includes(name))
-    .map(async (stack) => readStatusesBelow(stack, loaded, context));
+    .map(async (stack) => readDescendantStatuses(stack, loaded, context));
   const timeout = once(AbortSignal.timeout(CHILDREN_READ_MS), "abort").then(() => []);
   const statuses = await Promise.race([Promise.all(reads), timeout]).catch((error: unknown) => {
     if (error instanceof ClusterError) return [];

@@ -43,7 +43,9 @@ export async function buildAdHocConfig(
 /** The stack for a source that was named on the command line. */
 export interface AdHocStack {
   readonly located: LocatedSource;
+  /** The stack's entry for a configuration file. */
   readonly settings: JsonObject;
+  /** The name of the kubeconfig context. */
   readonly context: string | undefined;
   readonly loaded: LoadedConfig;
 }
@@ -85,11 +87,12 @@ export async function loadAdHocConfig(
 ): Promise<Parsed<LoadedConfig>> {
   const adHocStack = await resolveAdHocStack(options, "working-tree", commandContext);
   if (!adHocStack.ok) return adHocStack;
-  await printTarget(adHocStack.value.loaded, commandContext);
+  await printAdHocCluster(adHocStack.value.loaded, commandContext);
   return { ok: true, value: adHocStack.value.loaded };
 }
 
-export async function printTarget(
+/** Prints on stderr which cluster and namespace a stack without a configuration file uses. */
+export async function printAdHocCluster(
   loaded: LoadedConfig,
   commandContext: CommandContext,
 ): Promise<void> {

@@ -38,7 +38,8 @@ export async function checkOutAll(
 ): Promise<readonly CheckOutResult[]> {
   return Promise.all(
     stacks.map(async (stack) => {
-      // Whole repositories of Flux use variables, and are warned of once.
+      // Skip children declared by Flux or Argo CD objects. Nearly all of them may use variables, so
+      // `validate` merges their warnings into one.
       const warnings = stack.parent?.tool === undefined ? describeUnreadSources(stack) : [];
       for (const warning of warnings) context.log.warn(warning, { stack: stack.name });
       return checkOutOffline(stack, config, context, options);
@@ -80,8 +81,9 @@ export async function checkOutOffline(
 }
 
 /**
- * Reports a child's missing folder as a validation error, so that the other children are still
- * checked. A repository of Flux or Argo CD names so many servers that any failed download counts too.
+ * Reports a child's missing folder as a validation error, so that the other children are still checked.
+ * For a child declared by Flux or Argo CD, any failed download is reported that way too, because such a
+ * repository depends on many servers.
  */
 async function reportMissingFolder(
   { parent }: StackConfig,

@@ -58,9 +58,15 @@ export interface CommandContext {
   readonly seedExample: (config: AgentConfig, stack: StackConfig) => Promise<string | undefined>;
   /** Starts the embedded cluster of the work folder, or joins the one that another process runs. @throws {EmbeddedError} */
   readonly openEmbedded: (config: AgentConfig) => Promise<RunningEmbedded>;
-  /** Runs the demo's acts in a temporary folder. @returns a message if an act fails or the demo is stopped. */
+  /**
+   * Runs the demo's acts (scenes) in a temporary folder.
+   * @returns a message if an act fails or the demo is stopped.
+   */
   readonly runDemoActs: (options: { readonly isFast: boolean }) => Promise<string | undefined>;
-  /** Connects to the cluster. Sends no request. */
+  /**
+   * Opens the ports that the `StackManager` needs. It sets up the cluster connection, but sends no
+   * request.
+   */
   readonly openManagerPorts: (config: AgentConfig) => Promise<ManagerPorts>;
   /**
    * Connects to the cluster and the repository. `stacks` replaces those of `config`.
@@ -101,7 +107,7 @@ export interface CommandContext {
       readonly onMissingKey?: (path: string) => void;
     },
   ) => readonly Renderer[];
-  /** The renders of each stack, for commands that check one out several times. */
+  /** Render caches by stack name, for commands that check out the same stack several times. */
   readonly renders?: Map<string, RenderCache>;
   /** Resolves a local path to use instead of a repository, or returns why it is invalid. */
   readonly openFolder: (folder: string) => Promise<Parsed<LocalPath>>;

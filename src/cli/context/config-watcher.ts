@@ -18,7 +18,10 @@ export class ConfigWatcher {
   readonly #context: Context;
   readonly #queue = pLimit(1);
   #current: LoadedConfig;
-  /** The last content of the file. It is not parsed again, because each prune reads the file. */
+  /**
+   * The last content of the file. Unchanged content is not parsed again, because the file is read
+   * before every prune.
+   */
   #lastFile: Parsed<string | undefined> | undefined;
   #lastRejection = "";
 

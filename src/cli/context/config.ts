@@ -17,6 +17,7 @@ export interface LoadedConfig {
   readonly stacks: readonly StackConfig[];
   /** Set if there is no configuration file, so the stack has only defaults. */
   readonly isDefault?: boolean;
+  /** What the stacks read instead of their branch tips, such as another ref or a local folder. */
   readonly preview?: PreviewSource;
   /** The children that Git declares, by the parent's name. They are also in `config.stacks`. */
   readonly children?: StackTree["children"] | undefined;
@@ -46,8 +47,9 @@ export async function loadConfig(
 ): Promise<Parsed<LoadedConfig>> {
   if (options.agent !== undefined) return loadInstalled(options, context);
   const fileResult = await context.readConfig(options.config);
-  const mayLookUp = ON_CALL_COMMANDS.includes(options.name ?? "") && !options.needsConfigFile;
-  return mayLookUp && fileResult.ok && fileResult.value === undefined
+  const mayUseInstalledAgent =
+    ON_CALL_COMMANDS.includes(options.name ?? "") && !options.needsConfigFile;
+  return mayUseInstalledAgent && fileResult.ok && fileResult.value === undefined
     ? loadInstalled(options, context)
     : parseConfigFile(fileResult, options, context);
 }
@@ -129,7 +131,7 @@ function selectConfigured(
   return invalid("--stack", what, oneOf(names));
 }
 
-/** The stacks that `--stack` and `--namespace` match, with all stacks below them. */
+/** The stacks that `--stack` and `--namespace` match, with all their descendants. */
 export function selectStacks(
   all: readonly StackConfig[],
   { stack, namespace }: Pick<CommandOptions, "stack" | "namespace">,

@@ -12,8 +12,8 @@ import { invalid } from "../arguments/problems.ts";
 import type { CommandContext } from "./command-context.ts";
 
 /**
- * The labels of every release's installation. Its chart sets no `helm.sh/chart`, so excluding that
- * label spares the download of other charts' ConfigMaps.
+ * Matches the ConfigMap of an agent installed by any Lockstep release. Lockstep's chart sets no
+ * `helm.sh/chart` label, so excluding that label avoids downloading the ConfigMaps of other charts.
  */
 const LABEL_SELECTOR = "app.kubernetes.io/name,app.kubernetes.io/instance,!helm.sh/chart";
 
@@ -22,6 +22,7 @@ const CHOICES_MAX = 20;
 
 const USE_A_FILE = "a configuration file; set its path with --config";
 
+/** An installed agent, with the `text` of the configuration file in its ConfigMap. */
 interface Installation {
   readonly namespace: string;
   readonly name: string;
@@ -30,14 +31,17 @@ interface Installation {
 
 interface Search {
   readonly found: readonly Installation[];
-  /** Where it looked, and where it was not allowed to. */
+  /**
+   * Text for an error message: the context and namespaces that were searched, and those that were
+   * forbidden.
+   */
   readonly scope: string;
 }
 
 /**
- * Reads the configuration of the agent that is installed in the kubeconfig's cluster. Whoever can
- * write a ConfigMap there chooses its content, so it is marked `installed` and cannot choose the
- * connection.
+ * Reads the configuration of the agent that is installed in the kubeconfig's cluster. It is untrusted,
+ * because anyone who can write a ConfigMap there controls it. So it is marked `installed`, and its
+ * connection settings are replaced with the user's own.
  *
  * @param local The default configuration, with the connection of the command line.
  * @throws {ClusterError}
@@ -68,7 +72,8 @@ export async function loadInstalledConfig(
     return invalid(where, what, listChoices(search.found));
   }
   const parsed = parseInstallation(installation, local);
-  // A connection is opened with the agent's field manager and namespace.
+  // The open connection uses the default field manager and agent namespace. If the installed agent's
+  // differ, close it, so that the next use reconnects with those.
   const { name, namespace } = parsed.ok ? parsed.value.agent : local.agent;
   if (name !== local.agent.name || namespace !== local.agent.namespace) await context.disconnect();
   return parsed;
@@ -88,16 +93,21 @@ async function findInstallations(
     if (found !== undefined) return { found, scope: context };
   }
   // A user with rights in one namespace cannot list the whole cluster.
-  const likely = new Set([target.namespace || local.agent.namespace, local.agent.namespace]);
+  const likelyNamespaces = new Set([
+    target.namespace || local.agent.namespace,
+    local.agent.namespace,
+  ]);
   const found: Installation[] = [];
-  const places: string[] = [];
-  for (const namespace of chosenNamespace === undefined ? likely : [chosenNamespace]) {
+  const searchedNamespaces: string[] = [];
+  for (const namespace of chosenNamespace === undefined ? likelyNamespaces : [chosenNamespace]) {
     const listed = await listInstallations(inspector, namespace);
     found.push(...(listed ?? []).filter(({ name }) => name === (chosenName ?? name)));
-    places.push(`${namespace}${listed === undefined ? " (you may not list its ConfigMaps)" : ""}`);
+    searchedNamespaces.push(
+      `${namespace}${listed === undefined ? " (you may not list its ConfigMaps)" : ""}`,
+    );
   }
   const named = chosenName === undefined ? "" : `with the name ${chosenName} `;
-  return { found, scope: `${named}${context}, namespace ${places.join(" or ")}` };
+  return { found, scope: `${named}${context}, namespace ${searchedNamespaces.join(" or ")}` };
 }
 
 /** @returns `undefined` if the list is forbidden. */

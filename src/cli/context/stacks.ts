@@ -31,29 +31,32 @@ export async function withAllStacks<Result>(
 }
 
 /**
- * What to preview of another stack of the configuration. A ref applies to every stack with the same
- * source, because merging it changes them all. A folder applies to one stack only.
+ * What another stack of the configuration reads while `stack` is previewed. A ref applies to every
+ * stack with the same source, because merging it changes them all. A folder applies to one stack only.
  */
 export function previewOfOtherStack(
   { name, source }: StackConfig,
   { stack, preview }: Pick<OpenStackOptions, "stack" | "preview">,
 ): PreviewSource {
-  const own = preview.byStack?.get(name);
-  if (own !== undefined) return own;
+  const stackPreview = preview.byStack?.get(name);
+  if (stackPreview !== undefined) return stackPreview;
   const hasSameSource =
     source.url === stack.source.url && describeRef(source) === describeRef(stack.source);
   return hasSameSource && preview.ref !== undefined ? { ref: preview.ref } : {};
 }
 
-/** Opens what a stack reads. A parent and its children stay at the commit that declares them. */
+/**
+ * Opens a stack's source. If the preview has a `tip`, `findTip` returns that instead of asking Git, so
+ * that a parent and its children stay at the commit that declares them.
+ */
 export function openPinned(
   { name }: StackConfig,
   preview: PreviewSource,
-  open: (own: PreviewSource) => SourcePort,
+  open: (stackPreview: PreviewSource) => SourcePort,
 ): SourcePort {
-  const own = preview.byStack?.get(name) ?? preview;
-  const { tip } = own;
-  const source = open(own);
+  const stackPreview = preview.byStack?.get(name) ?? preview;
+  const { tip } = stackPreview;
+  const source = open(stackPreview);
   if (tip === undefined) return source;
   return {
     ...source,

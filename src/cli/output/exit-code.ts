@@ -26,8 +26,9 @@ export function chooseExitCode({ stacks }: StatusDocument): ExitCode {
 }
 
 /**
- * Whether `refusals`, the stack's API and Git errors, has one that is not about a single object.
- * A child that its parent holds has none: the parent's status has the cause.
+ * Whether `refusals`, the stack's API and Git errors, has one that is not about a single object. The
+ * code `held-by-parent` does not count: the child only waits for its parent, whose status has the
+ * cause.
  */
 export function hasStackError({ refusals }: Pick<StackStatus, "refusals">): boolean {
   return refusals.some(({ id, code }) => id === "" && code !== "held-by-parent");

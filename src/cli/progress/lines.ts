@@ -118,7 +118,10 @@ function isFromEarlierRun({ action, seenAt = "" }: DriftStatus, startedAtMs: num
 interface StatusTransition extends TextOptions {
   readonly previous: StackStatus | undefined;
   readonly next: StackStatus;
-  /** The objects whose change the pass has written. A new chart or value leaves their commit as it is. */
+  /**
+   * The objects that this pass created or changed. `appliedRevision` would miss some of them, because a
+   * new chart version or Helm value changes an object without a new commit.
+   */
   readonly appliedIds: ReadonlySet<string>;
 }
 
@@ -162,7 +165,10 @@ function errorLines({ previous, next }: StatusTransition): readonly string[] {
   ).map(plainText);
 }
 
-/** The new notes. The next step after a stall is left to the final status, which has the cause. */
+/**
+ * The new notes about rollbacks, windows and hot-fixes. The `next` note, which suggests what to do
+ * after a stall, is left to the final status, which also shows the cause.
+ */
 function incidentLines({ previous, next }: StatusTransition): readonly string[] {
   return findNew(listIncidentNotes(next), previous && listIncidentNotes(previous), noteText)
     .filter(({ label }) => label !== "next")
@@ -357,12 +363,19 @@ function orphanKey({ id, action }: OrphanStatus): string {
   return JSON.stringify([id, action]);
 }
 
-/** The summary, when the stack begins to wait for a manual sync or another health check, or is on hold. */
+/**
+ * Prints the stack's summary when it starts to wait for a manual sync or a different health check, or
+ * goes on hold.
+ */
 function waitLines({ previous, next }: StatusTransition): readonly string[] {
   const [before, now] = [previous, next].map((each) => each && waitKey(each));
   return now === undefined || now === before ? [] : [paintLine(summarizeStack(next), PLAIN)];
 }
 
+/**
+ * A key for what the stack waits for, so that each wait is printed once. `undefined` if it is not
+ * waiting.
+ */
 function waitKey(status: StackStatus): string | undefined {
   if (status.suspended?.manual === true) return `sync ${status.revision}`;
   const hold = findHold(status);

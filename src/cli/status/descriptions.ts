@@ -105,16 +105,16 @@ export function findNew<Item>(
   before: readonly Item[] | undefined,
   keyOf: (item: Item) => string,
 ): readonly Item[] {
-  const known = new Set(before?.map(keyOf));
-  return items.filter((item) => !known.has(keyOf(item)));
+  const previousKeys = new Set(before?.map(keyOf));
+  return items.filter((item) => !previousKeys.has(keyOf(item)));
 }
 
 /** Orphans that share the same explanation. */
 export type OrphanGroup = readonly [text: string, ids: readonly [string, ...string[]]];
 
 /**
- * Groups orphans by their explanation, in order of first appearance, so that a shared hold is
- * printed once.
+ * Groups orphans by their explanation, in order of first appearance, so that a reason that many share
+ * is printed once.
  */
 export function groupOrphans(
   stack: Pick<StackStatus, "orphans" | "rollback">,
@@ -123,9 +123,9 @@ export function groupOrphans(
   const groups = new Map<string, [string, ...string[]]>();
   for (const orphan of stack.orphans) {
     const text = explainOrphan(orphan, stack, tense);
-    const known = groups.get(text);
-    if (known === undefined) groups.set(text, [orphan.id]);
-    else known.push(orphan.id);
+    const groupIds = groups.get(text);
+    if (groupIds === undefined) groups.set(text, [orphan.id]);
+    else groupIds.push(orphan.id);
   }
   return [...groups];
 }

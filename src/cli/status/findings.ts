@@ -37,8 +37,8 @@ const RESTARTS_MAX = 5;
 type Tense = "done" | "planned";
 
 /**
- * The published chart, drift, fights, restarts, the pull request, promotion, orphans and manifest
- * warnings (`lints`), one line each.
+ * One line each for the chart from a Helm or OCI repository, the Helm revision, drift, fights,
+ * restarts, the pull request, promotion, orphans and manifest warnings (`lints`).
  */
 export function listFindings(
   stack: StackStatus,

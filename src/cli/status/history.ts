@@ -83,11 +83,11 @@ function listTable({ lastGood, rollouts }: StackHistory): readonly Line[] {
   }
   const indent = " ".repeat((widths[0] ?? 0) + 4);
   const lines = rollouts.flatMap((rollout, index): readonly Line[] => {
-    const next = rollouts[index - 1];
-    const isAfterGap = next !== undefined && next.number > rollout.number + 1;
+    const newerRollout = rollouts[index - 1];
+    const isAfterGap = newerRollout !== undefined && newerRollout.number > rollout.number + 1;
     const notes = [
       ...(isSameRollout(lastGood, rollout) ? ["last good"] : []),
-      ...listRolloutNotes(rollout, isAfterGap ? undefined : next),
+      ...listRolloutNotes(rollout, isAfterGap ? undefined : newerRollout),
     ];
     const cells = pad(rows[index] ?? []).map((text, column) =>
       column === OUTCOME_COLUMN ? { text, tone: TONES[rollout.outcome] } : text,

@@ -47,18 +47,18 @@ export function renderClusterStatus(
 ): string {
   const { stacks } = document;
   if (stacks.length <= DETAILED_STACKS_MAX) return renderStatus(document, view);
-  const top = stacks.find(({ name }) => name === selected);
-  if (top === undefined) return renderOverview(stacks, view);
-  const below = stacks.filter((each) => each !== top);
-  return `${renderStatus({ stacks: [top] }, view)}\n${renderOverview(below, view)}`;
+  const selectedStack = stacks.find(({ name }) => name === selected);
+  if (selectedStack === undefined) return renderOverview(stacks, view);
+  const descendants = stacks.filter((each) => each !== selectedStack);
+  return `${renderStatus({ stacks: [selectedStack] }, view)}\n${renderOverview(descendants, view)}`;
 }
 
 function renderOverview(stacks: readonly StackStatus[], view: View): string {
-  const members = groupStacks(stacks.map((status) => ({ status })));
-  const groups = STACK_GROUPS.filter((group) => members[group].length > 0);
+  const stacksByGroup = groupStacks(stacks.map((status) => ({ status })));
+  const groups = STACK_GROUPS.filter((group) => stacksByGroup[group].length > 0);
   const totals: Line = groups.flatMap((group, index) => [
     index === 0 ? ": " : ", ",
-    { text: `${members[group].length} ${GROUP_NAMES[group]}`, tone: GROUPS[group].tone },
+    { text: `${stacksByGroup[group].length} ${GROUP_NAMES[group]}`, tone: GROUPS[group].tone },
   ]);
   const sections: readonly (readonly Line[])[] = [
     [
@@ -72,7 +72,7 @@ function renderOverview(stacks: readonly StackStatus[], view: View): string {
       .map((group) =>
         listGroup(
           group,
-          members[group].map(({ status }) => status),
+          stacksByGroup[group].map(({ status }) => status),
           view.nowMs,
         ),
       ),
@@ -97,7 +97,10 @@ function listStale(
   return [findingLine("unwatched", text, "wait")];
 }
 
-/** Says that Flux or Argo CD still runs, because a stack that is only observed may count as in sync. */
+/**
+ * Warns that Flux or Argo CD still manages some stacks. Lockstep only observes those, and the totals
+ * may count them as in sync.
+ */
 function listOtherAgent(stacks: readonly StackStatus[]): readonly Line[] {
   const messages = stacks.flatMap(({ otherAgent }) => otherAgent?.message ?? []);
   if (messages.length === 0) return [];

@@ -52,7 +52,10 @@ export function renderPlan(
   return paintSections(sections, palette);
 }
 
-/** Leaves out the children that have nothing to show, if their parent counts them. */
+/**
+ * Leaves out the children that have nothing to show, if their parent is listed and so includes them in
+ * its counts.
+ */
 export function withoutUnchangedChildren(stacks: readonly StackStatus[]): readonly StackStatus[] {
   const parents = new Set(stacks.flatMap(({ name, children }) => (children ? [name] : [])));
   return stacks.filter(
@@ -60,7 +63,7 @@ export function withoutUnchangedChildren(stacks: readonly StackStatus[]): readon
       !parents.has(parent) ||
       !inSync ||
       orphans.length > 0 ||
-      // With derived roles, every child has a note about permissions.
+      // Ignore warnings about permissions: with roles derived from the manifests, every child has one.
       lints.some(({ where }) => where !== "permissions") ||
       objects.some((each) => verbOf(each) !== undefined),
   );
@@ -170,8 +173,8 @@ const TONES: Readonly<Record<Verb, Tone>> = {
 /** The condition to add to the headline if the next sync would not execute the plan. */
 function headlineCondition(stack: StackStatus): string {
   if (stack.suspended !== undefined) return ", if it were not suspended";
-  const isObserved = stack.objects.length > 0 && stack.objects.every(isObservedByStackMode);
-  return isObserved ? " in enforce mode; mode: observe applies none of it" : "";
+  const isInObserveMode = stack.objects.length > 0 && stack.objects.every(isObservedByStackMode);
+  return isInObserveMode ? " in enforce mode; mode: observe applies none of it" : "";
 }
 
 function isObservedByStackMode({ mode, modeFrom }: ObjectStatus): boolean {

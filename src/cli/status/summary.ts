@@ -29,10 +29,10 @@ export function withoutRepeatedErrors(stack: StackStatus): StackStatus {
     if (cause === undefined || !listedErrors.has(JSON.stringify([id, cause.reason]))) return object;
     return { ...object, cause: { ...cause, reason: `failed (${cause.reason})`, message: "" } };
   }
-  return { ...stack, objects: stack.objects.map((each) => shorten(shortenDenials(each))) };
+  return { ...stack, objects: stack.objects.map((each) => shorten(shortenPermissionErrors(each))) };
 }
 
-function shortenDenials(object: ObjectStatus): ObjectStatus {
+function shortenPermissionErrors(object: ObjectStatus): ObjectStatus {
   if (!object.blockers.some(({ have }) => isMissingPermission(have))) return object;
   const blockers = object.blockers.map((each) =>
     isMissingPermission(each.have) ? { ...each, have: "permission denied" } : each,
@@ -45,8 +45,8 @@ function shortenDenials(object: ObjectStatus): ObjectStatus {
  * logs and progress lines leave them out.
  */
 export function findDeniedObjects({ objects, refusals }: StackStatus): ReadonlySet<string> {
-  const refused = refusals.filter(({ message }) => isMissingPermission(message));
-  if (refused.length === 0) return new Set();
+  const permissionErrors = refusals.filter(({ message }) => isMissingPermission(message));
+  if (permissionErrors.length === 0) return new Set();
   const denied = objects.filter(({ blockers, cause }) =>
     blockers.length > 0
       ? blockers.every(({ have }) => isMissingPermission(have))

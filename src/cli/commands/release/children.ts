@@ -8,8 +8,15 @@ import { listChildStates } from "../../context/children/recorded.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 
-/** The error for a stack that the agent would manage again; `undefined` if it would not. */
-export function findStillManaged({ name, mode, parent }: StackConfig): Parsed<never> | undefined {
+/**
+ * Returns an error if the agent would manage the stack again after its release, and otherwise
+ * `undefined`.
+ */
+export function findStillManagedError({
+  name,
+  mode,
+  parent,
+}: StackConfig): Parsed<never> | undefined {
   if (mode === "off" || parent?.isRemoved === true) return undefined;
   if (parent === undefined) {
     const what = `the stack ${name} is still configured with mode ${mode}, so the agent would manage it again`;
@@ -24,11 +31,11 @@ export function findStillManaged({ name, mode, parent }: StackConfig): Parsed<ne
 }
 
 /**
- * The stacks below one, each before its parent. They are found from their state, because the parent
- * may have left the configuration.
+ * The stack's descendants, each listed before its parent. They are found from their state ConfigMaps,
+ * because the stack may no longer be in the configuration.
  * @throws {ClusterError}
  */
-export async function findStacksBelow(
+export async function findDescendantStacks(
   stack: StackToRelease,
   { config }: LoadedConfig,
   context: CommandContext,
@@ -43,7 +50,7 @@ export async function findStacksBelow(
   const found: Pick<StackToRelease, "name" | "parent">[] = [];
   for (const parentName of names) {
     for (const { name, root } of states.filter(({ parent }) => parent === parentName)) {
-      // The root decides which Lease the child has.
+      // `lineage` needs only the root stack, whose name determines the name of the child's Lease.
       const parent = { name: parentName, lineage: [root], file: "", sharesCommit: true };
       if (!names.has(name)) found.push({ name, parent });
       names.add(name);

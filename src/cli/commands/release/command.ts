@@ -61,7 +61,10 @@ export async function releaseObjects(
   }
 }
 
-/** Releases a parent last. If a child fails, the parent keeps its state, so that a retry finds the rest. */
+/**
+ * Releases the descendants first and the parent last. If a child fails, the parent keeps its state
+ * ConfigMap, so that a retry finds the remaining children.
+ */
 async function releaseWithChildren(
   target: ReleaseTarget,
   command: ReleaseCommand,
@@ -85,16 +88,16 @@ async function releaseWithChildren(
 }
 
 async function release(
-  released: ReleaseTarget,
+  target: ReleaseTarget,
   { isDryRun, timeoutMs }: ReleaseCommand,
   { log, signal }: CommandContext,
 ): Promise<ReleaseResult> {
-  if (released.kind === "nothing") {
-    const { id, outcome, message } = released;
+  if (target.kind === "nothing") {
+    const { id, outcome, message } = target;
     return { objects: [{ id, outcome, message }], mayHaveMoreMembers: false };
   }
-  const { stack, revision } = released;
-  const ref = released.kind === "object" ? released.ref : undefined;
+  const { stack, revision } = target;
+  const ref = target.kind === "object" ? target.ref : undefined;
   async function run(assertLeader?: () => void): Promise<ReleaseResult> {
     if (ref === undefined) {
       return releaseStack(stack, { isDryRun, beforeEachWrite: async () => assertLeader?.() });

@@ -34,7 +34,7 @@ import { invalid } from "../../arguments/problems.ts";
 import { checkOutAll, modeInStack } from "../../context/checkouts.ts";
 import type { CommandContext, OpenedStack } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import { findStacksBelow, findStillManaged } from "./children.ts";
+import { findDescendantStacks, findStillManagedError } from "./children.ts";
 
 /**
  * A target that has passed the checks for a release. `revision` is the commit that it was checked
@@ -44,7 +44,7 @@ export type ReleaseTarget =
   | {
       readonly kind: "stack";
       readonly stack: StackToRelease;
-      /** The stacks below it, each before its parent. */
+      /** The stack's descendants, each listed before its parent. */
       readonly children: readonly StackToRelease[];
       readonly revision: undefined;
     }
@@ -88,6 +88,10 @@ export async function findReleaseTarget(
   return found;
 }
 
+/**
+ * The state ConfigMaps and ApplySet ids by which a stack is recognized in a cluster, under any of its
+ * names.
+ */
 function identityOf(name: string, lookup: LookupContext): StackIdentity {
   const { applySetId, earlierNames, earlierApplySetIds, stateId, ports } = stackToRelease(
     name,
@@ -102,18 +106,20 @@ const STACK_NAME = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/;
 
 async function findStack(name: string, lookup: LookupContext): Promise<Parsed<ReleaseTarget>> {
   const config = lookup.loaded.config.stacks.find((each) => each.name === name);
-  const refusal = config && findStillManaged(config);
-  if (refusal !== undefined) return refusal;
+  const stillManagedError = config && findStillManagedError(config);
+  if (stillManagedError !== undefined) return stillManagedError;
   if (config !== undefined) await requireStackInCluster([identityOf(name, lookup)]);
   const stack = stackToRelease(name, lookup);
   const names = lookup.loaded.config.stacks.map((each) => each.name);
   const unknownStackError =
     config === undefined ? await findUnknownStackError(stack, names) : undefined;
   if (unknownStackError !== undefined) return unknownStackError;
-  const children = (await findStacksBelow(stack, lookup.loaded, lookup.context)).map((each) => ({
-    ...stackToRelease(each.name, lookup),
-    ...each,
-  }));
+  const children = (await findDescendantStacks(stack, lookup.loaded, lookup.context)).map(
+    (each) => ({
+      ...stackToRelease(each.name, lookup),
+      ...each,
+    }),
+  );
   return { ok: true, value: { kind: "stack", stack, children, revision: undefined } };
 }
 

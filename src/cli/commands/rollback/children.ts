@@ -4,12 +4,15 @@ import { ClusterError } from "../../../core/model/base/errors.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
-import { findRecorded, listChildStates } from "../../context/children/recorded.ts";
+import { findChildrenFromState, listChildStates } from "../../context/children/recorded.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { reverseVersions } from "./output.ts";
 
-/** The descendants that took part in the rollouts to undo. A failure to list them must not stop a rollback. */
-export async function readReturningChildren(
+/**
+ * The descendant stacks that changed in the rollouts to undo, with the version changes that the
+ * rollback makes in each. A failure to list them is only logged, because it must not stop a rollback.
+ */
+export async function readChildrenToRollBack(
   parent: StackConfig,
   { target, undone }: RollbackDocument,
   config: AgentConfig,
@@ -23,14 +26,18 @@ export async function readReturningChildren(
   });
   if (states === undefined || target === undefined) return { children: [] };
   const commits = new Set(undone.map(({ commit }) => commit));
-  const children = findRecorded([parent], states, config.agent.namespace).flatMap(({ name }) => {
-    const { live = {} } = states.get(name) ?? {};
-    const records = parseRollouts(readStoredState(live).rollouts).filter(
-      ({ commit, start }) => commits.has(commit) && start > (target.end ?? target.start),
-    );
-    if (records.length === 0) return [];
-    const isNew = records.some(({ number, trigger }) => number === 1 && trigger !== "found");
-    return { name, versions: reverseVersions(records), ...(isNew && { isNew }) };
-  });
+  const children = findChildrenFromState([parent], states, config.agent.namespace).flatMap(
+    ({ name }) => {
+      const { live = {} } = states.get(name) ?? {};
+      const records = parseRollouts(readStoredState(live).rollouts).filter(
+        ({ commit, start }) => commits.has(commit) && start > (target.end ?? target.start),
+      );
+      if (records.length === 0) return [];
+      // The child was created by an undone rollout. The trigger `found` marks a stack that already
+      // existed when its history began.
+      const isNew = records.some(({ number, trigger }) => number === 1 && trigger !== "found");
+      return { name, versions: reverseVersions(records), ...(isNew && { isNew }) };
+    },
+  );
   return { children };
 }

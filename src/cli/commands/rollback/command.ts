@@ -31,7 +31,7 @@ import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
 import { startProgress } from "../../progress/display.ts";
-import { readReturningChildren } from "./children.ts";
+import { readChildrenToRollBack } from "./children.ts";
 import { describeChoice, renderOutcome, renderPreview } from "./output.ts";
 
 /** How long the plan may take. A Git server that hangs must not delay a rollback any further. */
@@ -47,9 +47,11 @@ export async function rollBackStack(
   context: CommandContext,
 ): Promise<number> {
   await printContext(loaded.config, context);
-  const top = { ...loaded, stacks: topStacks(loaded.stacks) };
-  const [exitCode = EXIT_CODES.success] = await withStacks(top, context, async ({ stack }) =>
-    rollBack(stack, command, loaded, context),
+  const topLevelSelection = { ...loaded, stacks: topStacks(loaded.stacks) };
+  const [exitCode = EXIT_CODES.success] = await withStacks(
+    topLevelSelection,
+    context,
+    async ({ stack }) => rollBack(stack, command, loaded, context),
   );
   return exitCode;
 }
@@ -61,8 +63,10 @@ async function rollBack(
   context: CommandContext,
 ): Promise<number> {
   await requireStackInCluster([identityOfStack(stack.setup)]);
-  const obstacle = findObstacle(stack, await stack.state.readStatus());
-  if (obstacle !== undefined) return showValidationErrors(command, [obstacle], context);
+  const rollbackProblem = findRollbackProblem(stack, await stack.state.readStatus());
+  if (rollbackProblem !== undefined) {
+    return showValidationErrors(command, [rollbackProblem], context);
+  }
   const { content } = await stack.state.read();
   const { name } = stack.setup.config;
   const request = {
@@ -84,7 +88,7 @@ async function rollBack(
   const described = describeChoice(name, choice);
   const preview: RollbackDocument = {
     ...described,
-    ...(await readReturningChildren(stack.setup.config, described, config, context)),
+    ...(await readChildrenToRollBack(stack.setup.config, described, config, context)),
     ...(needsPlan && (await planRollback(stack, rollback, context))),
   };
   if (command.isDryRun || command.output === "text") {
@@ -93,10 +97,14 @@ async function rollBack(
   if (command.isDryRun) return EXIT_CODES.success;
   if (context.signal.aborted) return EXIT_CODES.notInSync;
   if (choice.kind === "chosen") await requestRollback(stack, request, rollback);
-  const { outcome, status, below } = await follow(stack, rollback, command, context);
+  const {
+    outcome,
+    status,
+    below: descendantStatuses,
+  } = await waitForRollback(stack, rollback, command, context);
   showDocument(
     command,
-    { ...preview, outcome, stacks: [status, ...below] },
+    { ...preview, outcome, stacks: [status, ...descendantStatuses] },
     context,
     renderOutcome,
   );
@@ -105,7 +113,14 @@ async function rollBack(
   return hasError ? EXIT_CODES.requestFailed : EXIT_CODES.notInSync;
 }
 
-function findObstacle({ setup }: Reconciler, status: StackStatus | undefined): Problem | undefined {
+/**
+ * Why the stack cannot be rolled back: it follows an ancestor's rollback, or enforces none of its
+ * objects.
+ */
+function findRollbackProblem(
+  { setup }: Reconciler,
+  status: StackStatus | undefined,
+): Problem | undefined {
   const { mode, modes, name } = setup.config;
   const ancestor = status?.rollback?.inheritedFrom;
   if (ancestor !== undefined) {
@@ -118,7 +133,10 @@ function findObstacle({ setup }: Reconciler, status: StackStatus | undefined): P
   return { where: "", what, expected: "a stack in mode enforce" };
 }
 
-/** The agent may have the commit although this machine cannot read it, so no plan is not an error. */
+/**
+ * Plans the rollback on this machine. A failure is returned as `planError` and does not stop the
+ * rollback, because the agent may be able to read a commit that this machine cannot.
+ */
 async function planRollback(
   stack: Reconciler,
   rollback: StoredRollback,
@@ -137,7 +155,7 @@ async function planRollback(
   return { planError: cause ?? "the commit cannot be rendered here" };
 }
 
-async function follow(
+async function waitForRollback(
   stack: Reconciler,
   rollback: StoredRollback,
   { timeoutMs }: CommandOf<"rollback">,

@@ -12,6 +12,7 @@ import type { View } from "../../terminal/palette.ts";
 
 const CHILDREN_SHOWN_MAX = 50;
 
+/** The document for a rollback that has not started yet, without the stored request's internal fields. */
 export function describeChoice(
   name: string,
   choice: Exclude<RollbackChoice, { kind: "refused" }>,
@@ -29,7 +30,10 @@ export function describeChoice(
   };
 }
 
-/** From each object's version after the newest of these rollouts to that before the oldest. */
+/**
+ * The version changes that undo these rollouts (newest first). Each object goes from its version after
+ * the newest rollout back to its version before the oldest.
+ */
 export function reverseVersions(undone: readonly RolloutRecord[]): RolloutRecord["versions"] {
   const byId = new Map<string, RolloutRecord["versions"][number]>();
   for (const { id, before, after } of undone.flatMap(({ versions }) => versions)) {
@@ -74,15 +78,19 @@ function listVersions({
   versions,
 }: RollbackDocument): readonly Line[] {
   const cause = planError ?? "that needs the configuration file and Git";
-  // A parent's records have some of its children's versions too.
-  const below = new Set(children.flatMap((child) => child.versions.map(({ id }) => id)));
-  const own = versions.filter(({ id }) => !below.has(id));
+  // A parent's rollout records also include some of its children's versions. List those only under the
+  // child.
+  const childObjectIds = new Set(children.flatMap((child) => child.versions.map(({ id }) => id)));
+  const parentVersions = versions.filter(({ id }) => !childObjectIds.has(id));
   const hiddenCount = children.length - CHILDREN_SHOWN_MAX;
-  const summary = own.length + below.size === 0 ? "no version changes" : "these versions change:";
+  const summary =
+    parentVersions.length + childObjectIds.size === 0
+      ? "no version changes"
+      : "these versions change:";
   return [
     ...(plan === undefined ? [`  no full plan: ${cause}`] : []),
     `  according to the history, ${summary}`,
-    ...own.map((each) => `    ${each.id}  ${describeVersionChange(each)}`),
+    ...parentVersions.map((each) => `    ${each.id}  ${describeVersionChange(each)}`),
     ...children.slice(0, CHILDREN_SHOWN_MAX).flatMap(describeChild),
     ...(hiddenCount > 0 ? [`    and ${hiddenCount} more; --output json lists all`] : []),
     "  other changes are undone too, and new objects are deleted unless they hold data",

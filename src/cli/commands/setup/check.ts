@@ -89,26 +89,26 @@ async function checkAll(
 ): Promise<Parsed<readonly Finding[]>> {
   const { config } = stacksByRef;
   const inspector = await commandContext.inspect(config);
-  let all = config.stacks;
+  let allStacks = config.stacks;
   const cluster = await runCheck({ check: "cluster" }, async () => {
     const { kubeVersion } = await inspector.cluster.readCapabilities(true);
     const { server, context } = await inspector.findTarget();
     // Parents are rendered with the cluster's variables and APIs.
-    all = await stacksByRef.list(command.refs);
+    allStacks = await stacksByRef.list(command.refs);
     return ok(
       `Kubernetes ${kubeVersion} at ${server}${context === undefined ? "" : ` (context ${context})`}`,
     );
   });
-  const isUp = cluster.result === "ok";
+  const isClusterReachable = cluster.result === "ok";
   const selected = selectAmong(
-    all,
+    allStacks,
     command,
-    isUp ? (await stacksByRef.at(undefined)).failures : undefined,
+    isClusterReachable ? (await stacksByRef.at(undefined)).failures : undefined,
   );
-  if (!selected.ok) return isUp ? selected : { ok: true, value: [cluster] };
+  if (!selected.ok) return isClusterReachable ? selected : { ok: true, value: [cluster] };
   const { checks, contents } = await checkStacks(
     selected.value,
-    { command, isUp },
+    { command, isClusterReachable },
     stacksByRef,
     commandContext,
   );
@@ -117,8 +117,8 @@ async function checkAll(
     return { ok: true, value: [cluster, ...checks] };
   }
   const names = new Set(selected.value.map(({ name }) => name));
-  const removed = (await readRemovedChildren(all, config, commandContext)).filter(({ stack }) =>
-    names.has(rootNameOf(stack)),
+  const removed = (await readRemovedChildren(allStacks, config, commandContext)).filter(
+    ({ stack }) => names.has(rootNameOf(stack)),
   );
   const permissions = await checkPermissions(
     command,
@@ -129,10 +129,13 @@ async function checkAll(
   return { ok: true, value: [cluster, ...checks, ...permissions] };
 }
 
-/** @param isUp Whether the cluster responds. Without it, only the repositories are checked. */
+/** @param isClusterReachable If false, only the repositories are checked. */
 async function checkStacks(
   stacks: readonly StackConfig[],
-  { command: { refs }, isUp }: { readonly command: CheckCommand; readonly isUp: boolean },
+  {
+    command: { refs },
+    isClusterReachable,
+  }: { readonly command: CheckCommand; readonly isClusterReachable: boolean },
   stacksByRef: StacksByRef,
   commandContext: CommandContext,
 ): Promise<{ readonly checks: readonly Finding[]; readonly contents: readonly CommitContent[] }> {
@@ -141,7 +144,7 @@ async function checkStacks(
   for (const stack of stacks) {
     const repositoryFindings = await checkRepository(stack, stacksByRef.config, commandContext);
     checks.push(...repositoryFindings);
-    if (!isUp || repositoryFindings[0]?.result === "failed") continue;
+    if (!isClusterReachable || repositoryFindings[0]?.result === "failed") continue;
     const manifests = await runCheck({ check: "manifests", stack: stack.name }, async () => {
       const result = await readStackContents(stack, refs, stacksByRef, commandContext);
       if (!result.ok) return failedManifests(result.problems);
@@ -152,7 +155,7 @@ async function checkStacks(
     });
     checks.push(manifests);
   }
-  if (refs.length > 0 && isUp && checks.every(({ result }) => result !== "failed")) {
+  if (refs.length > 0 && isClusterReachable && checks.every(({ result }) => result !== "failed")) {
     const found = await runCheck({ check: "git" }, async () => {
       requireRefs(refs, contents);
       return ok(`found ${refs.join(", ")}`);
@@ -162,14 +165,16 @@ async function checkStacks(
   return { checks, contents };
 }
 
-/** Judges the refs if the stack has any, and otherwise its tip. */
+/** Reports on the manifests at each `--ref` that the stack's repository has, or else at its branch tip. */
 function reviewManifests(contents: readonly CommitContent[]): CheckResult {
-  const proposed = contents.filter(({ ref }) => ref !== undefined);
-  const judged = proposed.length > 0 ? proposed : contents.slice(0, 1);
+  const contentsAtRefs = contents.filter(({ ref }) => ref !== undefined);
+  const checkedContents = contentsAtRefs.length > 0 ? contentsAtRefs : contents.slice(0, 1);
   // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
-  const problems = judged.flatMap(({ desired }) => [...desired.graph.refused.values()].flat());
+  const problems = checkedContents.flatMap(({ desired }) =>
+    [...desired.graph.refused.values()].flat(),
+  );
   if (problems.length > 0) return failedManifests(problems);
-  const counts = judged.map(
+  const counts = checkedContents.map(
     ({ desired, ref }) =>
       `${countText(desired.manifests.length, "object")}${ref === undefined ? "" : ` at ${ref}`}`,
   );
@@ -196,7 +201,7 @@ async function checkRepository(
     }
   });
   const findings = [git];
-  // The configured stack publishes for its children.
+  // A child needs no push or forge check, because its top-level stack publishes the reports for it.
   if (parent !== undefined) return findings;
   if (git.result === "ok" && isRemoteUrl(source.url)) {
     const push = await runCheck({ check: "push", stack: name }, async () => {
@@ -248,7 +253,8 @@ async function checkPermissions(
       return { ...result, message: `${result.message}; ${advice}` };
     }),
   ];
-  // A child may have another account at each commit.
+  // Group by stack and service account, because a child's declaration may name a different account at
+  // each commit.
   const byAccount = groupBy(requiredPermissions, ({ stack }) =>
     JSON.stringify([stack.name, stack.serviceAccount]),
   );

@@ -4,7 +4,7 @@ import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import type { PreviewSource } from "../../arguments/command.ts";
-import { type DeclaredStacks, findDeclared } from "../../context/children/declared.ts";
+import { type DeclaredStacks, findDeclaredStacks } from "../../context/children/declared.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 
 export async function withStacksByRef<Result>(
@@ -20,27 +20,35 @@ export async function withStacksByRef<Result>(
   }
 }
 
-/** The stacks at each commit that roles must cover. Each commit may declare other children. */
+/**
+ * The stacks at each Git ref for which `check` and `install` work out permissions. Each ref may declare
+ * different child stacks. Results are cached until `close`.
+ */
 export class StacksByRef {
   readonly config: AgentConfig;
   readonly #context: CommandContext;
-  readonly #declared = new Map<string | undefined, Promise<DeclaredStacks>>();
+  readonly #declaredByRef = new Map<string | undefined, Promise<DeclaredStacks>>();
 
   constructor(config: AgentConfig, context: CommandContext) {
     this.config = config;
     this.#context = context;
   }
 
-  /** @param ref `undefined` for the tip. @throws {ClusterError} */
+  /**
+   * The stacks that Git declares at a ref.
+   * @param ref `undefined` for the branch tip.
+   * @throws {ClusterError}
+   */
   async at(ref: string | undefined): Promise<DeclaredStacks> {
     const search = { previewOf: () => (ref === undefined ? {} : { ref }) };
-    const declared = this.#declared.get(ref) ?? findDeclared(this.config, search, this.#context);
-    this.#declared.set(ref, declared);
+    const declared =
+      this.#declaredByRef.get(ref) ?? findDeclaredStacks(this.config, search, this.#context);
+    this.#declaredByRef.set(ref, declared);
     return declared;
   }
 
   /**
-   * A stack's settings at a ref, and what it reads there.
+   * A stack's settings at a ref, and the ref or commit that it must read (`preview`).
    * @throws {SourceError} `not-found` for a child that the ref does not declare.
    */
   async find(
@@ -61,7 +69,10 @@ export class StacksByRef {
     return { ok: true, value: { stack, preview: previews.get(name) ?? {} } };
   }
 
-  /** The stacks at the tip, and the children that only one of `refs` declares. @throws {ClusterError} */
+  /**
+   * The stacks at the branch tip, plus any children that are declared only at `refs`. @throws
+   * {ClusterError}
+   */
   async list(refs: readonly string[]): Promise<readonly StackConfig[]> {
     if (!this.config.stacks.some(declaresChildren)) return this.config.stacks;
     const stacks: StackConfig[] = [];
@@ -70,7 +81,7 @@ export class StacksByRef {
   }
 
   async close(): Promise<void> {
-    for (const result of await Promise.allSettled(this.#declared.values())) {
+    for (const result of await Promise.allSettled(this.#declaredByRef.values())) {
       if (result.status === "fulfilled") await result.value.close();
     }
   }

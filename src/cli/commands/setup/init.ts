@@ -24,6 +24,7 @@ import { paintLines } from "../../terminal/line.ts";
 import { shellQuote } from "../../terminal/shell-quote.ts";
 
 type InitCommand = CommandOf<"init">;
+/** The stacks to write to the configuration file, and the kubeconfig context that they use. */
 type Draft = ImportResult & { readonly context: string | undefined };
 
 /** Writes a configuration file, and never replaces one. @returns the exit code. @throws {AgentError} */
@@ -65,6 +66,7 @@ export async function initConfig(
   return EXIT_CODES.success;
 }
 
+/** Drafts one stack for a URL or local repository. */
 async function draftSource(
   command: InitCommand & { readonly source: SourceArgument },
   commandContext: CommandContext,
@@ -75,6 +77,7 @@ async function draftSource(
   if (!adHocStack.ok) return adHocStack;
   const { located, context } = adHocStack.value;
   const { from: tool } = command;
+  // With `--from`, render the repository to find the hosts and accounts that the stack must allow.
   const survey =
     tool && (await surveyRepository(adHocStack.value, { ...command, tool }, commandContext));
   if (survey?.ok === false) return survey;
@@ -106,6 +109,7 @@ function findPatternProblems(pattern: string): readonly Problem[] {
   return [{ where: "--children", what, expected: checked.expected }];
 }
 
+/** Drafts stacks from the Flux or Argo CD objects in the cluster, or in `--filename`. */
 async function draftImport(
   command: InitCommand,
   commandContext: CommandContext,

@@ -32,14 +32,14 @@ interface Roles {
   readonly rules: Installation["rules"];
   /** The namespaces that must exist. */
   readonly namespaces: readonly string[];
-  /** What the administrator should know before applying them. */
+  /** Notes that the administrator should read before applying the roles. */
   readonly notes: readonly string[];
 }
 
 /** The roles of `--rbac cluster`. They do not depend on Git, so nothing is fetched or rendered. */
 export function clusterWideRoles({ agent, stacks }: AgentConfig): Roles {
-  const unconfined = stacks.filter(({ serviceAccount }) => serviceAccount === undefined);
-  const names = unconfined.map(({ name }) => name).join(", ");
+  const stacksWithoutAccount = stacks.filter(({ serviceAccount }) => serviceAccount === undefined);
+  const names = stacksWithoutAccount.map(({ name }) => name).join(", ");
   return {
     rules: rulesByNamespace([EVERY_PERMISSION]),
     namespaces: [...new Set([agent.namespace, ...stacks.map(({ namespace }) => namespace)])],
@@ -51,18 +51,19 @@ export function clusterWideRoles({ agent, stacks }: AgentConfig): Roles {
   };
 }
 
-interface Unrendered {
+interface UnrenderedStack {
   readonly stack: StackConfig;
   readonly problems: readonly Problem[];
 }
 
 /**
- * The errors that rule out any roles. A child that has never run has no rights to lose, so the others
- * get theirs without it. It may even need them to run first, as when one creates its Secret.
+ * The render errors that prevent printing any roles: those of a top-level stack, or of a child that has
+ * already run and would lose its permissions. A child that has never run is skipped instead. It may be
+ * unable to render until the other stacks have run, as when one of them creates its Secret.
  * @throws {ClusterError}
  */
 async function findFatalProblems(
-  unrendered: readonly Unrendered[],
+  unrendered: readonly UnrenderedStack[],
   config: AgentConfig,
   context: CommandContext,
 ): Promise<readonly Problem[]> {
@@ -82,7 +83,7 @@ async function findFatalProblems(
   return fatal;
 }
 
-function describeUncovered({ stack, problems: [first] }: Unrendered): string {
+function describeStackWithoutRoles({ stack, problems: [first] }: UnrenderedStack): string {
   const cause = first === undefined ? "" : `: ${describeValidationError(first)}`;
   return `The roles do not cover stack ${stack.name}, so run install again once it renders${cause}`;
 }
@@ -131,7 +132,7 @@ export async function deriveRoles(
   );
   const rules = rulesByNamespace(permissions);
   const namespaces = [...rules.keys()].filter(Boolean);
-  const notes = unrendered.map(describeUncovered);
+  const notes = unrendered.map(describeStackWithoutRoles);
   if (permissions.some(({ verb }) => verb === "escalate" || verb === "bind")) {
     notes.push(
       "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",

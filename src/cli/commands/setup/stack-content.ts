@@ -22,7 +22,7 @@ import { parseRollback } from "../../../core/plan/inventory/stored-rollback.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
-import { findRecorded, listChildStates } from "../../context/children/recorded.ts";
+import { findChildrenFromState, listChildStates } from "../../context/children/recorded.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { StacksByRef } from "./commits.ts";
 
@@ -54,12 +54,10 @@ export interface CommitContent extends StackContent {
 const ABSENT_CODES: ReadonlySet<string> = new Set(["no-such-branch", "lost-commit", "not-found"]);
 
 /**
- * Renders the commits that a stack's roles must cover. That is the tip, and with `refs` also the
- * running commit and each ref that the stack's repository has.
- *
- * A pull request may repair the tip or add the stack's folder, so with a ref the tip need not
- * render, as long as the running commit is covered.
- *
+ * Renders the commits that a stack's roles must cover. Without `refs`, that is the branch tip. With
+ * `refs`, it is also the commit that the stack runs, and each of `refs` that its repository has.
+ * A pull request may repair the branch tip or add the stack's folder. So with `refs`, the branch tip
+ * may fail to render, as long as the running commit is covered.
  * @throws {AgentError}
  */
 export async function readStackContents(
@@ -68,31 +66,33 @@ export async function readStackContents(
   stacksByRef: StacksByRef,
   context: CommandContext,
 ): Promise<Parsed<readonly CommitContent[]>> {
-  const proposed: CommitContent[] = [];
+  const contentsAtRefs: CommitContent[] = [];
   for (const ref of refs) {
     const content = await readIfPresent(stack, stacksByRef, context, ref);
     if (content?.ok === false) return content;
-    if (content !== undefined) proposed.push({ ...content.value, ref });
+    if (content !== undefined) contentsAtRefs.push({ ...content.value, ref });
   }
   if (refs.length > 0) {
-    const running = await readRunningCommit(rootNameOf(stack), stacksByRef.config, context);
+    const runningCommit = await readRunningCommit(rootNameOf(stack), stacksByRef.config, context);
     const current = [
       await readIfPresent(stack, stacksByRef, context),
-      running === "" ? undefined : await readIfPresent(stack, stacksByRef, context, running),
+      runningCommit === ""
+        ? undefined
+        : await readIfPresent(stack, stacksByRef, context, runningCommit),
     ].flatMap((each) => (each?.ok === true ? [each.value] : []));
-    const isNew = running === "" || stack.parent !== undefined;
-    if (current.length > 0 || (isNew && proposed.length > 0)) {
-      return { ok: true, value: [...current, ...proposed] };
+    const isNew = runningCommit === "" || stack.parent !== undefined;
+    if (current.length > 0 || (isNew && contentsAtRefs.length > 0)) {
+      return { ok: true, value: [...current, ...contentsAtRefs] };
     }
   }
   const tip = await readStackContent(stack, stacksByRef, context);
-  return tip.ok ? { ok: true, value: [tip.value, ...proposed] } : tip;
+  return tip.ok ? { ok: true, value: [tip.value, ...contentsAtRefs] } : tip;
 }
 
 /**
- * Renders each stack at the commit that it is rolled back to, or at its last good commit if its newest
- * rollout has not succeeded.
- * A commit that no longer renders is left out, because no rollback to it could work.
+ * Renders each stack at the commit that a rollback would need permissions for: the target of its active
+ * rollback, or else its last good commit if its newest rollout has not succeeded. A commit that no
+ * longer renders is left out, because no rollback to it could work.
  * @throws {AgentError}
  */
 export async function readRollbackContents(
@@ -133,7 +133,10 @@ async function readIfPresent(
   });
 }
 
-/** The errors of a child whose name another stack's state has. @throws {ClusterError} */
+/**
+ * Reports a child stack whose name is already taken by another stack's state ConfigMap. @throws
+ * {ClusterError}
+ */
 export async function findNameProblems(
   { stack, ref }: CommitContent,
   stacksByRef: StacksByRef,
@@ -144,7 +147,7 @@ export async function findNameProblems(
   const { byName } = (await stacksByRef.at(ref)).tree;
   const stateId = stateConfigMapId(stack.name, stacksByRef.config.agent.namespace);
   const state = await cluster.read({ id: stateId, apiVersion: "v1" });
-  // The check of the permissions reports that.
+  // The `permissions` check reports an unreadable state ConfigMap, so it is not reported here too.
   if (state.kind === "unreadable") return [];
   const conflict = await findNameConflict(
     { config: stack, stateId, cluster, findStack: (name) => byName.get(name) },
@@ -204,8 +207,8 @@ async function readStackContent(
 }
 
 /**
- * The children that have state but are not among `stacks`. They have no manifests, and the agent
- * must still be able to prune them.
+ * The child stacks that have a state ConfigMap but are not among `stacks`, because Git no longer
+ * declares them. The agent still needs permissions to prune their objects.
  * @throws {ClusterError}
  */
 export async function readRemovedChildren(
@@ -215,18 +218,22 @@ export async function readRemovedChildren(
 ): Promise<readonly StackContent[]> {
   if (!stacks.some(declaresChildren)) return [];
   const states = await listChildStates(config, context).catch((error: unknown) => {
-    // The check of the permissions reports it.
+    // The `permissions` check reports that ConfigMaps cannot be listed, so it is not reported here too.
     if (error instanceof ClusterError && error.code === "forbidden") return new Map<never, never>();
     throw error;
   });
   return readWithoutManifests(
-    findRecorded(stacks, states, config.agent.namespace),
+    findChildrenFromState(stacks, states, config.agent.namespace),
     config,
     context,
   );
 }
 
-/** What the stacks need for their state and their live objects alone. @throws {ClusterError} */
+/**
+ * Treats the stacks as having no manifests, so that the roles cover only their state and the objects
+ * that they already applied.
+ * @throws {ClusterError}
+ */
 export async function readWithoutManifests(
   stacks: readonly StackConfig[],
   config: AgentConfig,
@@ -244,7 +251,10 @@ export async function readWithoutManifests(
   );
 }
 
-/** The cluster's resources, and those that the stacks define or use. @throws {ClusterError} */
+/**
+ * The API resources that the cluster serves, and those that the stacks define or use. @throws
+ * {ClusterError}
+ */
 export async function findResources(
   contents: readonly StackContent[],
   inspector: ClusterInspector,

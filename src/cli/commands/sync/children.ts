@@ -8,22 +8,29 @@ import { readStoredState } from "../../../core/plan/inventory/state-config-map.t
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import type { CommandOf } from "../../arguments/command.ts";
-import { findRecorded, listChildStates } from "../../context/children/recorded.ts";
+import { findChildrenFromState, listChildStates } from "../../context/children/recorded.ts";
 import { topStacks } from "../../context/children/selection.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { type LoadedConfig } from "../../context/config.ts";
 import type { Progress } from "../../progress/display.ts";
 
 /**
- * Limits the configuration to what a sync needs: the stacks that it starts, and the relatives of a
- * selected child. Running parents declare their children themselves, and follow their branch.
+ * Removes the child stacks that `sync` does not start itself: a running parent starts its own children,
+ * and follows its branch. If the user selected a child, the other stacks of its family stay in the
+ * configuration, except its descendants, and stay pinned to the commits that were already read.
  */
 export function withoutRunningChildren(loaded: LoadedConfig): LoadedConfig {
-  const tops = topStacks(loaded.stacks);
-  const below = new Set(loaded.stacks.filter((each) => !tops.includes(each)));
-  const pinnedRoots = new Set(tops.filter(({ parent }) => parent !== undefined).map(rootNameOf));
+  const topLevelStacks = topStacks(loaded.stacks);
+  const selectedDescendants = new Set(
+    loaded.stacks.filter((each) => !topLevelStacks.includes(each)),
+  );
+  const pinnedRoots = new Set(
+    topLevelStacks.filter(({ parent }) => parent !== undefined).map(rootNameOf),
+  );
   const stacks = loaded.config.stacks.filter(
-    (each) => each.parent === undefined || (pinnedRoots.has(rootNameOf(each)) && !below.has(each)),
+    (each) =>
+      each.parent === undefined ||
+      (pinnedRoots.has(rootNameOf(each)) && !selectedDescendants.has(each)),
   );
   const byStack = new Map(
     stacks.flatMap((each) => {
@@ -32,7 +39,7 @@ export function withoutRunningChildren(loaded: LoadedConfig): LoadedConfig {
     }),
   );
   const preview = { ...loaded.preview, byStack };
-  return { ...loaded, config: { ...loaded.config, stacks }, stacks: tops, preview };
+  return { ...loaded, config: { ...loaded.config, stacks }, stacks: topLevelStacks, preview };
 }
 
 export async function openManagedSync(
@@ -56,8 +63,8 @@ export async function openManagedSync(
 }
 
 /**
- * A child that is synced alone is pinned to the commit that declared it. An agent may have applied
- * a newer one before this process got the Lease, and that must not be undone.
+ * Fails if syncing a child on its own would undo a newer commit. The child is pinned to the commit that
+ * declared it, and an agent may have applied a newer one before this process got the Lease.
  * @throws {AgentError}
  */
 export async function requireNoNewerRevision(
@@ -81,15 +88,15 @@ export async function requireNoNewerRevision(
   throw new ClusterError("conflict", message);
 }
 
-/** What a running agent has stored about the stacks below this one. @throws {ClusterError} */
-export async function readStatusesBelow(
+/** The statuses that a running agent has stored for the stack's descendants. @throws {ClusterError} */
+export async function readDescendantStatuses(
   stack: StackConfig,
   { config }: LoadedConfig,
   context: CommandContext,
 ): Promise<readonly StackStatus[]> {
   if (!declaresChildren(stack)) return [];
   const states = await listChildStates(config, context);
-  return findRecorded([stack], states, config.agent.namespace).flatMap(({ name }) => {
+  return findChildrenFromState([stack], states, config.agent.namespace).flatMap(({ name }) => {
     const live = states.get(name)?.live;
     return (live && readStatus(readStoredState(live).status)) ?? [];
   });
@@ -100,11 +107,11 @@ const STATUS_LAG_MS = 10_000;
 const STATUS_POLL_MS = 250;
 
 /**
- * Like `readStatusesBelow`, but waits if the parent is in sync and a child is not. The agent may store
- * a child's status a moment after the parent has counted it.
+ * Like `readDescendantStatuses`, but retries while the parent is in sync and a child is not. The agent
+ * may store a child's status a moment after the parent has counted that child as in sync.
  * @throws {ClusterError}
  */
-export async function readFinalStatusesBelow(
+export async function readFinalDescendantStatuses(
   { setup: { config, ports } }: Reconciler,
   { inSync }: StackStatus,
   loaded: LoadedConfig,
@@ -112,7 +119,7 @@ export async function readFinalStatusesBelow(
 ): Promise<readonly StackStatus[]> {
   const deadlineMs = ports.clock.now() + STATUS_LAG_MS;
   for (;;) {
-    const statuses = await readStatusesBelow(config, loaded, context);
+    const statuses = await readDescendantStatuses(config, loaded, context);
     const isLagging = inSync && statuses.some((each) => !each.inSync);
     if (!isLagging || ports.clock.now() >= deadlineMs || context.signal.aborted) return statuses;
     await pause(ports.clock, STATUS_POLL_MS, context.signal);

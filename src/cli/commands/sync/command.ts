@@ -28,7 +28,7 @@ import { renderClusterStatus } from "../../status/overview.ts";
 import { renderStatus } from "../../status/report.ts";
 import {
   openManagedSync,
-  readFinalStatusesBelow,
+  readFinalDescendantStatuses,
   requireNoNewerRevision,
   withoutRunningChildren,
 } from "./children.ts";
@@ -91,7 +91,7 @@ async function syncWithChildren(
     if (failure !== undefined) return [failure];
     const status = await waitForAgent(stack, optionsOf(each, run));
     if (status !== undefined) {
-      return [status, ...(await readFinalStatusesBelow(stack, status, loaded, context))];
+      return [status, ...(await readFinalDescendantStatuses(stack, status, loaded, context))];
     }
     await requireNoNewerRevision(stack, loaded, context).catch(async (error: unknown) => {
       await stack.elector.release(lease);
@@ -101,8 +101,8 @@ async function syncWithChildren(
     return [];
   }
   try {
-    const notRunHere = await Promise.all(opened.map(start));
-    return [...notRunHere.flat(), ...(await sync.finish())];
+    const statusesOfStacksNotRunHere = await Promise.all(opened.map(start));
+    return [...statusesOfStacksNotRunHere.flat(), ...(await sync.finish())];
   } finally {
     await sync.close();
   }

@@ -8,15 +8,22 @@ import { countText } from "../../../core/model/base/text.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import type { Line } from "../../terminal/line.ts";
 
-/** Which applications of Flux or Argo CD can run. Each is named like `HelmRelease shop/web`. */
+/**
+ * How many applications Lockstep can run. An application is a Flux or Argo CD object that becomes a
+ * child stack, such as a Kustomization. The lists have names such as `HelmRelease shop/web`.
+ */
 export interface Applications {
   readonly total: number;
   readonly canRun: number;
   readonly cannotRun: readonly string[];
-  /** Those that count as able to run, although `--offline` or a Secret of the cluster kept them from being rendered. */
+  /**
+   * Applications that count in `canRun` but were not rendered, because of `--offline` or because their
+   * download needs a Secret from the cluster.
+   */
   readonly notRendered: readonly string[];
   /** The stacks with errors whose applications could not be read, and so are not counted. */
   readonly unread: readonly string[];
+  /** Flux or Argo CD objects that were deliberately not turned into stacks. */
   readonly leftOut: readonly { readonly object: string; readonly reason: string }[];
 }
 
@@ -24,7 +31,10 @@ export interface StackResult {
   readonly stack: StackConfig;
   readonly problems: readonly Problem[];
   readonly checkout: CheckOutResult;
-  /** Whether only a download is missing, which `--offline` does not allow or which needs a Secret. */
+  /**
+   * Whether the stack failed only for lack of a download that `--offline` forbids or that needs a
+   * Secret.
+   */
   readonly needsDownload: boolean;
 }
 
@@ -35,21 +45,21 @@ export function countApplications(
 ): Applications | undefined {
   if (stacks.every((each) => toolsIn(each.children?.from).length === 0)) return undefined;
   const parents = stacks.flatMap(({ name }) => children?.get(name) ?? []);
-  const running = results.flatMap(({ stack, problems, needsDownload }) => {
+  const acceptedApplications = results.flatMap(({ stack, problems, needsDownload }) => {
     const id = stack.parent?.tool?.id;
     const isValid = problems.length === 0;
-    // A valid ApplicationSet counts through its Applications.
+    // A valid ApplicationSet is not counted itself, because the Applications that it generates are.
     if (id === undefined || (id.kind === "ApplicationSet" && isValid && !needsDownload)) return [];
     return { name: describeToolObject(id), isValid, needsDownload };
   });
-  const rejected = parents.flatMap(({ declared, stacks: accepted }) =>
+  const rejectedApplications = parents.flatMap(({ declared, stacks: accepted }) =>
     declared.flatMap(({ name, tool }) =>
       tool === undefined || accepted.some((each) => each.name === name)
         ? []
         : { name: describeToolObject(tool.id), isValid: false, needsDownload: false },
     ),
   );
-  const all = [...groupBy([...running, ...rejected], ({ name }) => name)];
+  const all = [...groupBy([...acceptedApplications, ...rejectedApplications], ({ name }) => name)];
   const cannotRun = all.filter(([, parts]) => parts.some(({ isValid }) => !isValid));
   const notRendered = all.filter(
     ([, parts]) =>
@@ -67,7 +77,11 @@ export function countApplications(
   };
 }
 
-/** A HelmRelease seldom declares others, and counts as one that cannot run. */
+/**
+ * Whether the stack failed to render and so may declare applications that were not counted. A
+ * HelmRelease is excluded: it seldom declares any, and it already counts as an application that cannot
+ * run.
+ */
 function mayHideApplications({ stack, checkout, needsDownload }: StackResult): boolean {
   const { parent, children } = stack;
   const isParent = toolsIn(children?.from).length > 0 && parent?.tool?.id.kind !== "HelmRelease";

@@ -42,9 +42,9 @@ export async function validateManifests(
   commandContext: CommandContext,
 ): Promise<number> {
   const { path, apiVersions, repository } = command;
-  const refused = new Set<string>();
+  const stacksNeedingDownload = new Set<string>();
   function restrict(context: CommandContext): CommandContext {
-    return command.isOffline === true ? withoutDownloads(context, refused) : context;
+    return command.isOffline === true ? withoutDownloads(context, stacksNeedingDownload) : context;
   }
   const context = restrict(commandContext);
   if (repository !== undefined) {
@@ -55,11 +55,15 @@ export async function validateManifests(
     if (!loaded.ok) return showValidationErrors(command, loaded.problems, context);
     const search = { git: { isOffline: true, apiVersions }, preview: loaded.value.preview ?? {} };
     const options = { ...command, namespace: undefined };
-    // The survey has also asked for this repository under its other URLs.
-    refused.clear();
-    const keyless = withoutKeys(context);
-    return withChildrenOf(loaded.value, { options, search, context: keyless }, async (selected) =>
-      validateStacks(command, selected, keyless, refused),
+    // `loadToolRepository` also recorded stacks whose URL turned out to be this same repository. They
+    // need no download, so start again.
+    stacksNeedingDownload.clear();
+    const contextWithoutKeys = withoutDecryptionKeys(context);
+    return withChildrenOf(
+      loaded.value,
+      { options, search, context: contextWithoutKeys },
+      async (selected) =>
+        validateStacks(command, selected, contextWithoutKeys, stacksNeedingDownload),
     );
   }
   const folder = path === undefined ? undefined : await context.openFolder(path);
@@ -67,7 +71,7 @@ export async function validateManifests(
   const localContext =
     folder === undefined ? context : restrict(withFolder(folder.value, commandContext));
   const search = {
-    // A single file is not a parent's whole commit.
+    // Look for child stacks only in a folder. A single file is too little to render a parent from.
     ...(folder?.value.isFile !== true && { git: { isOffline: true, apiVersions } }),
     preview: path === undefined ? {} : { folder: path },
   };
@@ -77,12 +81,15 @@ export async function validateManifests(
       const opened = folder.value.open(loaded.isDefault === true ? undefined : stack.source.path);
       return { ...stack, source: { ...stack.source, path: opened.path } };
     });
-    return validateStacks(command, { ...loaded, stacks }, localContext, refused);
+    return validateStacks(command, { ...loaded, stacks }, localContext, stacksNeedingDownload);
   });
 }
 
-/** Without a configuration file there is nowhere to name a key, and the survey has warned of that. */
-function withoutKeys(context: CommandContext): CommandContext {
+/**
+ * A context that renders SOPS files as placeholders if their key is missing. Without a configuration
+ * file the user cannot name a key, and `loadToolRepository` has already warned about that.
+ */
+function withoutDecryptionKeys(context: CommandContext): CommandContext {
   return {
     ...context,
     openRenderers: (config, stack) =>
@@ -90,7 +97,7 @@ function withoutKeys(context: CommandContext): CommandContext {
   };
 }
 
-/** Reads the folder without opening the repository that it replaces. */
+/** A context in which stacks read the local folder, without opening the repository that it replaces. */
 function withFolder(folder: LocalPath, context: CommandContext): CommandContext {
   return {
     ...context,
@@ -104,12 +111,12 @@ function withFolder(folder: LocalPath, context: CommandContext): CommandContext 
   };
 }
 
-/** @param refused The stacks that needed a download, which `--offline` does not allow. */
+/** @param stacksNeedingDownload The stacks that needed a download, which `--offline` does not allow. */
 async function validateStacks(
   command: CommandOf<"validate">,
   loaded: LoadedConfig,
   context: CommandContext,
-  refused: ReadonlySet<string>,
+  stacksNeedingDownload: ReadonlySet<string>,
 ): Promise<number> {
   const { config, stacks, preview } = loaded;
   const { apiVersions } = command;
@@ -121,7 +128,8 @@ async function validateStacks(
     const needsDownload =
       !checkout.ok &&
       stack.parent !== undefined &&
-      (refused.has(stack.name) || (hasChartSecret(stack) && checkout.retryAtMs !== undefined));
+      (stacksNeedingDownload.has(stack.name) ||
+        (hasChartSecret(stack) && checkout.retryAtMs !== undefined));
     const ownProblems = [
       ...checkDependencies(stack),
       ...(needsDownload ? [] : problemsOf(checkout)),
@@ -155,14 +163,18 @@ async function validateStacks(
   return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.success;
 }
 
-/** Only a cluster has that Secret, so a failed download says nothing about the chart. */
+/**
+ * Whether downloading the chart needs a Secret. `validate` has no cluster to read it from, so a failed
+ * download does not mean that the chart is invalid.
+ */
 function hasChartSecret({ helm: { chart } }: StackConfig): boolean {
   return (chart?.secretRef ?? chart?.certSecretRef) !== undefined;
 }
 
 /**
- * Gives the object's line to a message about a child's declaration, folder or chart. The child knows only
- * the file that declares it, which may be a whole build.
+ * Points a message about a child's declaration, folder or chart at the line of the Flux or Argo CD
+ * object that declares the child. The child itself records only the file, which may be a whole
+ * kustomize build.
  */
 function locateInDeclaration<Message extends Warning>(
   message: Message,
@@ -186,7 +198,7 @@ function problemsOf(checkout: CheckOutResult): readonly Problem[] {
 }
 
 function listWarnings(results: readonly StackResult[], loaded: LoadedConfig): readonly string[] {
-  const ofManifests = results.flatMap(({ stack, checkout }) =>
+  const manifestWarnings = results.flatMap(({ stack, checkout }) =>
     checkout.ok
       ? [
           ...checkout.value.warnings,
@@ -197,7 +209,7 @@ function listWarnings(results: readonly StackResult[], loaded: LoadedConfig): re
         ]
       : [],
   );
-  const ofDeclarations = results.flatMap(({ stack }): readonly Warning[] => [
+  const declarationWarnings = results.flatMap(({ stack }): readonly Warning[] => [
     ...(loaded.children?.get(stack.name)?.warnings ?? []),
     ...describeUnreadSources(stack).flatMap((what) =>
       stack.parent?.tool === undefined
@@ -205,7 +217,7 @@ function listWarnings(results: readonly StackResult[], loaded: LoadedConfig): re
         : locateInDeclaration({ where: stack.parent.file, what }, stack, loaded),
     ),
   ]);
-  return [...ofManifests, ...mergeRepeatedWarnings(ofDeclarations)].map(
+  return [...manifestWarnings, ...mergeRepeatedWarnings(declarationWarnings)].map(
     ({ where, what }) => `${where}: ${what}`,
   );
 }

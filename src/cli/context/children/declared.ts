@@ -16,11 +16,11 @@ import type { CommandContext } from "../command-context.ts";
  */
 export interface DeclaredStacks {
   readonly tree: StackTree;
-  /** What each parent and child reads, by name. */
+  /** The ref, folder or commit that each parent and child reads, by stack name. */
   readonly previews: ReadonlyMap<string, PreviewSource>;
   /** Why a parent's children are unknown, by its name. */
   readonly failures: ReadonlyMap<string, SourceError | readonly Problem[]>;
-  /** Until this is called, the children share their parents' clones. */
+  /** Closes the parents' clones. Until then, their children reuse them. */
   readonly close: () => Promise<void>;
 }
 
@@ -34,8 +34,11 @@ export interface GitSearch {
 
 const CONCURRENT_PARENTS_MAX = 8;
 
-/** Renders every parent, level by level. @throws {ClusterError} */
-export async function findDeclared(
+/**
+ * Finds the child stacks that Git declares, by rendering every parent from the top down. @throws
+ * {ClusterError}
+ */
+export async function findDeclaredStacks(
   config: AgentConfig,
   { isOffline, apiVersions, previewOf }: GitSearch,
   context: CommandContext,
@@ -71,7 +74,8 @@ export async function findDeclared(
         failures.set(parent.name, result.problems);
       } catch (error) {
         if (!(error instanceof SourceError)) throw error;
-        // If a second attempt succeeded, the parent would be shown as if it had no children.
+        // Pin the error, so that later reads fail too. If one succeeded, the parent would be shown as
+        // if it had no children.
         previews.set(parent.name, { ...inheritedBy(parent), tip: error });
         failures.set(parent.name, error);
       }
@@ -91,10 +95,10 @@ export async function findDeclared(
 }
 
 /**
- * Adds the children that have state, but no declaration. They count as removed. If an unreadable
- * declaration may be theirs, they count as invalid instead, because their state lacks the settings
- * for rendering.
- * @param recorded Each after its parent.
+ * Adds the children that have a state ConfigMap but no declaration in Git, and marks them as removed.
+ * If a declaration that could not be read may be theirs, they are marked as invalid instead: their
+ * state ConfigMap lacks the settings needed to render them.
+ * @param recorded The children that are known only from their state, each listed after its parent.
  */
 export function withUndeclared(
   declared: DeclaredStacks,

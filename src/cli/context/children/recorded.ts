@@ -15,7 +15,7 @@ export interface ChildState extends RecordedChild {
   readonly live: JsonObject;
 }
 
-/** Lists the state of all children in one request, by name. @throws {ClusterError} */
+/** Lists the state ConfigMaps of all child stacks in one request, by stack name. @throws {ClusterError} */
 export async function listChildStates(
   config: AgentConfig,
   context: Pick<CommandContext, "inspect">,
@@ -35,21 +35,25 @@ export async function listChildStates(
   return new Map(states.map((each) => [each.name, each]));
 }
 
-/** The children that have state and are not among `known`, each after its parent. */
-export function findRecorded(
-  known: readonly StackConfig[],
+/**
+ * Builds the settings of the children that have a state ConfigMap and are not among `knownStacks`. Each
+ * is listed after its parent.
+ */
+export function findChildrenFromState(
+  knownStacks: readonly StackConfig[],
   states: ReadonlyMap<string, ChildState>,
   agentNamespace: string,
 ): readonly ChildConfig[] {
-  const names = new Set(known.map(({ name }) => name));
+  const names = new Set(knownStacks.map(({ name }) => name));
   const unknownStates = [...states.values()].filter(({ name }) => !names.has(name));
   const byParent = groupBy(unknownStates, ({ parent }) => parent);
-  const stacks = [...known];
+  const stacks = [...knownStacks];
   const found: ChildConfig[] = [];
   for (const parent of stacks) {
     for (const state of byParent.get(parent.name) ?? []) {
       const configured = configureRecorded(state, parent, agentNamespace);
-      // These settings are only a part of the declaration, so a write must not record them.
+      // `configured` has only part of the child's declaration. Keep the stored record, so that a write
+      // of the state ConfigMap does not replace it with these partial settings.
       const record = { parent: state.parent, root: state.root, settings: state.settings };
       const child = { ...configured, parent: { ...configured.parent, record } };
       stacks.push(child);

@@ -7,17 +7,26 @@ import { showValidationErrors } from "../../output/errors.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type LoadedConfig, loadConfig, selectStacks } from "../config.ts";
 import { previewOfOtherStack } from "../stacks.ts";
-import { type DeclaredStacks, findDeclared, type GitSearch, withUndeclared } from "./declared.ts";
-import { findRecorded, listChildStates } from "./recorded.ts";
+import {
+  type DeclaredStacks,
+  findDeclaredStacks,
+  type GitSearch,
+  withUndeclared,
+} from "./declared.ts";
+import { findChildrenFromState, listChildStates } from "./recorded.ts";
 
 /** Where a command looks for child stacks. */
 export interface ChildSearch {
+  /** If set, children are found by rendering their parents from Git, with these options. */
   readonly git?: Omit<GitSearch, "previewOf">;
   /** Whether children are also found from their state in the cluster, which needs no Git. */
   readonly readsState?: boolean;
-  /** Whether the command finds the children of configured stacks itself, unless one must be selected. */
+  /**
+   * Look for children only if `--stack` or `--namespace` may select one. For `sync`, whose running
+   * parents find their own children.
+   */
   readonly isOnlyForSelection?: boolean;
-  /** Replaces the tip of the configured stacks that are selected, or that have a selected child. */
+  /** Replaces the branch tip of the configured stacks that are selected, or that have a selected child. */
   readonly preview?: PreviewSource;
 }
 
@@ -53,36 +62,48 @@ export async function withChildrenOf(
 ): Promise<number> {
   const { config } = loaded;
   const { git, readsState, isOnlyForSelection, preview = {} } = searchFor(config, search);
-  const named = config.stacks.filter(({ name }) => name === options.stack);
+  const namedStacks = config.stacks.filter(({ name }) => name === options.stack);
   const mayNameChild =
-    options.namespace !== undefined || (options.stack !== undefined && named.length === 0);
+    options.namespace !== undefined || (options.stack !== undefined && namedStacks.length === 0);
   // With a cluster, a plan depends on the children of the other stacks too.
-  const needsOthers = git !== undefined && git.isOffline !== true;
-  const parents = (named.length === 0 || needsOthers ? config.stacks : named).filter(
-    declaresChildren,
-  );
+  const needsOtherStacks = git !== undefined && git.isOffline !== true;
+  const parents = (
+    namedStacks.length === 0 || needsOtherStacks ? config.stacks : namedStacks
+  ).filter(declaresChildren);
   const hasParents = parents.length > 0 && (isOnlyForSelection !== true || mayNameChild);
   const childStates =
     hasParents && readsState === true ? await listChildStates(config, context) : undefined;
 
-  async function run(targets: readonly StackConfig[]): Promise<number> {
+  async function run(previewedStacks: readonly StackConfig[]): Promise<number> {
     const declared =
       hasParents && git !== undefined
-        ? await findDeclared(config, { ...git, previewOf: previewFor(targets, preview) }, context)
+        ? await findDeclaredStacks(
+            config,
+            { ...git, previewOf: previewFor(previewedStacks, preview) },
+            context,
+          )
         : undefined;
     try {
-      const known = declared?.tree.stacks ?? config.stacks;
-      const recorded = findRecorded(known, childStates ?? new Map(), config.agent.namespace);
+      const knownStacks = declared?.tree.stacks ?? config.stacks;
+      const recorded = findChildrenFromState(
+        knownStacks,
+        childStates ?? new Map(),
+        config.agent.namespace,
+      );
       const { stacks: all, previews } =
         declared === undefined
-          ? { stacks: [...known, ...recorded], previews: undefined }
+          ? { stacks: [...knownStacks, ...recorded], previews: undefined }
           : withUndeclared(declared, recorded);
       const selected = selectAmong(all, options, declared?.failures);
       if (!selected.ok) return showValidationErrors(options, selected.problems, context);
       const roots = new Set(selected.value.map(rootNameOf));
       const isPreviewed = (preview.ref ?? preview.folder) !== undefined;
-      // It is only known now which configured stacks the preview is for.
-      if (isPreviewed && targets.some((each) => declaresChildren(each) && !roots.has(each.name))) {
+      // The preview was also applied to a parent that turns out to have no selected stack. Search again
+      // with the preview limited to the selected stacks' roots.
+      if (
+        isPreviewed &&
+        previewedStacks.some((each) => declaresChildren(each) && !roots.has(each.name))
+      ) {
         return await run(config.stacks.filter(({ name }) => roots.has(name)));
       }
       return await use({
@@ -97,22 +118,25 @@ export async function withChildrenOf(
       await declared?.close();
     }
   }
-  return run(named.length > 0 ? named : config.stacks);
+  return run(namedStacks.length > 0 ? namedStacks : config.stacks);
 }
 
-/** With the installed agent's configuration, children are known only from their state. */
+/**
+ * If the configuration came from the installed agent, Git is not read, so children are found only from
+ * their state ConfigMaps.
+ */
 function searchFor({ installed }: AgentConfig, search: ChildSearch): ChildSearch {
   return installed === undefined ? search : { readsState: true };
 }
 
 function previewFor(
-  targets: readonly StackConfig[],
+  previewedStacks: readonly StackConfig[],
   preview: PreviewSource,
 ): (configured: StackConfig) => PreviewSource {
   return (configured) =>
-    targets.includes(configured)
+    previewedStacks.includes(configured)
       ? preview
-      : (targets
+      : (previewedStacks
           .map((stack) => previewOfOtherStack(configured, { stack, preview }))
           .find(({ ref }) => ref !== undefined) ?? {});
 }
@@ -141,7 +165,7 @@ export function findRejected({ stacks, children }: LoadedConfig): readonly Probl
   return stacks.flatMap(({ name }) => children?.get(name)?.rejected ?? []);
 }
 
-/** The stacks whose parent is not among them. */
+/** The top-level stacks of a selection: those whose parent, if they have one, is not in `stacks`. */
 export function topStacks(stacks: readonly StackConfig[]): readonly StackConfig[] {
   const names = new Set(stacks.map(({ name }) => name));
   return stacks.filter(({ parent }) => parent === undefined || !names.has(parent.name));
@@ -155,6 +179,6 @@ export function withoutQuietChildren<Result extends { readonly name: string }>(
   { stacks }: LoadedConfig,
   isQuiet: (result: Result) => boolean,
 ): readonly Result[] {
-  const tops = new Set(topStacks(stacks).map(({ name }) => name));
-  return results.filter((each) => tops.has(each.name) || !isQuiet(each));
+  const topLevelNames = new Set(topStacks(stacks).map(({ name }) => name));
+  return results.filter((each) => topLevelNames.has(each.name) || !isQuiet(each));
 }

@@ -11,9 +11,12 @@ import type { CommandOptions, PreviewSource } from "../../arguments/command.ts";
 import { type AdHocStack, buildAdHocConfig, resolveAdHocStack } from "../ad-hoc-stack.ts";
 import type { CommandContext } from "../command-context.ts";
 import type { LoadedConfig } from "../config.ts";
-import { findDeclared } from "./declared.ts";
+import { findDeclaredStacks } from "./declared.ts";
 
-/** Each round reaches one level further: a repository, then its charts, then their downloads. */
+/**
+ * The most times that the repository is rendered. Each round allows what the previous one was denied,
+ * and so gets one step further: a repository, then its charts, then their downloads.
+ */
 const ROUNDS_MAX = 12;
 
 export interface SurveyOptions extends CommandOptions {
@@ -23,7 +26,7 @@ export interface SurveyOptions extends CommandOptions {
 }
 
 export interface Survey {
-  /** The keys of the one stack that runs the repository. */
+  /** The configuration file entry of the one stack that runs the repository. */
   readonly settings: JsonObject;
   readonly config: AgentConfig;
 }
@@ -44,16 +47,18 @@ export async function surveyRepository(
   options: SurveyOptions,
   context: CommandContext,
 ): Promise<Parsed<Survey>> {
-  const hosts = new Set<string>();
+  const deniedHosts = new Set<string>();
+  // The remote URLs by which the Flux or Argo CD objects refer to this same local repository.
   const aliases = new Set<string>();
-  const keyless = new Map<string, string>();
-  const watchedContext: CommandContext = {
+  const undecryptedFileByStack = new Map<string, string>();
+  const recordingContext: CommandContext = {
     ...context,
     openRenderers: (config, stack) =>
       context.openRenderers(config, stack, {
-        onDeniedHost: (host) => hosts.add(host),
-        // The object that names the root's key may be in the root's own folder.
-        onMissingKey: (path) => keyless.set(stack.name, path),
+        onDeniedHost: (host) => deniedHosts.add(host),
+        // A missing key must not fail the render: the object that names the root stack's decryption key
+        // may be in that stack's own folder.
+        onMissingKey: (path) => undecryptedFileByStack.set(stack.name, path),
       }),
   };
   const base = { ...initial, children: { from: [options.tool] } };
@@ -62,20 +67,24 @@ export async function surveyRepository(
     const config = await buildAdHocConfig(settings, options, context, agent.workDir);
     if (!config.ok) return config;
     const search = { isOffline: true, previewOf: () => preview };
-    keyless.clear();
-    const { tree, close } = await findDeclared(config.value, search, watchedContext);
+    undecryptedFileByStack.clear();
+    const { tree, close } = await findDeclaredStacks(config.value, search, recordingContext);
     await close();
-    // No later render may take these placeholders for values.
-    for (const name of keyless.keys()) context.renders?.delete(name);
+    // These stacks were rendered with placeholders for encrypted values. Drop the cached results, so
+    // that no later render uses the placeholders as real values.
+    for (const name of undecryptedFileByStack.keys()) context.renders?.delete(name);
     const found = await findOwnUrls(tree, config.value, preview, context);
     const isNewAlias = found.some((url) => !aliases.has(url));
     for (const url of found) aliases.add(url);
-    // What the objects need changes once they are known to name this repository.
-    const needs = findNeeds(isNewAlias ? undefined : tree, [...hosts], options.secretHosts);
+    // A new alias changes which repositories the objects need, so ignore this round's tree and render
+    // again.
+    const needs = findNeeds(isNewAlias ? undefined : tree, [...deniedHosts], options.secretHosts);
     const next = withNeeds(base, { ...needs, aliases: [...aliases] });
     if (isJsonEqual(next, settings) || round === ROUNDS_MAX) {
       for (const url of aliases) context.log.warn(`reading ${url} from the local repository`);
-      if (keyless.size > 0) context.log.warn(describeMissingKeys([...keyless.values()]));
+      if (undecryptedFileByStack.size > 0) {
+        context.log.warn(describeMissingKeys([...undecryptedFileByStack.values()]));
+      }
       return { ok: true, value: { settings, config: config.value } };
     }
     settings = next;
@@ -106,7 +115,10 @@ export async function loadToolRepository(
   return { ok: true, value: { ...loaded, config, stacks: config.stacks } };
 }
 
-/** The URLs under which the objects name a local repository. */
+/**
+ * The remote URLs by which the Flux or Argo CD objects refer to the local repository that contains
+ * them.
+ */
 async function findOwnUrls(
   tree: StackTree,
   config: AgentConfig,
