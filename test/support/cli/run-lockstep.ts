@@ -5,6 +5,8 @@ import { onTestFinished } from "vitest";
 /** The built program. */
 export const MAIN = join(import.meta.dirname, "../../../dist/main.js");
 const TIMEOUT_MS = 110_000;
+/** The process ends before optimized code pays off. Not optimizing saves a fifth of its CPU time. */
+const V8_FLAGS = ["--no-opt"];
 
 export interface LockstepOptions {
   /** The working directory, where `agent.config.yaml` is looked for. */
@@ -56,7 +58,7 @@ export function spawnLockstep(
   args: readonly string[],
   { folder, env = {}, main = MAIN, timeoutMs = TIMEOUT_MS }: LockstepOptions,
 ): RunningLockstep {
-  const child = spawn(process.execPath, [main, ...args], {
+  const child = spawn(process.execPath, [...V8_FLAGS, main, ...args], {
     cwd: folder,
     env: { PATH: "/usr/local/bin:/usr/bin:/bin", ...env },
     stdio: ["ignore", "pipe", "pipe"],

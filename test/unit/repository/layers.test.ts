@@ -246,8 +246,11 @@ test("only bin.ts and main.ts use the process global", () => {
   expect(processUsers.map((file) => relative(SRC, file))).toEqual([]);
 });
 
-test("ARCHITECTURE.md names every folder of core and agent", () => {
-  const text = readFileSync(join(ROOT, "ARCHITECTURE.md"), "utf8");
-  const folders = ["core", "agent"].flatMap((layer) => readdirSync(join(SRC, layer)));
+test.each([
+  ["ARCHITECTURE.md", "core"],
+  ["src/agent/README.md", "agent"],
+])("%s names every folder of %s", (page, layer) => {
+  const text = readFileSync(join(ROOT, page), "utf8");
+  const folders = readdirSync(join(SRC, layer)).filter((name) => name !== "README.md");
   expect(folders.filter((folder) => !text.includes(`\`${folder}\``))).toEqual([]);
 });
