@@ -1,13 +1,13 @@
-/** A public registry or file host that sends its clients on to other hosts. */
+/** A public registry or file host that redirects its clients to other hosts. */
 interface DownloadService {
-  /** Its host names. Allowing one that has no `*` allows the others too. */
+  /** The service's host names. Allowing one that has no `*` allows the others too. */
   readonly names: readonly string[];
-  /** Its token services and storage. A `*` stands for any text. */
+  /** The token and storage hosts that the service redirects to. A `*` stands for any text. */
   readonly leadsTo: readonly string[];
   readonly sources: readonly string[];
 }
 
-/** The hosts that `source.allowHosts` need not list, when an allowed service leads to them. */
+/** If `source.allowHosts` allows one of these services, the hosts in its `leadsTo` are allowed too. */
 export const DOWNLOAD_SERVICES: readonly DownloadService[] = [
   {
     names: ["docker.io", "registry-1.docker.io"],
@@ -63,7 +63,8 @@ export const DOWNLOAD_SERVICES: readonly DownloadService[] = [
     sources: ["https://github.com/docker/sbx-releases/issues/525"],
   },
   {
-    // The project promises no stable list, so this one may fall behind.
+    // Kubernetes does not guarantee a stable list of hosts for this registry, so the entry may become
+    // outdated.
     names: ["registry.k8s.io"],
     leadsTo: [
       "*-docker.pkg.dev",

@@ -36,8 +36,9 @@ export interface AgentConfig extends Without<ConfigFile, "cluster" | "stacks"> {
   readonly cluster: ClusterConfig;
   readonly stacks: readonly StackConfig[];
   /**
-   * `<namespace>/<name>` of the agent, if a command read this from the cluster. It is then untrusted:
-   * no file, variable, host, Secret or service account that it names may be used.
+   * Set to the agent's `<namespace>/<name>` if a command read this configuration from the cluster. The
+   * configuration is then untrusted: no file, variable, host, Secret or service account that it names
+   * may be used.
    */
   readonly installed?: string;
 }
@@ -67,7 +68,7 @@ interface NormalisedStackKeys {
   readonly parent?: ChildInfo;
   /** Set for a parent and the stacks below it, if the cluster has labels or annotations. */
   readonly clusterMetadata?: ClusterMetadata;
-  /** `cluster.name`, for stacks that read Argo CD's objects, which may name their destination so. */
+  /** `cluster.name`. Set for stacks that read Argo CD Applications, whose `destination.name` may use it. */
   readonly clusterName?: string;
   readonly applicationSet?: { readonly namespace: string; readonly spec: JsonObject } | undefined;
   readonly source: SourceConfig;
@@ -112,56 +113,84 @@ interface NormalisedStackKeys {
   readonly reports: ReportsConfig;
 }
 
-/** Where a child stack comes from. It names no commit, so that a commit does not restart the child. */
+/**
+ * Where a child stack comes from. It holds no commit, because a child restarts whenever its settings
+ * change.
+ */
 export interface ChildInfo {
   /** The parent's name. */
   readonly name: string;
-  /** The names of all ancestors, from the configured stack to the parent. */
+  /** The names of all ancestors, from the top-level stack down to the parent. */
   readonly lineage: readonly string[];
   /** The file or folder that declares the child. */
   readonly file: string;
   /** Set if an object of Flux or Argo CD declares it. */
   readonly tool?: ToolOrigin;
-  /** Set with `tool`: the settings of the nearest ancestor that no such object declares. */
+  /**
+   * Set with `tool`: the settings of the nearest ancestor that is not declared by a Flux or Argo CD
+   * object.
+   */
   readonly defaults?: ChildDefaults;
-  /** The tools in an ancestor's `children.from`, if there are any. */
+  /** The GitOps tools (`flux`, `argocd`) that any ancestor lists in `children.from`. */
   readonly tools?: readonly Conventions[];
   /** The secret values in the child's values, variables and patches. Never show or hash them. */
   readonly secrets?: readonly string[];
-  /** The sources of its variables and values that an ancestor has in Git. They may be secret too. */
+  /**
+   * The ConfigMaps and Secrets with the child's variables and Helm values, if an ancestor has them in
+   * Git. Their data may be secret too.
+   */
   readonly dataObjects?: readonly DataObject[];
-  /** Whether it is at its parent's commit. Otherwise it follows another repository or ref. */
+  /** Whether the child syncs the same commit as its parent, rather than another repository or ref. */
   readonly sharesCommit: boolean;
-  /** Set for a published chart without `source.path`. Only its values files are read from Git. */
+  /**
+   * Set for a chart from a repository or registry, without `source.path`. Only values files come from
+   * Git.
+   */
   readonly isChartOnly?: true;
-  /** The parent's mode, unless that is `enforce`. No annotation gives an object a stronger one. */
+  /**
+   * The parent's mode, unless that is `enforce`. An annotation cannot give an object a mode that writes
+   * more.
+   */
   readonly modeMax?: Mode;
-  /** The `suspension` of its own or an ancestor's object of Flux or Argo CD. */
+  /**
+   * Set while Git suspends the Flux or Argo CD object of this child or an ancestor. It names the
+   * setting.
+   */
   readonly suspendedInGit?: string;
   /** What the state ConfigMap records about the child. */
   readonly record?: ChildRecord;
   /** Set once no parent declares the child. It has no manifests, and ends by deleting its state. */
   readonly isRemoved?: true;
-  /** Set for a child that declares no children, while the states of its earlier ones remain. */
+  /**
+   * Set for a child that no longer declares children, while its former children still have state
+   * ConfigMaps.
+   */
   readonly hasFormerChildren?: true;
-  /** The undeclared sibling that the child continues under a new name, and whose inputs it takes over. */
+  /** The child's name before a rename. The child takes over the inputs that are stored under that name. */
   readonly formerName?: string;
   /** Set while the declaration is invalid. No new commit is applied, and nothing is pruned. */
   readonly invalid?: {
     readonly problems: readonly Problem[];
-    /** Set while it only lacks an object of Flux or Argo CD, which a stack that is starting may have. */
+    /**
+     * Set while the declaration refers to a missing Flux or Argo CD object that a starting stack may
+     * still provide.
+     */
     readonly isWaiting?: true;
-    /** Whether the other settings are those of the last valid declaration. */
+    /** Whether the child runs with the settings of its last valid declaration. */
     readonly hasLastGood: boolean;
     /**
-     * Set if they are those of its state instead, which suffice to enforce the recorded revision. If
-     * `partial`, the rest is in its inputs Secret. With neither kind of settings, nothing is rendered.
+     * Set if the child's settings were restored from its state ConfigMap, which is enough to enforce
+     * the recorded revision. If `partial`, values, variables and patches are only in the inputs Secret.
+     * Without `hasLastGood` or `restored`, nothing is rendered.
      */
     readonly restored?: "complete" | "partial";
   };
 }
 
-/** The settings that an object of Flux or Argo CD does not pass on to those that it applies. */
+/**
+ * The settings that a Flux or Argo CD object does not pass on to the objects that it applies. A child
+ * declared by such an object takes them from the nearest ancestor that is not declared that way.
+ */
 export type ChildDefaults = Pick<
   StackConfig,
   | "allow"
@@ -176,6 +205,7 @@ export type ChildDefaults = Pick<
   | "source"
 >;
 
+/** The settings that this stack's Flux or Argo CD children start from. See `ChildDefaults`. */
 export function defaultsOf(stack: StackConfig): ChildDefaults {
   const { allow, apply, decryption, gates, health, ignore, namespace, prune, source } = stack;
   return (
@@ -199,7 +229,7 @@ export interface ToolOrigin {
   readonly name: Conventions;
   readonly id: ObjectId;
   readonly prunesOnRemoval: boolean;
-  /** The object's own setting that rules that out, to follow its name in a message. */
+  /** Why `prunesOnRemoval` is false, as a phrase that follows the object's name: "has spec.suspend". */
   readonly keptBecause?: string | undefined;
   /** Set while Git suspends the object: a sentence that names the setting. */
   readonly suspension?: string | undefined;
@@ -249,7 +279,7 @@ export interface PullRequestConfig
   readonly githubApp?: GitHubAppConfig | undefined;
 }
 
-/** The forge on which a configured stack opens pull requests, also for its children. */
+/** The forge on which a top-level stack opens pull requests, both for itself and for its children. */
 export function forgeOf({ reports, onFailure }: StackConfig): PullRequestConfig | undefined {
   return reports.pullRequest ?? onFailure?.forge;
 }

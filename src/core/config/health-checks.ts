@@ -1,7 +1,10 @@
 import { groupOf, type ObjectRef } from "../model/object/object-id.ts";
 import type { StackConfig } from "./agent-config.ts";
 
-/** The objects of `gates.healthChecks`. Each has a namespace, because its kind's scope is not known yet. */
+/**
+ * The objects of `gates.healthChecks`. All get a namespace, because discovery has not yet shown which
+ * are cluster-scoped.
+ */
 export function listCheckedObjects(stack: StackConfig): readonly ObjectRef[] {
   return (stack.gates.healthChecks ?? []).flatMap(
     ({ apiVersion = "v1", kind, namespace = stack.namespace, name }) =>

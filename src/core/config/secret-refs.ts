@@ -6,7 +6,7 @@ export interface SecretUse {
   /** The configuration key, for messages. */
   readonly key: string;
   readonly ref: SecretRef;
-  /** The repository or registry that it is for. Absent for decryption keys. */
+  /** The URL of the repository or registry that the Secret is for. Absent for decryption keys. */
   readonly url?: string;
 }
 
@@ -32,8 +32,9 @@ export function usesOf(section: string, url: string, refs: SecretRefs): readonly
 }
 
 /**
- * Sets the account that reads the stack's Secrets: that of the stack that declares it, or a
- * configured stack's own. A child that inherits a reference inherits its account.
+ * Sets the service account with which the stack's Secrets are read: the parent's for a child, and the
+ * stack's own for a top-level stack. An inherited Secret reference keeps the account that it already
+ * has.
  */
 export function withSecretAccount(stack: StackConfig, account: SecretRef["account"]): StackConfig {
   if (listSecretUses(stack).length === 0) return stack;

@@ -52,9 +52,9 @@ interface Rendering {
   readonly isSensitive: boolean;
   /** The fields that variables were substituted into. */
   readonly substituted?: readonly (readonly Step[])[];
-  /** Those of them that got a variable from a Secret. */
+  /** The fields that got a variable from a Secret. */
   readonly secretFields?: readonly SecretField[];
-  /** Those that got a placeholder, because there is no cluster to read the variable from. */
+  /** The fields that got a placeholder, because there is no cluster to read the variable from. */
   readonly placeholderFields?: readonly (readonly Step[])[];
   /** For a sensitive object: the secret values of the file or build that it comes from. */
   readonly decrypted?: DecryptedValues;
@@ -64,7 +64,7 @@ interface Rendering {
   readonly isInRelease?: boolean;
   /** Whether it comes from the `crds/` folder of a chart. */
   readonly isChartCrd?: boolean;
-  /** For such a manifest: the entry of `helm.crds` for this revision, if there is one. */
+  /** With `isChartCrd`: the `helm.crds` policy for this install or upgrade, if one is set. */
   readonly crdPolicy?: CrdPolicy;
 }
 
@@ -78,7 +78,7 @@ export interface SecretField {
 
 interface DecryptedValues {
   readonly secrets: readonly string[];
-  /** Those that also occur unencrypted in the files. */
+  /** The `secrets` that also occur unencrypted in the files. */
   readonly openSecrets: readonly string[];
 }
 
@@ -95,7 +95,7 @@ export interface Manifest {
   /** Set for the Namespace of `createNamespace`. It is only ever created, and belongs to no stack. */
   readonly isImplicit?: true;
   readonly hook?: Hook;
-  /** Set if hooks in Git share the object's name: those of them that it stands in for. */
+  /** Set if hooks in Git have the same id as this object: the hooks that were merged into it. */
   readonly twins?: readonly Hook[];
   /** Absent when the commit alone determines the manifest. */
   readonly rendering?: Rendering;
@@ -105,8 +105,8 @@ export interface Manifest {
    */
   readonly digest?: string;
   /**
-   * The manifest as it was last applied, if a generated value has to change. The digest leaves
-   * those out, so it cannot show that the change is pending.
+   * The manifest as it was last applied. Set if a generated value has to change, because `digest`
+   * leaves out generated values and so cannot show that the change is pending.
    */
   readonly asApplied?: Manifest;
 }

@@ -93,7 +93,8 @@ export const ECK: Integration = {
         podLabel: `${kind.slice(kind.indexOf(".") + 1)}/name`,
       },
     })),
-    // Yellow is the normal health of a single node. For the other kinds it means that only some pods are ready.
+    // Elasticsearch is also ready when yellow, which is normal for a single node. For the other kinds,
+    // yellow means that only some pods are ready.
     {
       kind: ELASTICSEARCH,
       version: { ...VERSION_FIELDS, podLabel: "elasticsearch.k8s.elastic.co/cluster-name" },

@@ -19,7 +19,7 @@ export const ZALANDO_POSTGRES: Integration = {
         podLabel: "cluster-name",
         podField: "spec.containers[name=postgres].env[name=PGVERSION].value",
         replicas: "spec.numberOfInstances",
-        // The version is not trusted while this is true.
+        // With a maintenance window or on a standby, PGVERSION does not show the running version.
         unless: "exists(spec.maintenanceWindows[0]) || exists(spec.standby)",
       },
       ready: `status.PostgresClusterStatus == "Running"`,

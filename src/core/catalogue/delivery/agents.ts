@@ -7,14 +7,17 @@ interface AgentFacts {
   readonly partOf: string;
   readonly workloadKinds: readonly string[];
   readonly controllers: readonly Controller[];
-  /** The labels and annotations that it adds to what it applies, as path patterns. */
+  /** The labels and annotations that the agent adds to the objects that it applies, as path patterns. */
   readonly marks: readonly string[];
-  /** The field manager of its command, which also applies the tool's Namespace. */
+  /** The field manager of the agent's CLI, which also applies the agent's Namespace. */
   readonly installer?: string;
 }
 
 export interface Controller {
-  /** Part of its workload's name or component label, which shards and charts extend. */
+  /**
+   * A substring of the workload's name or component label. Sharding and Helm charts add prefixes or
+   * suffixes.
+   */
   readonly name: string;
   readonly lease?: string;
   /** The kinds that it reconciles, as `Kind.group`. */

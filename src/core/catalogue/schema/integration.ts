@@ -50,6 +50,7 @@ export interface AssociationEntry {
   readonly informational?: boolean;
   /** Applies only to targets in the same stack, and is dropped if it forms a cycle. */
   readonly optional?: boolean;
+  /** The format of the value in `field`. See `SELECTORS`. */
   readonly selector?: (typeof SELECTORS)[number];
 }
 

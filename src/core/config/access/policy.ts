@@ -34,7 +34,7 @@ export class AccessPolicy {
     this.namespaces = stack.allow?.namespaces ?? [];
   }
 
-  /** Whether the stack is a child that acts as the agent. */
+  /** Whether the stack is a child without a service account, and so has the agent's own permissions. */
   get isChildWithAgentRights(): boolean {
     return this.#stack.parent !== undefined && this.#stack.serviceAccount === undefined;
   }
@@ -93,7 +93,8 @@ export class AccessPolicy {
   #isAgentSecret(id: ObjectId): boolean {
     const { namespace } = this.#config.agent;
     if (kindKey(id) !== "Secret" || id.namespace !== namespace) return false;
-    // A child's namespace is chosen by a committer.
+    // Only a top-level stack in the agent's namespace may read Secrets there. A child may not, because
+    // any committer can choose a child's namespace.
     const isChosenByAdministrator = this.#stack.parent === undefined;
     return (
       this.#stack.namespace !== namespace ||
@@ -107,7 +108,7 @@ export class AccessPolicy {
   }
 
   checkManifests(manifests: readonly Manifest[]): readonly Problem[] {
-    return this.#findDoubtful(manifests).flatMap(({ id, location }) => {
+    return this.#findPossiblyDenied(manifests).flatMap(({ id, location }) => {
       const reason = this.denyWrite(id);
       if (reason === undefined) return [];
       return {
@@ -118,8 +119,11 @@ export class AccessPolicy {
     });
   }
 
-  /** The manifests that are denied, or whose name another set of stacks could reserve. */
-  readonly #findDoubtful = memoizeScan((manifests: readonly Manifest[]) =>
+  /**
+   * The manifests that are denied or are in the agent's namespace. Only these are checked on every
+   * call, because the names reserved in that namespace change with the set of stacks.
+   */
+  readonly #findPossiblyDenied = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(
       ({ id }) => id.namespace === this.#config.agent.namespace || this.denyWrite(id) !== undefined,
     ),

@@ -20,21 +20,21 @@ import {
 import type { ToolObjects } from "./references.ts";
 import { TOOLS } from "./tools.ts";
 
-/** An object of a tool that becomes no stack. */
+/** A Flux or Argo CD object that is not converted to a child stack. */
 interface LeftOutObject {
   readonly id: ObjectId;
   readonly where: string;
   /** Continues the sentence "it is left out, because". */
   readonly reason: string;
-  /** Set if it declares a stack that exists already, which needs no mention. */
+  /** Set if the object declares a stack that is already running. No warning is shown for it. */
   readonly isOwn?: true;
-  /** Set if it declares the configured stack itself: the settings that the tool renders it with. */
+  /** Set if the object declares the top-level stack itself: the stack keys that the object converts to. */
   readonly ownSpec?: JsonObject;
-  /** Set if that stack is also the one that renders it. */
+  /** Set if, in addition, the object is among the top-level stack's own manifests. */
   readonly own?: OwnDeclaration;
 }
 
-/** A parent's declarations, with the settings of those that come from a tool's objects. */
+/** A parent's declarations, after Flux and Argo CD objects have been converted to stack keys. */
 export interface ConvertedDeclarations extends Declarations {
   readonly leftOut?: readonly LeftOutObject[];
   readonly warnings?: readonly Warning[];
@@ -59,11 +59,15 @@ export function listConversionWarnings({
   ];
 }
 
-/** The last conversion of a declaration. An equal one keeps its identity, which later memos rely on. */
-function slotOf(declaration: Declaration): { last: Conversion } {
+/**
+ * A mutable cell, memoized per declaration, that holds its last conversion. An equal conversion is
+ * returned as the same object, because later steps are memoized by identity.
+ */
+function conversionCacheOf(declaration: Declaration): { last: Conversion } {
   return { last: { declaration, warnings: [] } };
 }
 
+/** Fills in the `spec` of each declaration that is a Flux or Argo CD object. */
 export function convertDeclarations(
   declarations: Declarations,
   parent: StackConfig,
@@ -76,9 +80,9 @@ export function convertDeclarations(
     const { object } = declaration;
     if (object === undefined) return { declaration, warnings: [] };
     const result = convert(declaration, object, { parent, siblings, objects, memos });
-    const slot = memos.call(slotOf, declaration);
-    if (!dequal(slot.last, result)) slot.last = result;
-    return slot.last;
+    const cache = memos.call(conversionCacheOf, declaration);
+    if (!dequal(cache.last, result)) cache.last = result;
+    return cache.last;
   });
   const own = results.find(({ leftOut }) => leftOut?.own !== undefined)?.leftOut?.own;
   const children = results.flatMap(({ declaration }) => declaration ?? []);
@@ -91,7 +95,7 @@ export function convertDeclarations(
   };
 }
 
-interface Surroundings {
+interface ConversionContext {
   readonly parent: StackConfig;
   readonly siblings: readonly ToolObject[];
   readonly objects: ToolObjects;
@@ -101,24 +105,24 @@ interface Surroundings {
 function convert(
   declaration: Declaration,
   object: ToolObject,
-  surroundings: Surroundings,
+  context: ConversionContext,
 ): Conversion {
   const { id, where } = object;
-  const { parent, objects } = surroundings;
+  const { parent, objects } = context;
   if (dequal(id, parent.parent?.tool?.id)) {
     return {
       leftOut: { id, where, reason: `it is stack ${parent.name} itself`, isOwn: true },
       warnings: [],
     };
   }
-  const result = mapObject(declaration.name, object, surroundings);
+  const result = mapObject(declaration.name, object, context);
   const { mapping } = result;
   if (mapping.type === "left-out") {
     return { leftOut: { id, where, reason: mapping.reason }, warnings: [] };
   }
   if (mapping.type === "stack" && declaresConfiguredStack(mapping.spec, parent)) {
     const reason = `it is stack ${rootNameOf(parent)} itself`;
-    // `init` copies the settings into a file.
+    // `lockstep init` copies `ownSpec` into a file, so it stays empty if the object contains secrets.
     const ownSpec = object.secrets === undefined ? mapping.spec : {};
     const leftOut = { id, where, reason, isOwn: true, ownSpec } as const;
     if (parent.parent !== undefined) return { leftOut, warnings: [] };
@@ -130,11 +134,15 @@ function convert(
       warnings: [],
     };
   }
-  const isWaiting = mapping.type === "invalid" && result.hasMissed && !objects.isComplete;
+  const isWaiting = mapping.type === "invalid" && result.hasMissingReference && !objects.isComplete;
   const flagged = isWaiting ? { ...declaration, isWaiting } : declaration;
   return withFindings(flagged, object, result, parent.children?.accept);
 }
 
+/**
+ * Builds the converted declaration, with an error or warning for each field that Lockstep does not
+ * honour.
+ */
 function withFindings(
   declaration: Declaration,
   object: ToolObject,
@@ -194,21 +202,21 @@ interface MappingResult {
   readonly used: readonly ToolObject[];
   readonly conflicts: readonly Problem[];
   /** Whether an object that it refers to was not found. */
-  readonly hasMissed: boolean;
+  readonly hasMissingReference: boolean;
 }
 
-/** Maps an object, and records the objects that it refers to. */
+/** Converts a Flux or Argo CD object to stack keys, and records the objects that it refers to. */
 function mapObject(
   name: string,
   object: ToolObject,
-  { parent, siblings, objects, memos }: Surroundings,
+  { parent, siblings, objects, memos }: ConversionContext,
 ): MappingResult {
   const used = new Set([object]);
   const conflicts: Problem[] = [];
-  let hasMissed = false;
+  let hasMissingReference = false;
   function find(id: ObjectId): ToolObject | undefined {
     const [found, ...others] = objects.find(id, parent);
-    hasMissed ||= found === undefined;
+    hasMissingReference ||= found === undefined;
     if (found === undefined) return undefined;
     const other = others.find(({ body }) => !dequal(body["spec"], found.body["spec"]));
     if (other !== undefined && !used.has(found)) {
@@ -226,7 +234,7 @@ function mapObject(
     peek: (id) => objects.find(id, parent)[0],
     locate: (source) => sourceKeysOf(source, parent),
   });
-  return { mapping, used: [...used], conflicts, hasMissed };
+  return { mapping, used: [...used], conflicts, hasMissingReference };
 }
 
 function toProblem(finding: FieldFinding, object: ToolObject): Problem {

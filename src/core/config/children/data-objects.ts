@@ -7,18 +7,20 @@ import type { Declarations } from "./declarations.ts";
 import type { ChildConfig } from "./inheritance.ts";
 
 interface Tree {
-  /** It has all ancestors of the child. */
+  /** Includes all ancestors of the child. */
   readonly stacks: readonly StackConfig[];
   readonly declarationsOf: (stack: StackConfig) => Declarations | undefined;
   readonly memos: Memos;
 }
 
 /**
- * Gives a child the ConfigMaps and Secrets that it reads, if an ancestor renders them. It then needs
- * no cluster for them, and gets them with the commit that changes its declaration.
+ * Attaches the ConfigMaps and Secrets of the child's `substitute.from` and `helm.valuesFrom`, if an
+ * ancestor has them in Git. The child then need not read them from the cluster, and sees a change to
+ * them in the same commit as a change to its declaration.
  */
 export function withDataObjects(child: ChildConfig, tree: Tree): ChildConfig {
-  // Only a tool's child takes variables from Git. Other children have always read the cluster's.
+  // Only a child declared by Flux or Argo CD takes variables from Git. Others read them from the
+  // cluster.
   const substitute = child.parent.tool && child.substitute;
   const wanted = inputSourcesOf({ ...child, substitute });
   if (wanted.length === 0) return child;

@@ -39,18 +39,18 @@ export interface Declarations {
   readonly isComplete: boolean;
   /** The errors in files of declarations that cannot be parsed. */
   readonly problems?: readonly Problem[];
-  /** The files and objects that make the declarations incomplete. */
+  /** The errors of the files and objects that make `isComplete` false. */
   readonly unreadable?: readonly Problem[];
-  /** Set if only these files make them incomplete. */
+  /** The files that could not be parsed. Set only if nothing else makes `isComplete` false. */
   readonly unparsed?: readonly UnreadDeclaration[];
 }
 
 /** What is known about a declaration that cannot be parsed, or that is rejected. */
 export interface UnreadDeclaration {
   readonly file: string;
-  /** In lower case. */
+  /** The words in the declaration's text, in lower case. One of them may be a child's name. */
   readonly words: ReadonlySet<string>;
-  /** Each word, read as a path. */
+  /** The tokens in the declaration's text, normalised as paths. One of them may be a child's folder. */
   readonly paths: ReadonlySet<string>;
 }
 

@@ -9,7 +9,7 @@ export interface DocumentRef {
   readonly name: string;
 }
 
-/** The keys under which a kind and a name are no input of the declaration. */
+/** Keys whose contents are not searched for references: a `kind` and `name` there do not name an input. */
 const UNRELATED_KEYS: ReadonlySet<string> = new Set([
   "dependsOn",
   "healthChecks",

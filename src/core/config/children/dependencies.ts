@@ -4,8 +4,8 @@ import type { StackConfig } from "../agent-config.ts";
 import { type Children, declaresChildren } from "./tree.ts";
 
 /**
- * Finds the errors in the `dependsOn` of a child, which would hold it forever. A name is unknown only
- * if the declarations of all parents are known.
+ * Returns a check for cycles and unknown names in a child's `dependsOn`, which would hold the child
+ * forever. An unknown name is reported only once the declarations of all parents have been read.
  */
 export function buildDependsOnCheck(
   all: readonly StackConfig[],

@@ -5,10 +5,11 @@ import { declarationOf } from "./record.ts";
 import { isLeftOut } from "./undeclared.ts";
 
 /**
- * Makes the declarations incomplete if an ApplicationSet that has children yields none, so that none
- * is removed. A moved folder or a typo in a selector is more likely than the wish to delete them all.
+ * Marks the declarations as incomplete if an ApplicationSet that had children now generates none, so
+ * that no child is removed. A moved folder or a typo in a selector is the likelier cause.
  *
- * @param recorded The children whose state names this parent. They survive a restart.
+ * @param recorded The children whose state ConfigMap names this parent, so the check works after a
+ * restart.
  */
 export function holdEmptiedSet<Found extends ConvertedDeclarations>(
   declarations: Found,

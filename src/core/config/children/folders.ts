@@ -56,7 +56,10 @@ export function isFolderDeclaration({ file, where }: Declaration): boolean {
   return file === where;
 }
 
-/** A document for a folder keeps the folder's namespace unless it sets one, so that adding it moves nothing. */
+/**
+ * Adds a folder's default settings to the Stack document for that folder, unless the document sets a
+ * namespace. Adding a document therefore does not move objects to another namespace.
+ */
 export function withFolderDefaults(document: Declaration, folder: Declaration): Declaration {
   if ("namespace" in document.spec || !STRING_CHECKS.label(folder.name).ok) return document;
   return { ...document, spec: { ...folder.spec, ...document.spec } };

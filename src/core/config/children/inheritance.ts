@@ -21,7 +21,7 @@ import { toolsOf } from "./tools.ts";
 /** A validated declaration. */
 export interface DeclaredStack {
   readonly declaration: Declaration;
-  /** Its settings, with defaults for the keys that it does not set. */
+  /** The declaration's own settings, with schema defaults for the keys that it does not set. */
   readonly own: StackConfig;
 }
 
@@ -95,7 +95,7 @@ export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildCo
     children:
       info.tool === undefined ? mergeChildren(parent.children, own.children) : parent.children,
     reports: sharesCommit ? parent.reports : withoutValues(parent.reports),
-    // The configured stack handles promotion and previews for all its descendants.
+    // The top-level stack handles promotion and previews for all its descendants.
     promote: undefined,
     previews: undefined,
   };
@@ -107,7 +107,7 @@ function describeChild(
   sharesCommit: boolean,
 ): ChildInfo {
   const { file, tool } = declared.declaration;
-  // A tool's object inherits no variables, and so no secrets.
+  // A child declared by Flux or Argo CD inherits no variables, and so none of the parent's secrets.
   const { secrets } = declared.declaration.object ?? (tool ? {} : (parent.parent ?? {}));
   const isChartOnly = declared.own.helm.chart !== undefined && !sets(declared, "source", "path");
   const tools = toolsOf(parent).map(({ name }) => name);
@@ -134,8 +134,9 @@ function inheritSuspension(
 }
 
 /**
- * The settings that a declaration starts from. In Flux and Argo CD, an object takes none from the
- * one that applied it, and may itself apply more of them.
+ * The settings that a declaration inherits. A Flux or Argo CD object takes no settings from the object
+ * that applied it, so it starts from `defaultsOf(parent)`. It keeps `children.from`, because it may
+ * apply further Flux or Argo CD objects.
  */
 export function baseOf(parent: StackConfig, { tool }: Declaration): StackConfig {
   if (tool === undefined) return parent;
@@ -161,7 +162,10 @@ function followsParent(source: SourceConfig, declared: DeclaredStack): boolean {
   );
 }
 
-/** Another repository or ref. The parent's token goes only to the parent's own server. */
+/**
+ * The source of a child in another repository or ref. The parent's token goes only to the parent's
+ * server.
+ */
 function otherSource({ source, remotes }: StackConfig, own: SourceConfig): SourceConfig {
   const { url, branch, tag, semver, commit, revision, artifact, path } = own;
   const location = { url, branch, tag, semver, commit, revision, artifact, path };
@@ -181,7 +185,10 @@ function otherSource({ source, remotes }: StackConfig, own: SourceConfig): Sourc
   return { ...location, ...trust, username, tokenFile, tokenEnv, caFile };
 }
 
-/** A Secret replaces all inherited credentials. */
+/**
+ * Applies the child's `secretRef` and `certSecretRef`. A `secretRef` replaces all inherited
+ * credentials.
+ */
 function withSecrets(
   source: SourceConfig,
   { secretRef, certSecretRef }: SourceConfig,
@@ -192,7 +199,10 @@ function withSecrets(
   return { ...trusted, ...tokens, sshKeyFile: undefined, secretRef };
 }
 
-/** A Secret adds to the inherited keys. It does not give a child the agent's own. */
+/**
+ * The keys in a child's `decryption.secretRef` add to the inherited ones. If the parent does not
+ * decrypt, the child gets only that Secret's keys, and not the agent's.
+ */
 function mergeDecryption(parent: StackConfig, own: StackConfig): Pick<StackConfig, "decryption"> {
   if (own.decryption?.secretRef === undefined) return {};
   return { decryption: { ...(parent.decryption ?? { hasOnlySecret: true }), ...own.decryption } };
@@ -206,7 +216,10 @@ function serverOf(url: string): (RemoteHost & { readonly scheme: string }) | und
   return { scheme, host, port };
 }
 
-/** An account without a namespace is in the child's, which may be inherited. */
+/**
+ * The declared service account. If it names no namespace, it is in the child's (possibly inherited)
+ * one.
+ */
 function accountOf(
   { declaration, own }: DeclaredStack,
   namespace: string,
@@ -229,7 +242,10 @@ function mergeVariables(parent: StackConfig, own: StackConfig): StackConfig["sub
   };
 }
 
-/** An empty list allows everything, so it never replaces the parent's. */
+/**
+ * Combines `allow` lists. An empty list allows everything, so the child's never replaces the parent's
+ * if empty.
+ */
 function narrowAllow(
   parent: StackConfig["allow"],
   own: StackConfig["allow"],
@@ -245,7 +261,7 @@ function narrowAllow(
   };
 }
 
-/** No kind of a child has a stronger mode than the child, and no child a stronger one than its parent. */
+/** Caps the child's `mode` at its parent's, and each per-kind entry of `modes` at the child's `mode`. */
 function limitModes(parent: StackConfig, wanted: Mode): Pick<StackConfig, "mode" | "modes"> {
   const mode = weakerOf(parent.mode, wanted);
   return {
@@ -254,12 +270,18 @@ function limitModes(parent: StackConfig, wanted: Mode): Pick<StackConfig, "mode"
   };
 }
 
-/** Reports go to the configured stack's repository, whose readers may not be those of another source. */
+/**
+ * Turns off field values and pull requests for a child with another source. Reports go to the top-level
+ * stack's repository, whose readers may have no access to the child's.
+ */
 function withoutValues(reports: StackConfig["reports"]): StackConfig["reports"] {
   return { ...reports, values: false, pullRequest: undefined };
 }
 
-/** Below a manual stack, every stack is manual, because its declaration is a change of that stack. */
+/**
+ * All descendants of a stack with `apply.manual` are manual too, because a change to their declarations
+ * is a change to that stack.
+ */
 function mergeApply(
   base: StackConfig["apply"],
   { force, selfHeal, manual }: StackConfig["apply"],
@@ -274,17 +296,17 @@ function mergeApply(
 }
 
 /**
- * A child's windows add to its ancestors', so they can only narrow them. The windows of an Application
- * come from its project, and do not concern the objects that it applies.
+ * Adds a child's windows to its ancestors', so a child can only narrow them. The windows of an Argo CD
+ * Application come from its project, and are not passed on to the Applications that it applies.
  */
 function mergeWindows(
   declarer: StackConfig,
   own: StackConfig,
   { tool }: ChildInfo,
 ): StackConfig["windows"] {
-  const keepsOwn = tool !== undefined && declarer.parent?.tool !== undefined;
+  const skipsDeclarerWindows = tool !== undefined && declarer.parent?.tool !== undefined;
   const inherited = (declarer.windows ?? [])
-    .filter(({ inheritedFrom }) => inheritedFrom !== undefined || !keepsOwn)
+    .filter(({ inheritedFrom }) => inheritedFrom !== undefined || !skipsDeclarerWindows)
     .map((each) => ({ ...each, inheritedFrom: each.inheritedFrom ?? declarer.name }));
   return inherited.length === 0 ? own.windows : [...inherited, ...(own.windows ?? [])];
 }

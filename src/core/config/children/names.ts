@@ -7,7 +7,10 @@ import { STRING_CHECKS } from "../values/text.ts";
 import type { Declaration, Declarations } from "./declarations.ts";
 import { isFolderDeclaration } from "./folders.ts";
 
-/** By stack name, what the ConfigMap `lockstep-<name>` is. A `foreign` one is not a child's state. */
+/**
+ * For each stack name, the child that the ConfigMap `lockstep-<name>` records. `foreign` means that the
+ * ConfigMap exists but is not a child's state.
+ */
 export type StateOwners = ReadonlyMap<string, RecordedChild | "foreign">;
 
 type FindStack = (name: string) => StackConfig | undefined;
@@ -20,7 +23,7 @@ export interface NameInput {
   readonly states?: StateOwners | undefined;
 }
 
-/** The configured stack at the top of a stack's lineage. */
+/** The name of the stack's top-level ancestor, or its own name if it has no parent. */
 export function rootNameOf({ name, parent }: Pick<StackConfig, "name" | "parent">): string {
   return parent?.lineage[0] ?? name;
 }
@@ -41,7 +44,10 @@ export function mayExchangeChildren(a: StackConfig, b: StackConfig): boolean {
   return dequal(rights, otherRights);
 }
 
-/** Why a parent's child may not use the state that exists under its name; `undefined` if it may. */
+/**
+ * Why a child of `parent` may not reuse the existing state ConfigMap of its name; `undefined` if it
+ * may.
+ */
 export function findStateConflict(
   name: string,
   owner: Pick<ChildRecord, "parent"> | "foreign" | undefined,
@@ -52,8 +58,8 @@ export function findStateConflict(
     return undefined;
   }
   if (owner !== "foreign") {
-    const holder = isNamed(parent, owner.parent) ? parent : findStack(owner.parent);
-    if (holder !== undefined && mayExchangeChildren(holder, parent)) return undefined;
+    const currentParent = isNamed(parent, owner.parent) ? parent : findStack(owner.parent);
+    if (currentParent !== undefined && mayExchangeChildren(currentParent, parent)) return undefined;
   }
   const user = owner === "foreign" ? "another stack, or the agent" : `a child of ${owner.parent}`;
   return {
@@ -72,36 +78,39 @@ function checkName(declaration: Declaration): Problem | undefined {
   return { where, what: `the stack's name ${checked.what}`, expected: checked.expected + hint };
 }
 
-/** Gives each name to one stack, within the limits of each configured stack. */
+/** Assigns each name to at most one stack, and enforces each top-level stack's `children.limit`. */
 export class StackNames {
   readonly #input: NameInput;
   readonly #findPrevious: FindStack;
-  readonly #used: Set<string>;
+  readonly #usedNames: Set<string>;
   readonly #countByRoot = new Map<string, number>();
 
   constructor(input: NameInput, findPrevious: FindStack) {
     this.#input = input;
     this.#findPrevious = findPrevious;
-    this.#used = new Set(input.configured.flatMap((each) => [each.name, ...each.renamedFrom]));
+    this.#usedNames = new Set(input.configured.flatMap((each) => [each.name, ...each.renamedFrom]));
   }
 
   isNew(name = ""): boolean {
     return this.#findPrevious(name) === undefined && this.#input.states?.has(name) !== true;
   }
 
-  /** Takes the name for a child that is not declared. @returns false if a stack has it. */
+  /**
+   * Reserves the name of a child that has state but no declaration. Returns false if it is taken or
+   * invalid.
+   */
   claimUndeclared(name: string): boolean {
-    if (this.#used.has(name) || !STRING_CHECKS.stackName(name).ok) return false;
-    this.#used.add(name);
+    if (this.#usedNames.has(name) || !STRING_CHECKS.stackName(name).ok) return false;
+    this.#usedNames.add(name);
     return true;
   }
 
-  /** @returns why the declaration cannot have its name. */
+  /** Reserves the declaration's name, or returns the reason why it cannot be used. */
   claim(parent: StackConfig, declaration: Declaration): Problem | undefined {
     const invalid = checkName(declaration);
     if (invalid !== undefined) return invalid;
     const { name, where } = declaration;
-    if (this.#used.has(name) || this.#isKeptByOther(name, parent)) {
+    if (this.#usedNames.has(name) || this.#isKeptByOther(name, parent)) {
       return {
         where,
         what: `the name ${name} is used by another stack`,
@@ -123,7 +132,7 @@ export class StackNames {
       return { where, what, expected: "fewer levels, or a higher children.limit.depth" };
     }
     this.#countByRoot.set(root, count);
-    this.#used.add(name);
+    this.#usedNames.add(name);
     return undefined;
   }
 
@@ -131,20 +140,22 @@ export class StackNames {
   #isKeptByOther(name: string, parent: StackConfig): boolean {
     const owner = this.#input.states?.get(name);
     const recordedName = owner === "foreign" ? undefined : owner?.parent;
-    const holderName = this.#findPrevious(name)?.parent?.name ?? recordedName ?? parent.name;
-    const holder = isNamed(parent, holderName) ? undefined : this.#findPrevious(holderName);
-    if (holder === undefined || holder.parent?.isRemoved === true) return false;
+    const currentParentName = this.#findPrevious(name)?.parent?.name ?? recordedName ?? parent.name;
+    const currentParent = isNamed(parent, currentParentName)
+      ? undefined
+      : this.#findPrevious(currentParentName);
+    if (currentParent === undefined || currentParent.parent?.isRemoved === true) return false;
     return (
-      declaresChildren(holder) &&
-      !this.#isBeingRemoved(holder, parent) &&
-      this.#mayDeclare(holder, name)
+      declaresChildren(currentParent) &&
+      !this.#isBeingRemoved(currentParent, parent) &&
+      this.#mayDeclare(currentParent, name)
     );
   }
 
   /**
-   * Whether `ancestor` no longer declares the child that `stack` is, or is below. That child counts
-   * as removed only once no declaration is rejected, so its own outdated declarations must not
-   * cause a rejection.
+   * Whether `stack`, or one of its ancestors, is a child that `ancestor` no longer declares. That child
+   * counts as removed only once none of `ancestor`'s declarations is rejected, so the names that it
+   * still declares must not cause a rejection.
    */
   #isBeingRemoved(stack: StackConfig, ancestor: StackConfig): boolean {
     const path = [...(stack.parent?.lineage ?? []), stack.name];

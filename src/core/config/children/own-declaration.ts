@@ -17,7 +17,10 @@ export const OWN_KEYS = [
   "helm",
 ] as const;
 
-/** Whether the settings are for the folder that the configured stack reads, as after `flux bootstrap`. */
+/**
+ * Whether `spec` points at the top-level stack's own folder, like the Kustomization of
+ * `flux bootstrap`.
+ */
 export function declaresConfiguredStack(spec: JsonObject, parent: StackConfig): boolean {
   const { source: root } = defaultsOf(parent);
   const path = textAt(spec, "source", "path");
@@ -32,12 +35,15 @@ export function declaresConfiguredStack(spec: JsonObject, parent: StackConfig): 
   );
 }
 
-/** What that object means for the others in the folder, which the tool applies through it. */
+/**
+ * The effect of a Flux or Argo CD object that declares the top-level stack itself. Flux or Argo CD
+ * would apply the folder's other declarations through that object, so its limits apply to them too.
+ */
 export interface OwnDeclaration {
   readonly problems: readonly Problem[];
-  /** The sentence that names what suspends it, if anything does. */
+  /** Set if the object is suspended: a sentence that names the setting. */
   readonly suspension: string | undefined;
-  /** Why it does not prune, if it does not. */
+  /** Set if the object does not prune: a sentence that names the setting. */
   readonly pruneBan: string | undefined;
 }
 
@@ -55,6 +61,7 @@ export function readOwnDeclaration(
   };
 }
 
+/** Passes the errors, suspension and prune setting of an `OwnDeclaration` on to a child's declaration. */
 export function withOwnLimits(
   declaration: Declaration,
   { problems, pruneBan, suspension }: OwnDeclaration,
@@ -75,8 +82,8 @@ export function withOwnLimits(
 }
 
 /**
- * The settings of that object which the configured stack lacks. Without them, the stack would not
- * render what the tool renders.
+ * Reports each render setting in which the top-level stack differs from the object that declares it.
+ * With such a difference, Lockstep would not render what Flux or Argo CD renders.
  */
 function findOwnDifferences(
   object: ToolObject,
@@ -113,7 +120,7 @@ function selectsOtherFiles({ source: own }: StackConfig, { source }: StackConfig
   );
 }
 
-/** The release's name is left out, because Argo CD gives one to every Application. */
+/** Compares Helm values. The release name is ignored, because Argo CD sets one for every Application. */
 function hasOtherValues({ helm: wanted }: StackConfig, { helm }: StackConfig): boolean {
   const isSet = wanted.valuesFiles.length + Object.keys(wanted.values).length > 0;
   return (

@@ -6,16 +6,16 @@ import { hasSameCommits } from "../tools/repositories.ts";
 import { wildcards } from "./folders.ts";
 import { type ChildConfig, type DeclaredStack, sets } from "./inheritance.ts";
 
-interface Request {
+interface ChildRequest {
   readonly parent: StackConfig;
   readonly child: ChildConfig;
   readonly declared: DeclaredStack;
   readonly agentNamespace: string;
 }
 
-type Refusal = Omit<Problem, "where">;
+type Denial = Omit<Problem, "where">;
 
-const CHECKS: readonly ((request: Request) => Refusal | undefined)[] = [
+const CHECKS: readonly ((request: ChildRequest) => Denial | undefined)[] = [
   checkRepository,
   checkPath,
   checkServiceAccount,
@@ -28,14 +28,17 @@ const CHECKS: readonly ((request: Request) => Refusal | undefined)[] = [
   checkSelfHeal,
 ];
 
-/** What a declaration asks for that its parent does not have, or may not pass on. */
-export function findPermissionErrors(request: Request): readonly Problem[] {
+/** Reports each right that a declaration asks for but that its parent lacks or may not pass on. */
+export function findPermissionErrors(request: ChildRequest): readonly Problem[] {
   const { where } = request.declared.declaration;
   return CHECKS.flatMap((check) => check(request) ?? []).map((each) => ({ where, ...each }));
 }
 
-/** Another ref counts too, because it may not be reviewed as the parent's branch is. */
-function checkRepository({ parent, child }: Request): Refusal | undefined {
+/**
+ * Another repository must be in `children.allow.repositories`. So must another ref of the parent's
+ * repository, because that ref may not be reviewed as the parent's branch is.
+ */
+function checkRepository({ parent, child }: ChildRequest): Denial | undefined {
   // An artifact's host must be in `source.allowHosts`, like a chart's.
   if (child.parent.sharesCommit || child.source.artifact !== undefined) return undefined;
   if (hasSameCommits(child.source, defaultsOf(parent).source)) return undefined;
@@ -59,7 +62,7 @@ function withoutGitSuffix(url: string): string {
   return url.replace(/\/$/, "").replace(/\.git$/, "");
 }
 
-function checkPath({ child, declared }: Request): Refusal | undefined {
+function checkPath({ child, declared }: ChildRequest): Denial | undefined {
   const { sharesCommit, isChartOnly, file } = child.parent;
   if (!sharesCommit || isChartOnly === true || child.parent.tool !== undefined) return undefined;
   if (!sets(declared, "source", "path")) {
@@ -73,13 +76,13 @@ function checkPath({ child, declared }: Request): Refusal | undefined {
   };
 }
 
-function checkServiceAccount({ parent, child }: Request): Refusal | undefined {
+function checkServiceAccount({ parent, child }: ChildRequest): Denial | undefined {
   const [inherited, wanted] = [parent, child].map(
     ({ serviceAccount }) => serviceAccount && `${serviceAccount.namespace}/${serviceAccount.name}`,
   );
   if (wanted === undefined || wanted === inherited) return undefined;
-  // A tenant must not become another tenant, so only a configured stack, or one with the agent's
-  // identity, may choose a child's account.
+  // A tenant must not become another tenant, so only a top-level stack, or a child without a service
+  // account, may choose its children's accounts.
   const mayChoose = parent.parent === undefined || inherited === undefined;
   const isListed = parent.children?.allow.serviceAccounts.some((each) =>
     new RegExp(`^${wildcards(each, "[^/]*")}$`).test(wanted),
@@ -93,7 +96,7 @@ function checkServiceAccount({ parent, child }: Request): Refusal | undefined {
   };
 }
 
-function checkNamespaces({ parent, child }: Request): Refusal | undefined {
+function checkNamespaces({ parent, child }: ChildRequest): Denial | undefined {
   const allowed = parent.allow?.namespaces ?? [];
   const added = child.allow?.namespaces.find((each) => !allowed.includes(each));
   if (allowed.length === 0 || added === undefined) return undefined;
@@ -103,8 +106,11 @@ function checkNamespaces({ parent, child }: Request): Refusal | undefined {
   };
 }
 
-/** With only `allow.namespaces`, cluster-scoped kinds are denied, and listing one would allow it. */
-function checkKinds({ parent, child }: Request): Refusal | undefined {
+/**
+ * A child may not add to `allow.kinds`. That holds even if the parent has only `allow.namespaces`:
+ * cluster-scoped kinds are then denied, and listing one would allow it.
+ */
+function checkKinds({ parent, child }: ChildRequest): Denial | undefined {
   const { namespaces = [], kinds = [] } = parent.allow ?? {};
   const added = child.allow?.kinds.find((each) => !kinds.includes(each));
   if (namespaces.length + kinds.length === 0 || added === undefined) return undefined;
@@ -114,8 +120,15 @@ function checkKinds({ parent, child }: Request): Refusal | undefined {
   };
 }
 
-/** Sources of variables and values are exempt from `allow`, because an administrator normally lists them. */
-function checkVariableSources({ child, declared, agentNamespace }: Request): Refusal | undefined {
+/**
+ * Checks `substitute.from` and `helm.valuesFrom` against `allow`. `AccessPolicy` exempts these reads,
+ * because an administrator normally lists them, but in a child any committer can.
+ */
+function checkVariableSources({
+  child,
+  declared,
+  agentNamespace,
+}: ChildRequest): Denial | undefined {
   const { namespaces = [], kinds = [] } = child.allow ?? {};
   const { substitute, helm } = declared.own;
   const refused = [
@@ -135,7 +148,7 @@ function checkVariableSources({ child, declared, agentNamespace }: Request): Ref
   );
 }
 
-function checkSelfHeal({ parent, declared }: Request): Refusal | undefined {
+function checkSelfHeal({ parent, declared }: ChildRequest): Denial | undefined {
   const isAllowed = parent.allowSkip || parent.apply.selfHeal === false;
   if (isAllowed || declared.own.apply.selfHeal !== false) return undefined;
   return {
@@ -144,8 +157,11 @@ function checkSelfHeal({ parent, declared }: Request): Refusal | undefined {
   };
 }
 
-/** The declaring stack reads them, so its limits count. */
-function checkSecretRefs({ parent, declared, agentNamespace }: Request): Refusal | undefined {
+/**
+ * Checks the Secrets that the declaration names against the parent's `allow`, because the parent reads
+ * them.
+ */
+function checkSecretRefs({ parent, declared, agentNamespace }: ChildRequest): Denial | undefined {
   const { namespaces = [], kinds = [] } = parent.allow ?? {};
   const refused = listSecretUses(declared.own).find(
     ({ ref: { namespace } }) =>
@@ -161,7 +177,7 @@ function checkSecretRefs({ parent, declared, agentNamespace }: Request): Refusal
   );
 }
 
-function checkIgnore({ parent, declared }: Request): Refusal | undefined {
+function checkIgnore({ parent, declared }: ChildRequest): Denial | undefined {
   if (parent.allowSkip || declared.own.ignore.length === 0) return undefined;
   return {
     what: "spec.ignore is not allowed, because the parent has allowSkip: false",
@@ -169,8 +185,8 @@ function checkIgnore({ parent, declared }: Request): Refusal | undefined {
   };
 }
 
-/** Helm's records there would tell a tenant the objects of another one's release. */
-function checkStorageNamespace({ child }: Request): Refusal | undefined {
+/** Helm's release records in a namespace outside `allow` would reveal another tenant's objects. */
+function checkStorageNamespace({ child }: ChildRequest): Denial | undefined {
   const { storageNamespace } = child.helm;
   const allowed = child.allow?.namespaces ?? [];
   if (storageNamespace === undefined || allowed.length === 0) return undefined;

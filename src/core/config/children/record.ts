@@ -20,13 +20,15 @@ const toolSchema = z.object({
 });
 
 /**
- * Records the rights that the child has, whether declared or inherited, so that its prune cannot
- * use rights that the parent gains later.
+ * Builds the record of a child that its state ConfigMap stores, from which the child is pruned once Git
+ * no longer declares it. The record includes inherited rights, so that this prune cannot use rights
+ * that the parent gains later.
  *
  * @param declared The valid declaration's `spec`, if there is one.
  */
 export function recordOf(child: ChildConfig, declared: JsonObject | undefined): ChildRecord {
-  // The record of a child that never had a valid declaration must be valid too.
+  // A child that never had a valid declaration gets a placeholder path, so that its record passes
+  // validation.
   const spec: JsonObject = declared ?? { source: { path: "(unknown)" } };
   const { parent, serviceAccount, helm } = child;
   const settings = {
@@ -34,7 +36,7 @@ export function recordOf(child: ChildConfig, declared: JsonObject | undefined): 
     tool: parent.tool,
     sharesCommit: parent.sharesCommit,
     spec: {
-      // An orphan's mode annotation is read from the commit that it was applied at.
+      // Pruning needs the source, to read an orphan's mode annotation from the commit that applied it.
       source: spec["source"],
       helm: {
         chart: helm.chart && withAccount(helm.chart, undefined),
@@ -44,7 +46,7 @@ export function recordOf(child: ChildConfig, declared: JsonObject | undefined): 
       namespace: child.namespace,
       serviceAccount: serviceAccount && `${serviceAccount.namespace}/${serviceAccount.name}`,
       allow: child.allow,
-      // The parent's mode at the time of the removal limits it.
+      // Only the declared mode is stored. It is capped at the parent's mode when the child is removed.
       mode: spec["mode"],
       prune: { enabled: parent.tool?.prunesOnRemoval ?? child.prune.isEnabled },
       dependsOn: spec["dependsOn"],
@@ -67,12 +69,13 @@ function withInheritedManual(spec: JsonObject, { apply }: ChildConfig): JsonObje
  * Secret has them.
  */
 function withoutInputs(spec: JsonObject): JsonObject {
-  // A template holds the values of its Applications.
+  // An ApplicationSet is not stored at all, because its template contains its Applications' values.
   if ("applicationSet" in spec) return {};
   const { helm: _, substitute: __, kustomize, commonMetadata, ...keys } = spec;
   const { values, parameters, postRenderers, ...helm } = objectAt(spec, "helm") ?? {};
   const { vars, ...substitute } = objectAt(spec, "substitute") ?? {};
-  // Its children inherit the variables, and would render a new commit without them.
+  // A parent with variables is not stored either. Its children inherit the variables, and would render
+  // new commits without them.
   if (vars !== undefined && "children" in spec) return {};
   return {
     declared: { ...keys, helm, ...("substitute" in spec && { substitute }) },
@@ -100,9 +103,9 @@ export function hasPlaceholderSettings({ parent }: StackConfig): boolean {
 }
 
 /**
- * The namespace, mode and path that a child's revision was applied with. With other values, the
- * recorded revision would produce objects or writes that no commit has asked for. Empty for a
- * configured stack.
+ * The namespace, mode and path that a child's revision was applied with, as one string to compare. If
+ * they change, the recorded revision would produce objects or writes that no commit has asked for.
+ * Empty for a top-level stack or a removed child.
  */
 export function describeTarget({ parent, source, namespace, mode }: StackConfig): string {
   return parent === undefined || parent.isRemoved ? "" : `${namespace} ${mode} ${source.path}`;

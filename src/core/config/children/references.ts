@@ -13,9 +13,12 @@ interface Entry {
   readonly stack: StackConfig;
 }
 
-/** The tools' objects in all stacks. One often refers to another in a different stack, such as its source. */
+/**
+ * An index of the Flux and Argo CD objects in all stacks. An object often refers to one in another
+ * stack, as a HelmRelease does to its HelmRepository.
+ */
 export class ToolObjects {
-  /** False while a stack that may have more of them is starting. */
+  /** False while a stack that may declare more objects has not read its first commit. */
   readonly isComplete: boolean;
   readonly #entries: readonly Entry[];
   readonly #byName: ReadonlyMap<string, readonly Entry[]>;
@@ -53,18 +56,20 @@ export class ToolObjects {
   }
 
   /**
-   * The objects of this id that a stack may use: that of the nearest stack in its lineage, or else
-   * those of all other stacks that it can trust. A namespace of `*` matches any.
+   * The objects with this id that `referrer` may use: those in the stack itself or its nearest ancestor
+   * that has any, or else those in all stacks that it trusts. A namespace of `*` matches any.
    */
-  find(id: ObjectId, user: StackConfig): readonly ToolObject[] {
+  find(id: ObjectId, referrer: StackConfig): readonly ToolObject[] {
     const entries = (this.#byName.get(keyOf(id)) ?? []).filter(({ object }) =>
       ["*", object.id.namespace].includes(id.namespace),
     );
-    const nearest = [...(user.parent?.lineage ?? []), user.name].findLast((name) =>
+    const nearest = [...(referrer.parent?.lineage ?? []), referrer.name].findLast((name) =>
       entries.some(({ stack }) => stack.name === name),
     );
     return entries
-      .filter(({ stack }) => (nearest === undefined ? trusts(user, stack) : stack.name === nearest))
+      .filter(({ stack }) =>
+        nearest === undefined ? trusts(referrer, stack) : stack.name === nearest,
+      )
       .map(({ object }) => object);
   }
 }
@@ -81,9 +86,12 @@ function rightsOf(stack: StackConfig): Pick<StackConfig, "allow" | "serviceAccou
   return { name, root: rootNameOf(stack), serviceAccount, allow: defaultsOf(stack).allow };
 }
 
-/** A tenant must not choose the source of a stack that has more rights than the tenant. */
-function trusts(user: StackConfig, other: StackConfig): boolean {
-  const [own, others] = [rightsOf(user), rightsOf(other)];
+/**
+ * Whether `referrer` may use the objects of `other`. A tenant must not be able to choose the source of
+ * a stack that has more rights.
+ */
+function trusts(referrer: StackConfig, other: StackConfig): boolean {
+  const [own, others] = [rightsOf(referrer), rightsOf(other)];
   return (
     own.root === others.root &&
     (others.serviceAccount === undefined || dequal(own.serviceAccount, others.serviceAccount)) &&

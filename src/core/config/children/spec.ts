@@ -69,8 +69,8 @@ export function parseSpec(
   { name, spec, where }: Declaration,
   parentUrl: string,
 ): Parsed<StackConfig> {
-  const refusals = findRefusedKeys(spec, where);
-  if (refusals.length > 0) return { ok: false, problems: refusals };
+  const keyErrors = findRefusedKeys(spec, where);
+  if (keyErrors.length > 0) return { ok: false, problems: keyErrors };
   const stack: JsonObject = {
     ...spec,
     name,
@@ -81,10 +81,14 @@ export function parseSpec(
   const input = configFileSchema.shape.stacks.element.safeParse(stack);
   const problems = [
     ...(input.error?.issues ?? []).flatMap((issue) =>
-      describeIssue({ ...issue, path: ["stacks", 0, ...issue.path] }, at(stack, where), KEY_PREFIX),
+      describeIssue(
+        { ...issue, path: ["stacks", 0, ...issue.path] },
+        asConfigFile(stack, where),
+        KEY_PREFIX,
+      ),
     ),
     // The names in `dependsOn` are checked while the child runs, because they may be declared later.
-    ...findConflicts(at({ ...stack, dependsOn: [] }, where), KEY_PREFIX),
+    ...findConflicts(asConfigFile({ ...stack, dependsOn: [] }, where), KEY_PREFIX),
   ];
   if (!input.success || problems.length > 0) return { ok: false, problems };
   return { ok: true, value: normaliseStack(input.data, "") };
@@ -109,8 +113,8 @@ export function findRefusedKeys(spec: JsonObject, where: string): readonly Probl
   });
 }
 
-/** A file with this one stack, in which every key is at the declaration's location. */
-function at(stack: JsonObject, where: string): LocatedYaml {
+/** Wraps the stack as a configuration file in which every key is reported at `where`. */
+function asConfigFile(stack: JsonObject, where: string): LocatedYaml {
   const json = { stacks: [stack] };
   return {
     json,

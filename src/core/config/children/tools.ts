@@ -13,7 +13,7 @@ export const TOOLS: Readonly<Record<ToolName, Tool>> = {
   argocd: withSecretGuard(ARGO_CD),
 };
 
-/** The tools among the entries of `children.from`. */
+/** The GitOps tools (Flux, Argo CD) that `children.from` lists. */
 export function toolsIn(from: readonly string[] = []): readonly Tool[] {
   return Object.values(TOOLS).filter(({ name }) => from.includes(name));
 }
@@ -23,14 +23,20 @@ export function toolsOf({ children, parent }: StackConfig): readonly Tool[] {
   return toolsIn([...(children?.from ?? []), ...(parent?.tools ?? [])]);
 }
 
-/** Whether an object belongs to one of the tools, and so is never applied. */
+/**
+ * Whether an object is a Flux or Argo CD resource, or part of their installation. Neither is ever
+ * applied.
+ */
 export function belongsToTool(manifest: ParsedManifest, tools: readonly Tool[]): boolean {
   return tools.some(
     ({ tables, isInstallation }) => tables.has(kindKey(manifest.id)) || isInstallation(manifest),
   );
 }
 
-/** `undefined` unless one of the tools has a table for the object's kind. */
+/**
+ * Reads a manifest as a Flux or Argo CD object. Returns `undefined` if none of `tools` supports its
+ * kind.
+ */
 export function readToolObject(
   manifest: ParsedManifest,
   tools: readonly Tool[],
@@ -52,7 +58,10 @@ export function readToolObject(
   };
 }
 
-/** The object's stacks, without their settings. Those may depend on objects of other stacks. */
+/**
+ * One declaration for each stack that the object declares. `spec` stays empty until
+ * `convertDeclarations` runs, because it may depend on objects in other stacks.
+ */
 export function declareToolObject(object: ToolObject): readonly Declaration[] {
   const { file, where } = object;
   return TOOLS[object.tool]

@@ -31,7 +31,10 @@ export { declaresChildren, rootNameOf } from "./names.ts";
 
 /** The children of one parent. */
 export interface Children extends Pick<ConvertedDeclarations, "leftOut" | "warnings"> {
-  /** Those with a usable name. An invalid one has `parent.invalid`, and a removed one `parent.isRemoved`. */
+  /**
+   * The children with a usable name. An invalid one has `parent.invalid`, a removed one
+   * `parent.isRemoved`.
+   */
   readonly stacks: readonly ChildConfig[];
   /** The declarations, valid or not. */
   readonly declared: readonly Declaration[];
@@ -40,15 +43,15 @@ export interface Children extends Pick<ConvertedDeclarations, "leftOut" | "warni
   /** Whether a stack that is not in `stacks` is certainly not declared. */
   readonly isComplete: boolean;
   /**
-   * Whether one child is certainly not declared. A broken declaration protects only the children
-   * that it may refer to.
+   * Whether the given child is certainly not declared. A broken declaration prevents the removal only
+   * of the children that it may refer to.
    */
   readonly isUndeclared: (child: ChildOrigin) => boolean;
 }
 
-/** The configured stacks, and all stacks that they declare. */
+/** The top-level stacks of the configuration file, and all their descendants. */
 export interface StackTree {
-  /** The configured stacks, then their children, level by level. */
+  /** The top-level stacks, then their children, level by level. */
   readonly stacks: readonly StackConfig[];
   /** By the parent's name. A parent whose declarations are unknown has no entry. */
   readonly children: ReadonlyMap<string, Children>;
@@ -61,11 +64,11 @@ export interface StackTree {
 
 interface TreeInput extends NameInput {
   readonly agentNamespace: string;
-  /** With the same memos, an unchanged declaration gives the same settings, which are cheap to compare. */
+  /** Memoizes across builds, so an unchanged declaration yields the identical settings object. */
   readonly memos: Memos;
-  /** A child of the previous tree keeps its name, and its last valid settings. */
+  /** The result of the previous build. Its children keep their names and their last valid settings. */
   readonly previous?: StackTree | undefined;
-  /** Whether a parent has yet to read its first commit, or to fail. */
+  /** Whether a parent is still reading its first commit. */
   readonly isStarting?: (parent: StackConfig) => boolean;
 }
 
@@ -79,7 +82,8 @@ export function buildStackTree(input: TreeInput): StackTree {
     );
     return last?.equals(found) === true ? last : found;
   }
-  // An object may refer to one in a stack that the same build adds or removes.
+  // A Flux or Argo CD object may refer to an object in a stack that this build adds or removes, so
+  // build again until the index of objects stops changing.
   let toolObjects = index(previous?.stacks ?? configured, previous?.toolObjects);
   for (let round = 1; ; round += 1) {
     const tree = new TreeBuilder(input, toolObjects).build();
@@ -126,7 +130,8 @@ class TreeBuilder {
     const stacks = this.#stacks;
     let readCount = 0;
     for (const parent of stacks) {
-      // All known declarations come first, because a child may have moved to another parent.
+      // Add all declared children before undeclared ones, because a child may have moved to another
+      // parent.
       for (let next = stacks[readCount]; next !== undefined; next = stacks[readCount]) {
         this.#addDeclared(next);
         readCount += 1;
@@ -168,7 +173,7 @@ class TreeBuilder {
         unusable.push(declaration, ...duplicates);
         continue;
       }
-      const { child, source } = resolve(parent, declaration, duplicates, this.#input);
+      const { child, source } = resolveChild(parent, declaration, duplicates, this.#input);
       const formerName = findFormerName(child);
       found.push(formerName === undefined ? child : withChildInfo(child, { formerName }));
       if (source !== undefined) this.#lastGood.set(child.name, source);
@@ -200,7 +205,10 @@ class TreeBuilder {
     return converted && holdEmptiedSet(converted, parent, this.#recordsOf(parent));
   }
 
-  /** A folder does not fall back to its default settings while its document may only be unreadable. */
+  /**
+   * While declarations are unreadable, drops the default declaration of each folder that had a Stack
+   * document. The child must not fall back to the defaults because its document has a syntax error.
+   */
   #withoutUnreadableFolders(
     declarations: Declarations,
     parent: StackConfig,
@@ -224,7 +232,8 @@ class TreeBuilder {
     declarations: Declarations,
     rejected: readonly Declaration[],
   ): Children["isUndeclared"] {
-    // A child that fails to move here must not be removed together with its former parent.
+    // A rejected name that has state may be a child moving to this parent. Remove no child here, or the
+    // moving one would be pruned together with its former parent.
     if (rejected.some(({ name }) => (this.#input.states?.get(name) ?? "foreign") !== "foreign")) {
       return () => false;
     }
@@ -234,7 +243,7 @@ class TreeBuilder {
     return (child) => !mayBeUnreadable(declarations, child) && !mayBeDeclaredIn(unread, child);
   }
 
-  /** Adds the children that have state, and that no parent declares. */
+  /** Adds the children that have a state ConfigMap but no declaration, as removed or as invalid. */
   #addUndeclared(parent: StackConfig): void {
     const children = this.#children.get(parent.name);
     if (children === undefined) return;
@@ -245,10 +254,11 @@ class TreeBuilder {
         continue;
       }
       const unread = unreadDeclarationOf(recorded);
-      // Generated declarations are never unreadable, so the set's own error is the cause.
+      // An ApplicationSet's declarations are generated and cannot be unreadable, so report its own
+      // errors.
       const hasCause = parent.applicationSet !== undefined && children.rejected.length > 0;
       const declaration = hasCause ? { ...unread, problems: children.rejected } : unread;
-      const { child, source } = resolve(parent, declaration, [], this.#input);
+      const { child, source } = resolveChild(parent, declaration, [], this.#input);
       this.#add(child, children);
       if (source !== undefined) this.#lastGood.set(child.name, source);
     }
@@ -298,7 +308,7 @@ function unreadDeclarationOf(recorded: RecordedChild): Declaration {
 }
 
 /** @returns the child, and the valid declaration that its settings come from. */
-function resolve(
+function resolveChild(
   parent: StackConfig,
   declaration: Declaration,
   duplicates: readonly Declaration[],
@@ -318,28 +328,31 @@ function resolve(
   // The last valid declaration is resolved again, because the parent's settings may have changed.
   const hasSameParent = previous?.byName.get(declaration.name)?.parent?.name === parent.name;
   const source = hasSameParent ? previous.lastGood.get(declaration.name) : undefined;
-  const kept = source && memos.call(configure, source, parent, agentNamespace);
+  const lastGoodResult = source && memos.call(configure, source, parent, agentNamespace);
   const cause = { problems, ...(isWaiting(declaration, previous) && { isWaiting: true as const }) };
-  if (kept?.ok === true) {
+  if (lastGoodResult?.ok === true) {
     return {
-      child: withChildInfo(kept.value, { invalid: { ...cause, hasLastGood: true } }),
+      child: withChildInfo(lastGoodResult.value, { invalid: { ...cause, hasLastGood: true } }),
       source,
     };
   }
   const { child = placeholderOf(parent, declaration), ...origin } =
-    restore(parent, declaration.name, input) ?? {};
+    restoreFromState(parent, declaration.name, input) ?? {};
   const invalid = { ...cause, hasLastGood: false, ...origin };
   return { child: withChildInfo(child, { invalid }), source: undefined };
 }
 
-/** An error that has been reported stays so when a further stack starts. */
+/**
+ * Whether the declaration only waits for starting stacks. Once it has been reported as an error, it
+ * does not go back to waiting when another stack starts.
+ */
 function isWaiting(declaration: Declaration, previous: StackTree | undefined): boolean {
   const { invalid } = previous?.byName.get(declaration.name)?.parent ?? {};
   return declaration.isWaiting === true && (invalid === undefined || invalid.isWaiting === true);
 }
 
 /** The settings of a child's last valid declaration, from its state and under its parent's current limits. */
-function restore(
+function restoreFromState(
   parent: StackConfig,
   name: string,
   { agentNamespace, memos, states }: TreeInput,
@@ -350,7 +363,7 @@ function restore(
   if (found === undefined) return undefined;
   const result = memos.call(configure, found.declaration, parent, agentNamespace);
   if (!result.ok) return undefined;
-  // The stored record stays, because one made from these settings would not show that they are partial.
+  // Keep the stored record. A record rebuilt from the restored settings would lose `isPartial`.
   const { root, settings } = recorded;
   const child = withChildInfo(result.value, { record: { parent: parent.name, root, settings } });
   return { child, restored: found.isPartial ? "partial" : "complete" };
@@ -390,7 +403,8 @@ export function configureRecorded(
   const declaration = declarationOf(recorded);
   const result = configure(declaration, parent, agentNamespace);
   if (result.ok) {
-    // Flux and Argo CD never delete the object of a child whose parent does not prune.
+    // Do not prune unless the parent prunes too. Flux and Argo CD would otherwise never delete the
+    // Kustomization or Application, and so would keep its objects.
     const { prune } = result.value;
     const isEnabled = prune.isEnabled && parent.prune.isEnabled;
     return { ...result.value, prune: { ...prune, isEnabled } };
@@ -410,7 +424,7 @@ function placeholderOf(parent: StackConfig, invalid: Declaration): ChildConfig {
   const own = parseSpec(declaration, parent.source.url);
   invariant(own.ok, "an empty declaration with a valid name is valid");
   const child = inherit(parent, { declaration, own: own.value });
-  // Pruning is off in its record, because no declaration has set these settings.
+  // Record that pruning is off, because these settings are guesses and come from no declaration.
   const prune = { ...child.prune, isEnabled: false };
   return withRecord({ ...child, prune }, undefined);
 }

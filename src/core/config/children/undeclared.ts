@@ -7,7 +7,7 @@ interface Siblings extends Pick<ConvertedDeclarations, "leftOut"> {
   readonly stacks: readonly ChildConfig[];
 }
 
-/** Whether a tool's object is still in Git, but becomes no stack. */
+/** Whether a Flux or Argo CD object is still in Git, but is not converted to a stack. */
 export function isLeftOut(
   id: ObjectId | undefined,
   { leftOut = [] }: Pick<ConvertedDeclarations, "leftOut"> = {},
@@ -16,8 +16,8 @@ export function isLeftOut(
 }
 
 /**
- * A removed child is at its parent's commit, which removed it. Its own source and its stored inputs
- * only serve to read the commits that its objects were applied at.
+ * The settings of a child that Git no longer declares. It follows its parent's commit, which removed
+ * it. Its own source and stored inputs are used only to read the commits that applied its objects.
  *
  * @param byParent The declared children of each parent.
  */
@@ -37,8 +37,9 @@ export function asRemoved(
 }
 
 /**
- * Whether Flux or Argo CD would not delete the child's declaration, and so would run no finalizer: it
- * is now for another cluster, or it has only lost one of its sources and does not prune.
+ * Whether Flux or Argo CD would keep the removed child's objects. They do if the declaring object is
+ * still in Git but is now left out (for example, it targets another cluster), or if an Application lost
+ * only one of its sources and does not prune.
  */
 function wouldToolKeep(
   { parent: { name, tool } }: ChildConfig,

@@ -8,7 +8,7 @@ export interface Artifact extends SecretRefs {
   readonly tag?: string | undefined;
   readonly semver?: string | undefined;
   readonly digest?: string | undefined;
-  /** Selects the layer. The default is the first. */
+  /** The media type of the layer to read. The default is the first layer. */
   readonly mediaType?: string | undefined;
   readonly insecure?: boolean | undefined;
 }
@@ -25,7 +25,7 @@ export interface SourceRef {
   readonly commit?: string | undefined;
   /** `HEAD`, a branch, a tag, a commit or a range, as in Argo CD's `targetRevision`. */
   readonly revision?: string | undefined;
-  /** It is read instead of the repository. */
+  /** An OCI artifact to read instead of the Git repository. */
   readonly artifact?: Artifact | undefined;
 }
 

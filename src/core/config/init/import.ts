@@ -30,17 +30,23 @@ export interface ImportResult {
   }[];
 }
 
-/** The kinds that only run as the children of a repository. */
+/** The kinds that Lockstep can run only as child stacks, so they cannot be imported as top-level stacks. */
 const CHILD_KINDS: ReadonlySet<string> = new Set(["HelmRelease", "ApplicationSet"]);
 
-/** Stands in for a project that an export does not include. */
+/**
+ * An AppProject spec that permits everything. It replaces a project that is missing from the imported
+ * objects.
+ */
 const OPEN_PROJECT = {
   sourceRepos: ["*"],
   destinations: [{ server: "*", namespace: "*" }],
   clusterResourceWhitelist: [{ group: "*", kind: "*" }],
 };
 
-/** Turns objects into valid stacks in `observe` mode. With `namespace`, only the objects of that namespace. */
+/**
+ * Converts Flux or Argo CD objects to top-level stacks in `observe` mode, for `lockstep init`. If
+ * `namespace` is set, only the objects in it are converted.
+ */
 export function importStacks(
   tool: Tool,
   bodies: readonly JsonObject[],
@@ -84,7 +90,7 @@ function readObject(body: JsonObject, tool: Tool): ToolObject | undefined {
   return object && { ...object, where };
 }
 
-/** A stack without limits or a repository, for the tool's mapping to start from. */
+/** A dummy parent without limits or a repository, because `Tool.map` converts objects only to children. */
 function placeholderParent({ name }: Tool): StackConfig {
   const settings = { name: "stack", source: { url: "." }, children: { from: [name] } };
   const parsed = parseDraft(settings);
@@ -93,13 +99,13 @@ function placeholderParent({ name }: Tool): StackConfig {
   return stack;
 }
 
-interface Surroundings {
+interface ImportContext {
   readonly tool: Tool;
   readonly objects: readonly ToolObject[];
   readonly parent: StackConfig;
 }
 
-function convert(object: ToolObject, { tool, objects, parent }: Surroundings): Conversion {
+function convert(object: ToolObject, { tool, objects, parent }: ImportContext): Conversion {
   const advice = `run lockstep init <url> --from ${tool.name} on the repository that declares it`;
   const [name = "", ...otherNames] = tool.namesOf(object);
   if (CHILD_KINDS.has(object.id.kind)) return `it runs only as a child stack; ${advice}`;
@@ -155,7 +161,7 @@ function parseDraft(settings: JsonObject): ReturnType<typeof parseConfig> {
   return parseConfig(renderDraft(cluster, [{ settings, notes: [] }]), "", "");
 }
 
-/** The names of other stacks are left out, because they are chosen later. */
+/** Validates the draft. It ignores `dependsOn`, because the names of the stacks are chosen later. */
 function validate(conversion: Conversion): Conversion {
   if (typeof conversion === "string") return conversion;
   const { settings } = withImportedNames(conversion, new Map());
@@ -163,7 +169,7 @@ function validate(conversion: Conversion): Conversion {
   return parsed.ok ? conversion : parsed.problems.map(({ what }) => what).join("; ");
 }
 
-/** An object keeps its name, unless another one has it too. */
+/** Names each stack after its object. If several objects share a name, the namespace is prepended. */
 function chooseNames(objects: readonly ToolObject[]): ReadonlyMap<ToolObject, string> {
   const byName = groupBy(objects, ({ id }) => id.name);
   const used = new Set<string>();
@@ -181,7 +187,10 @@ function chooseNames(objects: readonly ToolObject[]): ReadonlyMap<ToolObject, st
   );
 }
 
-/** Replaces the names that child stacks would have, and drops those of stacks that are not imported. */
+/**
+ * Rewrites `dependsOn` from child stack names to the imported stacks' names. Dependencies that are not
+ * imported, and `gates.healthChecks`, are dropped with a note.
+ */
 function withImportedNames(
   { settings, notes }: StackDraft,
   names: ReadonlyMap<string | undefined, string>,

@@ -23,11 +23,11 @@ interface Needs {
   readonly hosts: readonly string[];
   readonly repositories: readonly string[];
   readonly serviceAccounts: readonly string[];
-  /** The settings from the object that declares the stack's own folder. */
+  /** The settings of the Flux or Argo CD object that declares the stack's own folder. */
   readonly own: JsonObject;
 }
 
-/** Where a declaration names a server, and may name a Secret for it. */
+/** The keys of a declaration that hold a server's URL. Each section may also have a `secretRef`. */
 const REMOTES = [
   { section: ["source"], key: "url" },
   { section: ["source", "artifact"], key: "url" },
@@ -35,7 +35,9 @@ const REMOTES = [
 ] as const;
 
 /**
- * @param deniedHosts The hosts that renders have asked for.
+ * Collects what the children of `tree` need their top-level stack to allow, for `lockstep init`.
+ *
+ * @param deniedHosts The hosts that renders tried to reach and were denied.
  * @param secretHosts If set, a host that would be sent a Secret is left out unless it is listed here.
  */
 export function findNeeds(
@@ -53,20 +55,20 @@ export function findNeeds(
       return { url, host: hostOf(gitUrlOf(url) ?? url), hasSecret, isGit: section.length === 1 };
     }),
   );
-  const withheld = new Set(
+  const withheldHosts = new Set(
     remotes.flatMap(({ host, hasSecret }) =>
       hasSecret && secretHosts?.includes(host) === false ? host : [],
     ),
   );
   function isAllowed(host: string): boolean {
-    return host !== "" && !withheld.has(host);
+    return host !== "" && !withheldHosts.has(host);
   }
   const chartHosts = remotes.flatMap(({ host, isGit }) => (isGit ? [] : host));
   const repositories = remotes.filter(
     ({ url, host, isGit }) =>
       isGit && (isRemoteUrl(url) ? isAllowed(host) : url === tree?.stacks[0]?.source.url),
   );
-  // An ApplicationSet or an app of apps below the stack may declare it too.
+  // Search all parents, because an ApplicationSet or an app of apps may declare the stack's own folder.
   const ownSpec =
     parents.flatMap(({ leftOut = [] }) => leftOut).find((each) => each.ownSpec !== undefined)
       ?.ownSpec ?? {};
@@ -106,7 +108,10 @@ export function withNeeds(
   };
 }
 
-/** The URLs of other repositories for which most paths that the declarations name exist in this one. */
+/**
+ * Guesses `children.aliases`: a URL probably names this repository if most paths declared for it exist
+ * here.
+ */
 export function findAliases(
   declarations: readonly Declaration[],
   entries: readonly TreeEntry[],

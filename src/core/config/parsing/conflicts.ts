@@ -77,7 +77,7 @@ function findReportBranchConflicts(config: Json, stacks: readonly Json[]): reado
   );
 }
 
-/** Finds a token that is set twice, and a source folder inside the reports folder. */
+/** Reports a source with both `tokenFile` and `tokenEnv`, and a source folder inside the reports folder. */
 function findStackConflicts(stack: Json, index: number): readonly Conflict[] {
   const conflicts: Conflict[] = [];
   if (

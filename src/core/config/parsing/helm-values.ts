@@ -3,7 +3,7 @@ import { type ContentProblem, convertYaml } from "../../manifests/yaml/conversio
 import { parseScalar, parseTaggedScalar } from "../../manifests/yaml/scalars.ts";
 import type { Json, Step } from "../../model/object/json.ts";
 
-/** The most characters that the aliases in one stack's values may expand to. */
+/** The most characters that the YAML aliases in one stack's Helm values may expand to. */
 const ALIASED_LENGTH_MAX = 4 * 1024 * 1024;
 
 /** Whether the path is `stacks[].helm.values`. */

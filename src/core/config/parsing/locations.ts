@@ -64,7 +64,7 @@ const DEPTH_MAX = 64;
  * place. Only `helm.values` is read as Helm reads it, with aliases of its own anchors.
  */
 export function locateYaml(rawText: string, file: string): Parsed<LocatedYaml> {
-  // A lone CR ends a line in YAML, but not for the library.
+  // YAML treats a lone CR as a line break, but the `yaml` package does not.
   const text = rawText.replaceAll(/\r(?!\n)/g, "\n");
   function rejectFile(what: string, expected: string): Parsed<never> {
     return { ok: false, problems: [{ where: `${file}:1:1`, what, expected }] };
@@ -161,7 +161,7 @@ function readValues(node: unknown, position: Position, walk: WalkState): Json {
   return reportError(position.keyOffset, "the values are nested too deeply", expected, walk);
 }
 
-/** Aliases can nest a value deeper than its text. */
+/** Checks the depth of the parsed value, which YAML aliases can make greater than that of the text. */
 function isDeeperThan(depthMax: number, value: Json): boolean {
   if (typeof value !== "object" || value === null) return false;
   return depthMax === 0 || Object.values(value).some((each) => isDeeperThan(depthMax - 1, each));

@@ -119,8 +119,8 @@ function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
       namespace: input.namespace,
       ...input.serviceAccount,
     },
-    // Keep the key order of `gates` and `prune`: it is part of the configuration fingerprint that
-    // is stored in preview comments.
+    // Keep the key order of `gates` and `prune`: it is part of the configuration fingerprint that is
+    // stored in preview comments.
     gates: {
       progressDeadlineMs: progressDeadline,
       ...gates,

@@ -10,7 +10,7 @@ export const directoryConfig = section({
   include: plainString.optional(),
   exclude: plainString.optional(),
   build: z.enum(["helm", "kustomize"]).optional(),
-  /** The Application whose `.argocd-source*.yaml` files apply. */
+  /** The name of the Argo CD Application, which selects the override file `.argocd-source-<name>.yaml`. */
   application: plainString.optional(),
 });
 
@@ -25,7 +25,7 @@ const patterns = boundedList(plainString, 1_000, "at most 1000 patterns").defaul
 /** An entry of `stacks[].allow.projects`. */
 export const projectConfig = section({
   name: plainString,
-  /** Argo CD's own namespace, the only one in which it reads projects. */
+  /** The namespace that Argo CD is installed in. Argo CD reads AppProjects only from there. */
   namespace: text(STRING_CHECKS.label),
   namespaces: patterns,
   deniedNamespaces: patterns,

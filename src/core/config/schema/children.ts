@@ -13,7 +13,7 @@ export const childrenConfig = section({
   from: z.array(z.enum(DECLARATION_FORMATS)).default([]),
   /** Other URLs of the stack's repository, as the objects of Flux or Argo CD name it. */
   aliases: z.array(text(STRING_CHECKS.plain)).optional(),
-  /** The unsupported fields of those objects to ignore. */
+  /** The unsupported fields of Flux or Argo CD objects to ignore, such as `OCIRepository.spec.verify`. */
   accept: z.array(text(checkFieldName)).optional(),
   allow: section({
     repositories: z.array(text(STRING_CHECKS.plain)).default([]),

@@ -34,7 +34,7 @@ export const helmRenderKeys = {
   postRenderers: entries(
     section({ patches: entries(patch).optional(), images: entries(image).optional() }),
   ).optional(),
-  /** Whether hooks are post-rendered with the other objects (the default), apart, or not at all. */
+  /** Whether hooks are post-rendered with the other objects (the default), separately, or not at all. */
   postRenderStrategy: z.enum(["combined", "separate", "nohooks"]).optional(),
   crds: section({
     install: crdPolicy.optional(),
@@ -45,9 +45,9 @@ export const helmRenderKeys = {
   templateOnly: z.boolean().optional(),
   skipHooks: z.boolean().optional(),
   skipSchemaValidation: z.boolean().optional(),
-  /** What the chart sees instead of the cluster's version. */
+  /** Overrides `.Capabilities.KubeVersion`, which otherwise comes from the cluster. */
   kubeVersion: text(checkKubeVersion).optional(),
-  /** What the chart sees instead of the cluster's APIs. */
+  /** Overrides `.Capabilities.APIVersions`, which otherwise comes from the cluster. */
   apiVersions: entries(plainString).optional(),
 };
 
@@ -57,7 +57,7 @@ export const commonMetadataConfig = section({
   annotations: stringMap.optional(),
 });
 
-/** With `=` or `,`, a name could make Helm read a file of its own choice. */
+/** Rejects `=` and `,`, with which a name could make `--set-file` read an arbitrary file. */
 function checkFileParameter(name: string): Checked<string> {
   if (!/[=,]/.test(name)) return STRING_CHECKS.plain(name);
   return invalid("contains = or a comma", "the path of one value, such as config.script");

@@ -8,7 +8,7 @@ import { boundedList, section, text } from "./fields.ts";
 export const onFailureConfig = section({
   pullRequest: z.boolean().optional(),
   rollback: z.boolean().optional(),
-  /** How long an object must be stalled before either acts. */
+  /** How long an object must be stalled before the pull request is opened or the rollback starts. */
   after: text(checkDuration("0s", "24h")).optional(),
 });
 

@@ -64,7 +64,10 @@ function checkServiceAccount(rawValue: string): Checked<{ namespace?: string; na
   return { ok: true, value: namespace === undefined ? { name } : { namespace, name } };
 }
 
-/** Helm allows dots, and checks the length itself. Every Application's name is then a valid default. */
+/**
+ * Allows dots and up to 253 characters, so that the name of any Argo CD Application passes as the
+ * default release name. Helm enforces its own, shorter limit.
+ */
 function checkReleaseName(value: string): Checked<string> {
   const isValid =
     value.length <= 253 && value.split(".").every((each) => STRING_CHECKS.label(each).ok);
@@ -252,7 +255,7 @@ const external = section({
 const fights = section({
   budget: wholeNumber({ min: 1, max: 100 }).default(5),
   window: text(checkDuration("1s", "24h")).default(600_000),
-  /** Whether reverts slow down or stop after `budget` reverts in one `window`. */
+  /** Whether reverts slow down or stop after `budget` reverts within one `window`. */
   onBudget: z.enum(["slow", "stop"]).default("slow"),
 });
 
@@ -262,7 +265,7 @@ const secrets = section({
   imagePullSecrets: z.boolean().default(false),
   /** How many workloads may restart at the same time. */
   rollAtOnce: wholeNumber({ min: 1, max: 1_000 }).default(3),
-  /** Restarts per workload and `fights.window` before they slow down. */
+  /** How often a workload may restart within `fights.window` before its restarts slow down. */
   budget: wholeNumber({ min: 1, max: 100 }).default(10),
   duringRollout: z.enum(["restart", "wait"]).default("restart"),
   templates: z.array(section({ kind, path: text(checkDottedPath) })).default([]),
@@ -303,7 +306,7 @@ const reports = section({
   every: text(checkDuration("1s", "168h")).default(300_000),
   /** How long a reverted change stays in the pull request. */
   offer: text(checkDuration("1s", "576h")).default(168 * HOUR_MS),
-  /** Further field managers that count as people. */
+  /** Additional field managers whose changes count as manual edits by people. */
   people: z.array(text(checkManagerPattern)).default([]),
   /** Whether every rollout is recorded on the report branch. */
   history: z.boolean().optional(),

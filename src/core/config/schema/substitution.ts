@@ -40,6 +40,6 @@ export const substituteConfig = section({
     FROM_ENTRIES_MAX,
     `at most ${FROM_ENTRIES_MAX} ConfigMaps and Secrets`,
   ).default([]),
-  /** Makes a child of a Flux object substitute even if it has no variables. */
+  /** Substitutes even if there are no variables, like Flux's `substituteStrategy: Always`. */
   always: z.boolean().optional(),
 });

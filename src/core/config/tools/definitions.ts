@@ -12,13 +12,16 @@ import {
 } from "../../model/object/json.ts";
 import type { ToolObject } from "./tool.ts";
 
-/** A document in Git that may define a tool's object, before overlays and variables. */
+/**
+ * A YAML document in Git from which a Flux or Argo CD object may have been built, by kustomize or
+ * variables.
+ */
 interface Definition {
   readonly file: string;
   readonly document: Pick<YamlDocument, "value" | "positionOf">;
 }
 
-/** A longer file would take seconds to parse, which a line number is not worth. */
+/** Longer files are skipped. They would take seconds to parse, only to add a line number to a message. */
 const LENGTH_MAX = 2 ** 20;
 
 export function findDefinitions(
@@ -45,18 +48,21 @@ function templatesOf({ value, positionOf }: YamlDocument): readonly Definition["
   ];
 }
 
-/** Adds the file and line of the object and of each finding. One that no single definition has keeps the build's location. */
+/**
+ * Adds the source file and line to the object and to each of its findings (unsupported fields). If no
+ * single definition matches, the location of the kustomization or template stays.
+ */
 export function locateFindings(object: ToolObject, all: readonly Definition[]): ToolObject {
   const definitions = definitionsOf(object, all);
   const findings = object.findings.map((finding) => {
     const { steps } = finding;
-    const writers = definitions.filter(
+    const withField = definitions.filter(
       ({ document }) => valueAt(document.value, ...steps) !== undefined,
     );
-    const unchanged = writers.filter(({ document }) =>
+    const withSameValue = withField.filter(({ document }) =>
       isJsonEqual(valueAt(document.value, ...steps), valueAt(object.body, ...steps)),
     );
-    const where = locateIn(unchanged, steps) ?? locateIn(writers, steps) ?? object.where;
+    const where = locateIn(withSameValue, steps) ?? locateIn(withField, steps) ?? object.where;
     return { ...finding, where };
   });
   const closest = closestTo(object, definitions);
@@ -68,7 +74,10 @@ export function locateFindings(object: ToolObject, all: readonly Definition[]): 
   };
 }
 
-/** Tells a base from its patches, and objects of one name that overlays put into different namespaces. */
+/**
+ * The definitions whose `spec` shares the most values with the built object. This tells a base from its
+ * patches, and separates objects of one name that overlays put into different namespaces.
+ */
 function closestTo(
   { body }: ToolObject,
   definitions: readonly Definition[],
@@ -95,7 +104,10 @@ function locateIn(definitions: readonly Definition[], steps: readonly Step[]): s
   return formatLocation({ file: only.file, ...only.document.positionOf(steps) });
 }
 
-/** The best matches. A build may change the namespace, extend the name, or fill in its variables. */
+/**
+ * The definitions that best match the object's id. A build may change the namespace, add a prefix or
+ * suffix to the name, or replace variables in it.
+ */
 function definitionsOf({ id }: ToolObject, all: readonly Definition[]): readonly Definition[] {
   const candidates = all
     .filter(({ document: { value } }) => textAt(value, "kind") === id.kind)

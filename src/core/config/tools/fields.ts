@@ -9,7 +9,7 @@ import {
 } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 
-/** What Lockstep does with a field of another tool's object. */
+/** What Lockstep does with a field of a Flux or Argo CD object. */
 export interface FieldRule {
   /**
    * - `honoured`: it has the effect that it has in the tool.
@@ -22,9 +22,9 @@ export interface FieldRule {
   readonly note?: string;
   /** The only values that an honoured field supports, or that need no warning. */
   readonly values?: readonly Json[];
-  /** For an honoured field that is supported only together with others. */
+  /** For an honoured field: whether it is supported, given the rest of `spec`. */
   readonly isSupportedIn?: (spec: JsonObject) => boolean;
-  /** For an unsupported field that only warns with some values. */
+  /** For an unsupported field: whether this `spec` needs only a warning. */
   readonly onlyWarnsIn?: (spec: JsonObject) => boolean;
   /** Set if only older API versions have the field. */
   readonly isFormer?: true;

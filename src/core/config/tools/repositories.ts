@@ -7,8 +7,9 @@ const REF_KEYS = ["branch", "tag", "semver", "commit", "revision"] as const;
 const DEFAULT_BRANCHES: ReadonlySet<string> = new Set(["main", "master"]);
 
 /**
- * Converts the keys of `source` that a tool's object names. The parent's repository and the
- * configured stack's are read at their configured URLs, with their own credentials.
+ * Converts the repository and ref that a Flux or Argo CD object names to a child's `source` keys. The
+ * result has no URL if they are the parent's. The top-level stack's repository is always read at its
+ * configured URL, so that its credentials apply.
  */
 export function sourceKeysOf(wanted: JsonObject, parent: StackConfig): JsonObject {
   if ("artifact" in wanted) return wanted;
@@ -46,11 +47,11 @@ function isSameRef(wanted: JsonObject, source: SourceConfig): boolean {
   const ref = refOf(source);
   const [key = ""] = Object.keys(ref);
   const revision = textAt(wanted, "revision");
-  // A local checkout stands for whichever branch the cluster follows.
+  // A local checkout is taken to match whichever branch the object names.
   const isLocal = repositoryKey(source.url) === undefined;
-  // Another branch may not be the default one, so the server is asked what `HEAD` is.
+  // `HEAD` is assumed to be `main` or `master`. For any other branch, the server must resolve it.
   const isHead = revision === "HEAD" && (isLocal || DEFAULT_BRANCHES.has(source.branch));
-  // Any other revision may be a tag.
+  // Argo CD's `revision` may be a tag, so only `main` and `master` count as branches.
   const isBranch =
     "branch" in wanted ||
     [revision?.replace(/^refs\/heads\//, "") ?? "", source.branch].every((each) =>

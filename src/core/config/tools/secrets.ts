@@ -25,7 +25,10 @@ const INPUT_FIELDS: ReadonlyMap<string, readonly string[]> = new Map([
   ["Application", ARGO_CD_INPUTS.flatMap((each) => [`source.${each}`, `sources.${each}`])],
 ]);
 
-/** Finds the secrets in an object's inputs, and refuses secrets and placeholders in its other settings. */
+/**
+ * Collects the secret values in the fields of `INPUT_FIELDS`. Reports an error for any other setting
+ * that contains a secret value, or a placeholder for a variable that only the cluster knows.
+ */
 export function checkSecrets(
   manifest: ParsedManifest,
   table: FieldTable,
@@ -36,7 +39,10 @@ export function checkSecrets(
   function isInput(path: readonly Step[]): boolean {
     return prefixesOf(path).some((each) => inputs.includes(each));
   }
-  /** The setting that a field belongs to. It comes from the table, because a key may be secret too. */
+  /**
+   * The path in `table` that covers the field. Messages name that path, because the field's own keys
+   * may be secret too.
+   */
   function settingOf(path: readonly Step[]): readonly string[] {
     if (path[0] !== "spec" || isInput(path)) return [];
     const field = prefixesOf(path).findLast((each) => Object.hasOwn(table, each)) ?? "spec";
@@ -58,21 +64,25 @@ export function checkSecrets(
       expected: "lockstep plan, which reads it, or the variable in Git",
     })),
   ];
-  // A variable that counts as secret by coincidence would hold the objects that it is filled into.
+  // In a Kustomization, skip values that may equal a secret by coincidence. Treating such a variable as
+  // secret would hold every object that it is substituted into.
   const hasVariables = id.kind === "Kustomization";
   const secrets = secretsIn(
     fields.filter(
       ({ path, mayBeCoincidence }) => isInput(path) && !(hasVariables && mayBeCoincidence),
     ),
   );
-  // A finding names a key, which may be the secret.
+  // With errors, drop the findings about unsupported fields: they quote keys, which may be the secret.
   return {
     ...(secrets.length > 0 && { secrets }),
     ...(problems.length > 0 && { problems, findings: [] }),
   };
 }
 
-/** Makes a tool's mappings hold a child whose objects `checkSecrets` refuses, and mask their messages. */
+/**
+ * Wraps `tool.map`, so that a child is invalid if `checkSecrets` rejected any object that it uses, and
+ * secret values are masked in messages.
+ */
 export function withSecretGuard(tool: Tool): Tool {
   function map(object: ToolObject, name: string, context: MappingContext): Mapping {
     const used = new Set([object]);

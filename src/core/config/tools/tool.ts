@@ -18,15 +18,21 @@ export interface Tool {
   readonly tables: ReadonlyMap<string, FieldTable>;
   /** Whether an object of any other kind belongs to the tool's own installation, and is left out. */
   readonly isInstallation: (manifest: ParsedManifest) => boolean;
-  /** The stacks that an object declares; none for one that others refer to, such as a source. */
+  /**
+   * The names of the stacks that an object declares. Empty for an object that is only referred to, such
+   * as a source.
+   */
   readonly namesOf: (object: ToolObject) => readonly string[];
-  /** The objects in its namespace that the tool creates for an object. Finding one finds that object. */
+  /**
+   * The ids of the objects that the tool would create for this object. A reference to one resolves to
+   * this object.
+   */
   readonly generatedIdsOf?: (object: ToolObject) => readonly ObjectId[];
-  /** Converts an object to the stack of this name. */
+  /** Converts an object to the keys of the stack `name`, which is one of `namesOf(object)`. */
   readonly map: (object: ToolObject, name: string, context: MappingContext) => Mapping;
 }
 
-/** An object of a tool among a stack's rendered manifests. */
+/** A Flux or Argo CD object among a stack's rendered manifests. */
 export interface ToolObject {
   readonly tool: ToolName;
   /** The namespace defaults to the stack's. */
@@ -37,32 +43,35 @@ export interface ToolObject {
   readonly where: string;
   /** Set if `file` is a kustomization or template, so that the object's text is elsewhere. */
   readonly isBuilt?: true;
-  /** The file with its text, if that was searched for and found. */
+  /** With `isBuilt`: the file that contains the object's YAML, if it was found. */
   readonly definitionFile?: string | undefined;
   /** The fields that are set, and that Lockstep does not honour. */
   readonly findings: readonly FieldFinding[];
   /** The secret values in its values, variables and patches. */
   readonly secrets?: readonly string[];
-  /** Set if another setting has a secret value or a placeholder. Nothing of its `spec` may then be shown. */
+  /**
+   * Set if any other setting contains a secret value or an unresolved variable. `spec` must then not be
+   * shown.
+   */
   readonly problems?: readonly Problem[];
 }
 
 export interface MappingContext {
   /** The stack that declares the object. */
   readonly parent: StackConfig;
-  /** The tool's objects in that stack. */
+  /** The Flux and Argo CD objects in the parent's manifests. */
   readonly siblings: readonly ToolObject[];
   readonly memos: Memos;
   /**
-   * Finds an object in any stack of the same configured stack. Its findings then count as the
-   * caller's own. A namespace of `*` matches any.
+   * Finds an object in any stack below the same top-level stack. Its unsupported fields are then
+   * reported for the object that is being converted. A namespace of `*` matches any.
    */
   readonly find: (id: ObjectId) => ToolObject | undefined;
-  /** Like `find`, for an object whose findings do not concern the caller, such as a dependency. */
+  /** Like `find`, but does not report the object's unsupported fields. Used for dependencies. */
   readonly peek: (id: ObjectId) => ToolObject | undefined;
   /**
-   * Converts the keys of `source` for a Git repository. The result is empty for the parent's own
-   * repository and ref. Without `url`, it stands for the configured stack's.
+   * Converts a Git repository and ref to a child's `source` keys. The result is empty for the parent's
+   * own repository and ref. A missing `url` means the top-level stack's repository.
    */
   readonly locate: (source: JsonObject) => JsonObject;
 }
@@ -75,7 +84,7 @@ interface MappedStack {
   readonly spec: JsonObject;
   /** Whether the tool deletes the application's objects when this object is deleted. */
   readonly prunesOnRemoval: boolean;
-  /** Why it does not, to follow the object's name in a message. */
+  /** Why `prunesOnRemoval` is false, as a phrase that follows the object's name: "has spec.suspend". */
   readonly keptBecause?: string;
   /** The setting that suspends the object. */
   readonly suspendedBy?: string | undefined;

@@ -51,9 +51,9 @@ export function denyInProject(project: ProjectLimits, id: ObjectId): string | un
 }
 
 /**
- * Why a stack in the project may not declare this. A child takes no limits from the stack that
- * declares it, so only what Argo CD would apply and then read is accepted. The namespace of an
- * Application is checked against its own project.
+ * Why a stack in the project may not declare a child with the object `id`; `undefined` if it may. A
+ * child does not inherit the project's limits, so only objects that Argo CD would both apply and act on
+ * are accepted. An Application's namespace is checked later, against its own project.
  */
 export function denyDeclaration(project: ProjectLimits, id: ObjectId): string | undefined {
   if (id.group !== "argoproj.io") {

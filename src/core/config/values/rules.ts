@@ -6,7 +6,7 @@ import { STRING_CHECKS } from "./text.ts";
 
 /** Fields that every object needs or that only the server writes, so `ignore` may not name them. */
 const UNIGNORABLE_FIELDS = ["apiVersion", "kind", "status"];
-/** The same for `metadata`. The empty name stands for all of it. */
+/** The fields of `metadata` that `ignore` may not name. The empty string stands for all of `metadata`. */
 const UNIGNORABLE_METADATA = ["", "name", "namespace"];
 
 /**
@@ -86,7 +86,10 @@ export function checkManagerPattern(text: string): Checked<string> {
   return error === undefined ? { ok: true, value: text } : invalid(error, EXPECTED_MANAGER_PATTERN);
 }
 
-/** Validates a regular expression, within the same subset. The empty one matches everything. */
+/**
+ * Validates a regular expression, with the limits of `checkManagerPattern`. An empty one matches
+ * everything.
+ */
 export function checkRegex(text: string): Checked<string> {
   const error = text.length > 512 ? "is too long" : findRegexError(text);
   return error === undefined

@@ -51,7 +51,7 @@ export interface WindowSchedule {
   readonly text: string;
   /** Minutes after midnight, ascending. */
   readonly minutes: readonly number[];
-  /** Whether it starts on a date, which is read in UTC. */
+  /** Whether the window starts on the given date. Only the date's UTC fields are read. */
   readonly startsOn: (date: Date) => boolean;
 }
 

@@ -3,7 +3,7 @@ import { type Checked, invalid } from "./checked.ts";
 
 const WEEK_MS = 7 * 86_400_000;
 
-/** A zone's distance from UTC, which holds at least until `untilMs`. */
+/** A time zone's offset from UTC, which is valid at least until `untilMs`. */
 export interface Offset {
   readonly offsetMs: number;
   readonly untilMs: number;

@@ -7,10 +7,10 @@ import { compileWindow, type DeploymentWindow, stateAt, type WindowState } from 
 /** The commit trailer that lets a rollout begin in a closed window: `Lockstep-Override-Window: shop`. */
 export const WINDOW_TRAILER = "Lockstep-Override-Window";
 
-/** How far ahead an opening is sought. */
+/** How far ahead to search for the next time that a rollout may begin. */
 const HORIZON_MS = 367 * 86_400_000;
 
-/** Only windows that take turns all day reach this limit. */
+/** The most steps of that search. Only windows that alternate all day without an opening reach it. */
 const STEPS_MAX = 2000;
 
 /** How long the result "no opening" is reused. Whether the windows are open now is never cached. */
@@ -22,18 +22,18 @@ export type WindowVerdict =
       readonly kind: "closed";
       /** When this commit may begin, given its trailers. `undefined` if not within a year. */
       readonly opensAtMs: number | undefined;
-      /** Whether the trailer would let it begin now. */
+      /** Whether a commit with `WINDOW_TRAILER` could begin now. */
       readonly mayOverride: boolean;
     };
 
-/** The part of a stack's settings that decides. */
+/** The stack settings that windows are evaluated with. */
 interface WindowedStack {
   readonly name: string;
   readonly windows?: readonly DeploymentWindow[] | undefined;
   readonly parent?: { readonly lineage: readonly string[] };
 }
 
-type Tracked = WindowState & { readonly window: DeploymentWindow };
+type EvaluatedWindow = WindowState & { readonly window: DeploymentWindow };
 
 /** Evaluates windows. All stacks share one calendar, because children repeat their parent's windows. */
 export class WindowCalendar {
@@ -47,7 +47,7 @@ export class WindowCalendar {
     { countMax: 5000, lengthMax: 1000 },
   );
 
-  /** The last search for the opening of a list of windows. */
+  /** For each list of windows, the cached result of the last search for the next opening. */
   readonly #searchOf = memoizeByString(
     (): { fromMs: number; opensAtMs: number | undefined } => ({
       fromMs: Number.POSITIVE_INFINITY,
@@ -57,45 +57,49 @@ export class WindowCalendar {
   );
 
   /**
-   * Whether a rollout may begin. No deny window may be active, and each stack of the lineage that sets
-   * allow windows must have an active one. The trailer may name the stack or an ancestor.
+   * Whether a rollout may begin. No deny window may be active, and the stack and each ancestor that
+   * sets allow windows must have an active one. `WINDOW_TRAILER` may name the stack or an ancestor.
    */
   assess(
     { name, windows = [], parent }: WindowedStack,
     nowMs: number,
     commitMessage: string,
   ): WindowVerdict {
-    const states = windows.map((window) => this.#track(window, nowMs));
+    const states = windows.map((window) => this.#evaluate(window, nowMs));
     if (closedUntil(states, false) === undefined) return { kind: "open" };
     const mayOverride = closedUntil(states, true) === undefined;
-    const overrides = [name, ...(parent?.lineage ?? [])].some((each) =>
+    const hasOverride = [name, ...(parent?.lineage ?? [])].some((each) =>
       hasTrailer(commitMessage, WINDOW_TRAILER, each),
     );
-    if (overrides && mayOverride) return { kind: "overridden" };
-    const search = this.#searchOf(JSON.stringify([windows, overrides]));
+    if (hasOverride && mayOverride) return { kind: "overridden" };
+    const search = this.#searchOf(JSON.stringify([windows, hasOverride]));
     if (
       nowMs < search.fromMs ||
       nowMs >= (search.opensAtMs ?? search.fromMs + NO_OPENING_REUSE_MS)
     ) {
       search.fromMs = nowMs;
-      search.opensAtMs = this.#findOpening(states, nowMs, overrides);
+      search.opensAtMs = this.#findOpening(states, nowMs, hasOverride);
     }
     return { kind: "closed", opensAtMs: search.opensAtMs, mayOverride };
   }
 
-  #track(window: DeploymentWindow, atMs: number): Tracked {
+  #evaluate(window: DeploymentWindow, atMs: number): EvaluatedWindow {
     const compiled = this.#compile(`${window.durationMs}|${window.schedule}`);
     const offset = this.#zones.offsetAt(window.timeZone ?? "UTC", atMs);
     return { window, ...stateAt(compiled, offset, atMs) };
   }
 
-  #findOpening(current: readonly Tracked[], nowMs: number, overrides: boolean): number | undefined {
+  #findOpening(
+    current: readonly EvaluatedWindow[],
+    nowMs: number,
+    hasOverride: boolean,
+  ): number | undefined {
     let [states, atMs] = [current, nowMs];
     for (let step = 0; step < STEPS_MAX && atMs <= nowMs + HORIZON_MS; step += 1) {
-      const nextMs = closedUntil(states, overrides);
+      const nextMs = closedUntil(states, hasOverride);
       if (nextMs === undefined) return atMs;
       states = states.map((each) =>
-        each.untilMs > nextMs ? each : this.#track(each.window, nextMs),
+        each.untilMs > nextMs ? each : this.#evaluate(each.window, nextMs),
       );
       atMs = nextMs;
     }
@@ -104,7 +108,7 @@ export class WindowCalendar {
 }
 
 /** A time before which no rollout may begin, or `undefined` if one may begin now. */
-function closedUntil(states: readonly Tracked[], overrides: boolean): number | undefined {
+function closedUntil(states: readonly EvaluatedWindow[], hasOverride: boolean): number | undefined {
   const denials = states.filter(({ window, isActive }) => window.kind === "deny" && isActive);
   const allowsByStack = groupBy(
     states.filter(({ window }) => window.kind === "allow"),
@@ -113,7 +117,7 @@ function closedUntil(states: readonly Tracked[], overrides: boolean): number | u
   const obstacles = [
     ...denials.map((each) => [each]),
     ...[...allowsByStack.values()].filter((group) => !group.some(({ isActive }) => isActive)),
-  ].filter((group) => !overrides || group.some(({ window }) => window.allowOverride !== true));
+  ].filter((group) => !hasOverride || group.some(({ window }) => window.allowOverride !== true));
   if (obstacles.length === 0) return undefined;
   return Math.max(...obstacles.map((group) => Math.min(...group.map(({ untilMs }) => untilMs))));
 }

@@ -23,9 +23,9 @@ export interface WindowState {
 }
 
 /**
- * A window follows the local clock, as in Argo CD: it is active while the clock shows a time from a
- * start up to that start plus the duration. So a daylight-saving change moves neither end, and opens no
- * gap between adjacent windows.
+ * The window's state at `atMs`. As in Argo CD, a window follows local time: it is active while the wall
+ * clock is between a start and that start plus the duration. So a daylight-saving change moves neither
+ * end, and opens no gap between adjacent windows.
  */
 export function stateAt(
   { durationMs, startsOn, spans }: CompiledWindow,
@@ -48,7 +48,10 @@ export function stateAt(
 interface CompiledWindow {
   readonly durationMs: number;
   readonly startsOn: (day: Date) => boolean;
-  /** The spans that the starts of one day cover, from its midnight. Those that touch are merged. */
+  /**
+   * The active periods that begin on one day, in milliseconds after midnight. Overlapping ones are
+   * merged.
+   */
   readonly spans: readonly { readonly startMs: number; readonly endMs: number }[];
 }
 

@@ -19,9 +19,12 @@ export interface DirectorySettings {
 const MANIFEST_FILE = /\.(?:yaml|yml|json|jsonnet)$/;
 const CHART_FILE = /(?:^|\/)Chart\.yaml$/;
 
-const MARKERS = { helm: CHART_FILE, kustomize: KUSTOMIZATION_FILE };
+const BUILD_FILE_BY_TOOL = { helm: CHART_FILE, kustomize: KUSTOMIZATION_FILE };
 
-/** Keeps what Argo CD reads in a folder: its own chart or kustomization, or else plain files. */
+/**
+ * Selects the files that Argo CD reads in a folder: the folder's own chart or kustomization if it has
+ * one, and otherwise plain manifests.
+ */
 export function filterDirectory(settings: DirectorySettings): FolderFilter {
   const { recurse = false, include, exclude, build } = settings;
   const isPlain = recurse || (include ?? exclude) !== undefined;
@@ -29,15 +32,17 @@ export function filterDirectory(settings: DirectorySettings): FolderFilter {
     const own = entries.filter(({ path }) => folderOf(path) === folder);
     const tool = (["kustomize", "helm"] as const).find(
       (each) =>
-        !isPlain && (build ?? each) === each && own.some(({ path }) => MARKERS[each].test(path)),
+        !isPlain &&
+        (build ?? each) === each &&
+        own.some(({ path }) => BUILD_FILE_BY_TOOL[each].test(path)),
     );
     if (tool !== undefined) {
-      // A build reads other kustomizations only if it refers to them.
-      const kept = entries.filter(
+      // Drop nested kustomizations, so that they are built only if the folder's own refers to them.
+      const buildEntries = entries.filter(
         ({ path }) =>
           !KUSTOMIZATION_FILE.test(path) || (tool === "kustomize" && folderOf(path) === folder),
       );
-      return { entries: kept, problems: [] };
+      return { entries: buildEntries, problems: [] };
     }
     const overrides = own.filter(({ path }) => OVERRIDE_FILE.test(path));
     if (build !== undefined) {

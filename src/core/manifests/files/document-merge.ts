@@ -1,12 +1,15 @@
 /** Two versions of a YAML file, which can be mixed document by document. */
 export interface DocumentMerge {
-  /** The keys of the documents that differ. */
+  /** The keys (kind, name and namespace) of the documents that differ. */
   readonly changed: readonly string[];
-  /** The newer text, with these documents as they are in the older one. */
+  /** The newer text, with the documents of `keys` reverted to the older version. */
   restore(keys: ReadonlySet<string>): string;
 }
 
-/** `undefined` unless kinds and names tell the documents apart. */
+/**
+ * Compares two versions of a YAML file. Returns `undefined` if two documents of one version have the
+ * same key.
+ */
 export function compareDocuments(older: string, newer: string): DocumentMerge | undefined {
   const [before, after] = [splitDocuments(older), splitDocuments(newer)];
   if (before === undefined || after === undefined) return undefined;
@@ -29,7 +32,7 @@ function bodyOf(document: string | undefined): string | undefined {
   return document?.replace(SEPARATOR, "");
 }
 
-/** Each document keeps the separator before it. */
+/** Splits a file into documents by key. Each document keeps the `---` before it. */
 function splitDocuments(text: string): ReadonlyMap<string, string> | undefined {
   const documents = text.split(/^(?=---[ \t]*\r?$)/m);
   const byKey = new Map(documents.map((each) => [keyOf(each), each]));

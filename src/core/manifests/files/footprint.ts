@@ -1,14 +1,17 @@
 import { ancestorsOf, isWithin, type TreeEntry } from "./source-tree.ts";
 
-/** The files and folders that a checkout depends on. They need not exist. */
+/**
+ * The files and folders that a stack's render depends on. They need not exist. A commit that touches
+ * none of them cannot change the render.
+ */
 export type Footprint = readonly string[];
 
 /** Files that decide how others are read, such as `.sourceignore` and `.argocd-source.yaml`. */
 const SETTINGS_FILE = /(?:^|\/)\.(?:\w+ignore|argocd-source[^/]*)$/;
 
 /**
- * The differences between two commits. A change whose effect is unknown counts as touching every
- * footprint.
+ * The differences between two commits. A changed symlink, submodule or `SETTINGS_FILE` may affect any
+ * path, so it counts as touching every footprint.
  */
 export class TreeChanges {
   /** The changed paths, and all folders above them. */

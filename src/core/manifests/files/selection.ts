@@ -33,7 +33,7 @@ interface SelectOptions {
   /** The folder for drift reports, which is never read as manifests. */
   readonly reportsPath: string;
   readonly conventions?: Conventions | undefined;
-  /** The folders and files of child stacks, which are not read either. */
+  /** The folders and files of child stacks, which are never read as this stack's manifests. */
   readonly childPaths?: ReadonlySet<string> | undefined;
   readonly filter?: FolderFilter | undefined;
   /**
@@ -76,11 +76,14 @@ export interface SelectedFile {
   readonly path: string;
   /** The entry that holds the content: the file itself, or a symlink's final target. */
   readonly entry: TreeEntry;
-  /** Set if this stands for the stack's published chart, whose `path` and `entry` are not in Git. */
+  /**
+   * Set for a chart from a repository or registry (`helm.chart`). `path` and `entry` are then not in
+   * Git.
+   */
   readonly published?: {
     /** The folder that `helm.valuesFiles` are relative to. */
     readonly valuesFolder: string;
-    /** A template to render with the chart's own, by its path in the chart. */
+    /** An extra template to render together with the chart's own. `path` is relative to the chart. */
     readonly addedTemplate?: { readonly path: string; readonly text: string };
   };
   /** Set on the kustomization that the stack's `kustomize` settings go into. */

@@ -74,8 +74,9 @@ function rankPositions(manifests: readonly Manifest[]): readonly RolloutPosition
 }
 
 /**
- * The rank of a main object that stands in for a pre hook: just before the hooks of that weight. A
- * workload keeps its place, so that it never overtakes a migration.
+ * The rank of an ordinary object that replaces a pre hook of the same name (see `twins.ts`): just
+ * before the hooks of that hook's weight. A workload keeps its normal rank, so that it never overtakes
+ * a migration.
  */
 function findTwinRank({
   body,
@@ -153,9 +154,9 @@ function isBinding({ kind }: ObjectId): boolean {
 
 /**
  * The edges that enforce the hook order: at most four for each object. Hooks form a chain, and each
- * other object is ordered between the hooks before and after its stage. A gate checks only its
- * direct target, so finished hooks are left out. Jobs and Pods form a second chain, so that a ready
- * support object cannot let a change overtake an unfinished Job.
+ * other object is ordered between the hooks before and after its stage. A gate checks only its direct
+ * target, so finished hooks are left out. Hook Jobs and Pods form a second chain, so that a hook that
+ * is ready at once, such as a ServiceAccount, cannot let a change overtake an unfinished Job.
  */
 export function findHookEdges(
   { stages }: HookOrder,

@@ -13,17 +13,17 @@ const DISPOSABLE_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Whether a delete policy removes support objects of this kind. Other kinds may hold data or
- * generated values.
+ * Whether a hook delete policy deletes objects of this kind, which is not a Job or Pod. Other kinds may
+ * hold data or generated values.
  */
 export function isDisposableKind(id: ObjectId): boolean {
   return DISPOSABLE_KINDS.has(kindKey(id));
 }
 
 /**
- * What happens to a hook that is no longer rendered. `kept`: Helm leaves it too, and it may hold the
- * only copy of a password. `disposable`: it served one rollout, so it does not count towards the
- * prune limit. `ordinary`: it is pruned like an object that is not a hook.
+ * What happens to a hook that is no longer rendered. `kept`: it is not deleted, as in Helm, because it
+ * may hold the only copy of a password. `disposable`: it served one rollout, so it is pruned without
+ * counting towards the prune limit. `ordinary`: it is pruned like an object that is not a hook.
  */
 export function retentionOf(object: JsonObject): "kept" | "disposable" | "ordinary" {
   const hooks = readHooks(object);

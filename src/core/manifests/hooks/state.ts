@@ -17,11 +17,11 @@ export interface Run {
   readonly contentDigest: string;
   /** When the outcome was first seen; 0 until then. */
   readonly endedAtMs: number;
-  /** A newer commit or a retry arrived while it ran, so it is replaced if it hangs. */
+  /** A newer commit or a retry arrived during the run, so the Job or Pod is replaced if it hangs. */
   readonly isSuperseded?: boolean;
-  /** It runs for an upgrade, but the hook has yet to complete for the install. */
+  /** The run is part of an upgrade, but the hook never completed during the install. */
   readonly continuesInstall?: boolean;
-  /** It counts as complete without having run, after a take-over or in a rollback. */
+  /** The run counts as complete although nothing ran, as after a take-over or in a rollback. */
   readonly isSkipped?: boolean;
 }
 
@@ -34,7 +34,7 @@ export interface HookState {
   readonly retryDigest: string;
   /** The latest run of each hook, by object key. */
   readonly runs: ReadonlyMap<string, Run>;
-  /** When the stack was last installed again from nothing, oldest first. */
+  /** The times at which the stack was reinstalled from scratch, oldest first. */
   readonly reinstallTimesMs: readonly number[];
   /** A reinstall has begun, and missing objects may still be recorded as applied. */
   readonly isResetting: boolean;

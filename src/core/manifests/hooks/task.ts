@@ -64,8 +64,9 @@ export function isFinishedTask(object: JsonObject): boolean {
 }
 
 /**
- * When a running task passes the progress deadline. It counts from the task's creation, or from the
- * last status change of a Job with several completions. These times survive a restart of the agent.
+ * When a running hook Job or Pod passes the progress deadline. The deadline counts from its creation,
+ * or from the last status change of a Job with several completions. These times survive a restart of
+ * the agent.
  */
 export function findDeadlineMs(task: JsonObject, progressDeadlineMs: number): number {
   const hasProgressed = (numberAt(task, "status", "succeeded") ?? 0) > 0;

@@ -15,7 +15,7 @@ type HookManifest = Manifest & { readonly hook: Hook };
 /** Gives a hook a name that no other object has. */
 type Rename = (manifest: Manifest, hook: Hook) => Manifest;
 
-/** The manifest that keeps a shared name, and the hooks that share it. */
+/** Objects with the same id, called twins. `keeper` keeps the name, and `others` are hooks. */
 interface Twins {
   readonly keeper: Manifest;
   readonly others: readonly HookManifest[];
@@ -37,9 +37,10 @@ const REFERENCES: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /**
- * Resolves hooks that have the name of a main object or of another hook. Helm deletes one to create
- * the next, which would lose data. Here a Job or Pod gets another name, and so does a ConfigMap or
- * Secret that gives one different content. Any other twins become one object.
+ * Resolves twins: hooks with the same id as an ordinary object or another hook. Helm deletes one to
+ * create the next, which would lose data. Lockstep instead renames a hook Job or Pod. It also renames a
+ * ConfigMap or Secret that a hook Job or Pod uses, if its content differs. All other twins are merged
+ * into one object.
  */
 export function resolveTwins(
   manifests: readonly Manifest[],
@@ -61,7 +62,7 @@ export function resolveTwins(
     const merged: Hook[] = [];
     for (const twin of others) {
       const isSame = hasSameContent(twin, keeper);
-      if (!isSame && resolved.some((each) => isUser(each, twin))) {
+      if (!isSame && resolved.some((each) => usesTwin(each, twin))) {
         resolved = [...separate(twin, resolved, rename)];
         continue;
       }
@@ -73,7 +74,10 @@ export function resolveTwins(
   return { manifests: resolved, warnings };
 }
 
-/** Two main objects, or two of Argo CD's hooks in one phase, are not twins but a mistake. */
+/**
+ * Groups the twins. Two ordinary objects, or two Argo CD hooks in one phase, are skipped here, so that
+ * they are reported as duplicates.
+ */
 function findTwins(manifests: readonly Manifest[]): readonly Twins[] {
   const hookKeys = new Set(manifests.filter(isHook).map(({ id }) => objectKey(id)));
   if (hookKeys.size === 0) return [];
@@ -101,7 +105,10 @@ function hasSameContent(a: Manifest, b: Manifest): boolean {
   return isJsonEqual({ ...a.body, metadata: null }, { ...b.body, metadata: null });
 }
 
-/** Lets one object stand in for its twins, from the earliest phase on and for all their events. */
+/**
+ * Merges twin hooks into `keeper`. If that is a hook too, it gets the earliest phase and all their
+ * operations.
+ */
 function merge(keeper: Manifest, twins: readonly Hook[]): Manifest {
   if (keeper.hook === undefined) return { ...keeper, twins };
   const hooks = [keeper.hook, ...twins];
@@ -114,8 +121,8 @@ function merge(keeper: Manifest, twins: readonly Hook[]): Manifest {
   return { ...keeper, twins, hook: { ...earliest, operations, deleteWhen } };
 }
 
-/** Whether the manifest is a Job or Pod that refers to the twin in one of the twin's events. */
-function isUser(manifest: Manifest, { id, hook }: HookManifest): manifest is HookManifest {
+/** Whether the manifest is a hook Job or Pod that refers to the twin, in the same phase and operation. */
+function usesTwin(manifest: Manifest, { id, hook }: HookManifest): manifest is HookManifest {
   const spec = objectAt(manifest.body, "spec") ?? {};
   return (
     manifest.hook?.isTask === true &&
@@ -127,8 +134,8 @@ function isUser(manifest: Manifest, { id, hook }: HookManifest): manifest is Hoo
 }
 
 /**
- * Adds the twin under a name of its own, and points its users at it. A user that also runs for
- * another event is split in two.
+ * Renames the twin, and points the hook Jobs and Pods that use it at the new name. One that also runs
+ * for an operation (install or upgrade) without the twin is split in two.
  */
 function separate(
   twin: HookManifest,
@@ -137,20 +144,20 @@ function separate(
 ): readonly Manifest[] {
   const renamed = rename(twin, twin.hook);
   const redirected = manifests.flatMap((each): readonly Manifest[] => {
-    if (!isUser(each, twin)) return [each];
+    if (!usesTwin(each, twin)) return [each];
     const spec = redirect(objectAt(each.body, "spec") ?? {}, twin.id, renamed.id.name);
-    const user = { ...each, body: { ...each.body, spec } };
+    const redirectedTask = { ...each, body: { ...each.body, spec } };
     const rest = each.hook.operations.filter((event) => !twin.hook.operations.includes(event));
-    if (rest.length === 0) return [user];
+    if (rest.length === 0) return [redirectedTask];
     return [
       { ...each, hook: { ...each.hook, operations: rest } },
-      rename(user, { ...each.hook, operations: twin.hook.operations }),
+      rename(redirectedTask, { ...each.hook, operations: twin.hook.operations }),
     ];
   });
   return [...redirected, renamed];
 }
 
-/** Replaces the references to a ConfigMap or Secret. */
+/** Replaces each reference to the ConfigMap or Secret `from` with `name`. */
 function redirect(value: Json, from: ObjectId, name: string, parent = ""): Json {
   if (isJsonList(value)) return value.map((each) => redirect(each, from, name, parent));
   if (!isJsonObject(value)) return value;

@@ -41,13 +41,19 @@ export class CommonMetadataCache {
   }
 }
 
-/** Flux adds the metadata to a chart in a post-renderer, which never sees `crds/`. */
+/**
+ * Whether a chart's object gets no `commonMetadata`. Flux adds it in a post-renderer, which never sees
+ * `crds/`, nor hooks with `postRenderStrategy: nohooks`.
+ */
 function isExempt({ body, rendering }: ParsedManifest, skipsHooks: boolean): boolean {
   if (rendering?.isInRelease !== true) return false;
   return rendering.isChartCrd === true || (skipsHooks && hookEventsOf(body).length > 0);
 }
 
-/** The result has `rendering`, so that a change of the settings is a pending change, not drift. */
+/**
+ * Adds the labels and annotations. It also sets `rendering`, so that the manifest gets a digest and a
+ * change to `commonMetadata` counts as a pending change, not as drift.
+ */
 function withMetadata(
   manifest: ParsedManifest,
   metadata: CommonMetadata,

@@ -18,7 +18,7 @@ export interface DataObject extends DataObjectId {
   readonly secrets?: readonly string[];
 }
 
-/** With any value but `override`, Flux leaves the content to others. */
+/** With any value but `override`, Flux lets other clients change the content, so Git's may be outdated. */
 const APPLY_POLICY = "kustomize.toolkit.fluxcd.io/ssa";
 
 export function isSameDataObject(a: DataObjectId, b: DataObjectId): boolean {
@@ -36,8 +36,9 @@ export function dataOf(object: JsonObject, kind: string): DataObject["data"] {
 }
 
 /**
- * `undefined` unless the manifest is a ConfigMap or Secret whose content Git decides. A controller
- * fills an empty one, and a generated value is that of the cluster.
+ * Reads a ConfigMap or Secret whose content Git determines; otherwise returns `undefined`. That
+ * excludes an empty one, which a controller fills in, and one with generated values, which keep their
+ * live value.
  */
 export function readDataObject(
   manifest: ParsedManifest,
@@ -69,7 +70,7 @@ function textEntriesOf(object: JsonObject, field: string): readonly (readonly [s
   ]);
 }
 
-/** A placeholder stays as it is, so that it is still recognized. */
+/** Does not decode a placeholder for a secret, so that `isPlaceholder` still recognizes it. */
 function decodeBase64(encoded: string): string {
   if (isPlaceholder(encoded)) return encoded;
   return decodeUtf8(encoded.replaceAll(/\s/g, "")) ?? encoded;

@@ -8,8 +8,8 @@ import { holdsSecret } from "./secret-fields.ts";
 import { type Variables } from "./variables/substitution.ts";
 
 /**
- * A stand-in for a secret when rendering unmerged content. It is valid as base64, as a name and as
- * a label value.
+ * A placeholder for a secret, for rendering an unmerged pull request. It is valid as base64, as a name
+ * and as a label value.
  */
 export function placeholderOf(hexDigest: string): string {
   return `x${hexDigest.slice(0, 23)}`;
@@ -36,7 +36,10 @@ function hideVariables(
 const TEXT_PLACEHOLDER = placeholderOf("5ec2e75ec2e75ec2e75ec2e7");
 const NUMBER_PLACEHOLDER = 29_876;
 
-/** The placeholder for a secret. One that is a placeholder already stays, so that a change of it shows. */
+/**
+ * The placeholder for a secret. A value that is already a placeholder stays, so that a change to it
+ * still shows.
+ */
 export function hideValue(secret: string | number): string | number {
   if (typeof secret === "number") return NUMBER_PLACEHOLDER;
   if (/^\d+$/.test(secret)) return String(NUMBER_PLACEHOLDER);
@@ -57,7 +60,10 @@ export function hideSecrets<Data>(data: Data, secrets: readonly string[]): Data 
       Object.entries(value).map(([key, each]) => [hideKey(key), visit(each)]),
     );
   }
-  /** A key that equals a secret is a field's name, such as `password`. */
+  /**
+   * Purely alphabetic secrets are not replaced in keys, where they are usually field names such as
+   * `password`.
+   */
   function hideKey(key: string): string {
     return longestFirst.filter((each) => !/^[A-Za-z]*$/.test(each)).reduce(hideIn, key);
   }
@@ -77,7 +83,10 @@ interface RenderInputs {
   readonly secrets?: readonly string[] | undefined;
 }
 
-/** The inputs for rendering unmerged content, which could print a secret in any form. */
+/**
+ * The render inputs with placeholders for all secrets. An unmerged pull request could otherwise print a
+ * secret in a form that masking does not recognize.
+ */
 export function withPlaceholders<Inputs extends RenderInputs>(
   inputs: Inputs,
   digest: Digest,

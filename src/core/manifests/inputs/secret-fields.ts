@@ -7,8 +7,8 @@ import { parseValues } from "./values/merge.ts";
 const SUBSTRING_LENGTH_MIN = 4;
 
 /**
- * The fields that hold a variable from a Secret, or a decrypted value. Unlike `SecretValues`, it
- * counts no fragments and no checksums, so that the result can be a reason to refuse an object.
+ * The fields that hold a variable from a Secret, or a decrypted value. Unlike `SecretValues`, it does
+ * not match fragments or checksums, so the result is precise enough to reject an object.
  */
 export function findSecretFields({ body, rendering }: ParsedManifest): readonly SecretField[] {
   if (rendering?.isSensitive !== true) return [];
@@ -29,7 +29,7 @@ export function findSecretFields({ body, rendering }: ParsedManifest): readonly 
   return [...(rendering.secretFields ?? []), ...visit(body, [])];
 }
 
-/** The secrets of the fields. A secret that is a YAML text may be taken apart, so its values count too. */
+/** The secret values in the fields. If a secret is itself YAML, each value in it counts as a secret too. */
 export function secretsIn(fields: readonly SecretField[]): readonly string[] {
   const texts = fields.flatMap(({ secrets }) => secrets);
   const parts = texts.flatMap((text) =>
@@ -42,7 +42,7 @@ export function holdsSecret(text: string, secret: string): boolean {
   return secret.length < SUBSTRING_LENGTH_MIN ? text === secret : text.includes(secret);
 }
 
-/** The secrets that one of the stored files shows unencrypted. */
+/** The secrets that also appear unencrypted in one of the files in Git. */
 export function findOpenSecrets(
   secrets: readonly string[],
   files: readonly { includes(text: string): boolean }[],

@@ -10,18 +10,19 @@ export function mayHaveCopies({ id, rendering }: ParsedManifest): boolean {
 }
 
 /**
- * Drops the identical copies of a chart's CRDs, which Helm renders once for each alias of a
- * dependency. A copy from `crds/` is the one that stays. Copies that differ stay too, and are
- * reported as duplicates.
+ * Drops identical copies of a chart's CRDs, which Helm renders once for each alias of a dependency. The
+ * copy from `crds/` is preferred. Copies that differ are kept, so that they are reported as duplicates.
  */
 export function withoutCrdCopies(manifests: readonly Manifest[]): readonly Manifest[] {
   const groups = groupBy(manifests.filter(mayHaveCopies), ({ id }) => objectKey(id));
   const copies = new Set(
     [...groups.values()].flatMap((group) => {
-      const kept =
+      const preferredCopy =
         group.find(({ rendering }) => rendering?.isChartCrd === true) ??
         group.find(({ rendering }) => rendering?.isInRelease === true);
-      return group.filter((each) => each !== kept && isJsonEqual(each.body, kept?.body));
+      return group.filter(
+        (each) => each !== preferredCopy && isJsonEqual(each.body, preferredCopy?.body),
+      );
     }),
   );
   return copies.size === 0 ? manifests : manifests.filter((each) => !copies.has(each));

@@ -142,7 +142,7 @@ function readDocument(
   }
   const { value } = document;
   if (!isObjectLike(value)) return readNonObject(document, file);
-  const objectCount = parseObject(value, {
+  const objects = parseObject(value, {
     file: file.path,
     isBuilt: file.isBuilt,
     positionOf: document.positionOf,
@@ -150,13 +150,13 @@ function readDocument(
   });
   const pasteIssues = document.problems.filter(({ isPasted }) => isPasted === true);
   const pasteErrors =
-    objectCount.problems.length > 0 ? pasteIssues.map((each) => problemOf(each, file, value)) : [];
+    objects.problems.length > 0 ? pasteIssues.map((each) => problemOf(each, file, value)) : [];
   return {
-    ...objectCount,
-    warnings: [...documentWarnings(document, file), ...objectCount.warnings],
+    ...objects,
+    warnings: [...documentWarnings(document, file), ...objects.warnings],
     // Invalid values were replaced with null, which could cause misleading errors later.
-    manifests: problems.length === 0 ? objectCount.manifests : [],
-    problems: [...problems, ...(pasteErrors.length > 0 ? pasteErrors : objectCount.problems)],
+    manifests: problems.length === 0 ? objects.manifests : [],
+    problems: [...problems, ...(pasteErrors.length > 0 ? pasteErrors : objects.problems)],
     isNonObject: false,
   };
 }

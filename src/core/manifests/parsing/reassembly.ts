@@ -26,7 +26,7 @@ export function reassemble(
   edit: Edit,
   options: AssembleOptions,
 ): AssembledManifests | undefined {
-  // The twin of an edited object may be in any file.
+  // Hooks that share an id with another object are resolved across files, so any edit may affect them.
   if (base.manifests.some(({ twins }) => twins !== undefined)) return undefined;
   const scopeOf = combineScopes(base.definedScopes, options.scopeOf);
   const before = assembleInIsolation(edit.before, { ...options, scopeOf });

@@ -6,8 +6,9 @@ import { parseYaml } from "../yaml/parser.ts";
 import type { PublishedChart } from "./settings.ts";
 
 /**
- * The folder in which messages locate a published chart and its templates, which are not in Git. It
- * has no version, so that an upgrade moves no object to another file.
+ * The pseudo-folder that messages name for a published chart (one from a Helm repository, a registry or
+ * another Git repository) and its templates. It has no version, so an upgrade changes no object's
+ * location.
  */
 export const PUBLISHED_CHART_FOLDER = "helm.chart";
 
@@ -21,7 +22,10 @@ export function splitDigest(version: string): { readonly tag: string; readonly d
   return DIGEST.test(digest) ? { tag, digest } : { tag: version };
 }
 
-/** Starts the repository of a chart in Git. Its name is then a folder, and its version a revision. */
+/**
+ * The prefix of `helm.chart.repository` for a chart in Git. `name` is then a folder, and `version` a
+ * revision.
+ */
 export const GIT_PREFIX = "git+";
 
 export function gitUrlOf(repository: string): string | undefined {

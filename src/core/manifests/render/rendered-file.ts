@@ -18,9 +18,9 @@ export interface RenderedFile extends SourceFile {
   readonly isInRelease?: boolean;
   /** Whether it comes from the `crds/` folder of a chart. */
   readonly isChartCrd?: boolean;
-  /** For such a file: the entry of `helm.crds` for this revision, if there is one. */
+  /** With `isChartCrd`: the `helm.crds` policy for this install or upgrade, if one is set. */
   readonly crdPolicy?: CrdPolicy;
-  /** For such a file: whether its objects other than CRDs are left out. */
+  /** With `isChartCrd`: whether the file's objects other than CRDs are left out. */
   readonly skipsOtherKinds?: boolean;
   /** The decrypted and looked-up secret values that went into the render, if there are any. */
   readonly secrets?: readonly string[];

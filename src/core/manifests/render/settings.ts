@@ -4,7 +4,7 @@ import type { HelmOptions } from "./helm-options.ts";
 export interface SecretRef {
   readonly name: string;
   readonly namespace: string;
-  /** The service account that reads it. Without one, the agent does. */
+  /** The service account to read the Secret as. Without one, the agent uses its own identity. */
   readonly account?: { readonly namespace: string; readonly name: string } | undefined;
 }
 
@@ -31,7 +31,7 @@ export interface PublishedChart extends SecretRefs {
 export interface HelmSettings extends HelmOptions {
   readonly chart?: PublishedChart | undefined;
   readonly releaseName: string;
-  /** What replaces the build metadata of the chart's version, as in Flux. */
+  /** Replaces the build metadata (`+…`) of the chart's version with its digest or commit, as Flux does. */
   readonly versionSuffix?: "digest" | "commit" | undefined;
   /** Where Helm keeps its records of the release, if not in the stack's namespace. */
   readonly storageNamespace?: string | undefined;
@@ -47,7 +47,7 @@ export interface HelmSettings extends HelmOptions {
   readonly valuesFiles: readonly string[];
   /** Inline values, which override the files. */
   readonly values: JsonObject;
-  /** Absent in the inputs of a render, in which they are merged into `values`. */
+  /** Absent in the inputs of a render, where the referenced values are already merged into `values`. */
   readonly valuesFrom?: readonly ValuesReference[] | undefined;
   /** Leaves out the `crds/` folders of the chart and its dependencies. */
   readonly skipCrds?: boolean | undefined;
@@ -67,7 +67,10 @@ export interface ValuesReference {
 /** `stacks[].decryption`. Without a key file, sops finds its keys through the environment. */
 export interface DecryptionSettings {
   readonly ageKeyFile?: string | undefined;
-  /** Set for a child whose configured stack does not decrypt. It may not use the agent's own keys. */
+  /**
+   * Set for a child that inherits no `decryption`. It may use only `secretRef`, and not the agent's own
+   * keys.
+   */
   readonly hasOnlySecret?: true;
   readonly secretRef?: SecretRef | undefined;
 }

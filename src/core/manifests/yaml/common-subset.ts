@@ -34,7 +34,7 @@ export function* parseManifestYaml(text: string): Generator<YamlDocument> {
     const end = marker.exec(text)?.index ?? text.length;
     const result = readDocument(text.slice(start, end), linesBefore);
     if (result === undefined) {
-      // The padding keeps the line numbers.
+      // Leading line breaks keep the full parser's line numbers correct.
       yield* parseYaml("\n".repeat(Math.max(linesBefore - 1, 0)) + text.slice(markerStart));
       return;
     }

@@ -27,7 +27,10 @@ import { mapSyncWindows } from "./sync-windows.ts";
 import { nonEmptyAt } from "./values.ts";
 import { findPreviousWave } from "./waves.ts";
 
-/** Converts an Application to its stack of this name. */
+/**
+ * Converts an Application to the stack `name`. An Application with several sources may have several
+ * stacks.
+ */
 export function mapApplication(
   application: ToolObject,
   name: string,
@@ -56,10 +59,11 @@ export function mapApplication(
     ...mapSources(part, { application, locate: context.locate, remarks }),
     ...policy,
     namespace,
-    ...((namespaceMetadata !== undefined || mayCreate(namespace ?? "", project, context)) && {
+    ...((namespaceMetadata !== undefined ||
+      mayCreateNamespace(namespace ?? "", project, context)) && {
       createNamespace,
     }),
-    // The Namespace can belong to only one of the stacks.
+    // A Namespace can belong to only one stack, so only the Application's first stack manages it.
     namespaceMetadata: part === parts[0] ? namespaceMetadata : undefined,
     allow: project && { projects: [{ ...project }] },
     windows: mapSyncWindows(
@@ -83,8 +87,11 @@ export function mapApplication(
   };
 }
 
-/** Argo CD needs no permission for a namespace that exists, so a stack without it only uses one. */
-function mayCreate(
+/**
+ * Whether `allow.kinds` and the project let the stack create the namespace. If not, `CreateNamespace`
+ * is dropped without an error, because Argo CD needs no permission for a namespace that exists.
+ */
+function mayCreateNamespace(
   name: string,
   project: ProjectLimits | undefined,
   { parent }: MappingContext,

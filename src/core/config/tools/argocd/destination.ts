@@ -10,9 +10,9 @@ export const THIS_CLUSTER = {
 const THIS_SERVER = /^https:\/\/kubernetes\.default\.svc(?:\.cluster\.local)?(?::443)?\/?$/;
 
 /**
- * The name or address of an Application's cluster, if it is another one.
+ * The name or address of an Application's destination; `undefined` if that is this cluster.
  *
- * @param clusterName `cluster.name`.
+ * @param clusterName The `cluster.name` of the agent's configuration.
  */
 export function findOtherCluster(
   application: JsonObject,

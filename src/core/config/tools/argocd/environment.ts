@@ -10,8 +10,8 @@ const VARIABLE =
   /^ARGOCD_APP_(?:NAME|NAMESPACE|PROJECT_NAME|REVISION(?:_SHORT(?:_8)?)?|SOURCE_(?:REPO_URL|PATH|TARGET_REVISION))$/;
 
 /**
- * As in Argo CD, `$$` is a dollar sign and any other name is empty. A variable of Argo CD's that is
- * not in `values` is an error.
+ * Returns a function that replaces variables. As in Argo CD, `$$` is a dollar sign and an unknown
+ * variable is empty. An `ARGOCD_APP_…` variable that is not in `values` is an error.
  *
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/build-environment/
  */

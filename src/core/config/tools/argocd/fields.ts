@@ -5,7 +5,10 @@ import { describeSyncOptions } from "./sync-policy.ts";
 
 const NO_EFFECT: FieldRule = { status: "no-effect" };
 
-/** Rules for the members of a mapping. Unlike one rule for all of it, they reveal an unknown member. */
+/**
+ * The same rule for each listed key below `path`. Unlike one rule for `path`, this reports other keys
+ * as unknown.
+ */
 function members(path: string, keys: readonly string[], rule: FieldRule): FieldTable {
   return Object.fromEntries(keys.map((key) => [`${path}.${key}`, rule]));
 }

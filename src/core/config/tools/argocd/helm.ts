@@ -65,7 +65,7 @@ function parameterValueOf(parameter: Json, remarks: Remarks): string {
   return "";
 }
 
-/** A comma is part of the value, unless the value is a list in braces. */
+/** Escapes commas, at which `helm --set` would split the value. A list in braces stays unchanged. */
 function escapeCommas(value: string): string {
   return /^\{.*\}$/s.test(value) ? value : value.replaceAll(/(?<!\\),/g, String.raw`\,`);
 }
@@ -75,7 +75,7 @@ function parseValues(text: Json, remarks: Remarks): JsonObject | undefined {
   const [values = {}, ...others] = (documents ?? []).flatMap(({ value }) =>
     value === null ? [] : [value],
   );
-  // Helm takes the last of two equal keys.
+  // A repeated key is not an error, because Helm uses the last value.
   const problem = documents
     ?.flatMap(({ problems }) => problems)
     .find(({ isHarmless, repeatedKey }) => isHarmless !== true && repeatedKey === undefined);

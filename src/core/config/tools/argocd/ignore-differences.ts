@@ -17,7 +17,8 @@ const NEVER_APPLIED = /^(?:Application|ApplicationSet|AppProject)\.argoproj\.io$
 /**
  * Converts an entry of `ignoreDifferences` to rules of `ignore`.
  *
- * @param isRespected Whether a sync leaves the fields alone too.
+ * @param isRespected Whether `RespectIgnoreDifferences=true` is set, so that a sync skips the fields
+ * too.
  */
 export function mapIgnoreDifferences(
   entry: Json,
@@ -48,7 +49,10 @@ export function mapIgnoreDifferences(
     }));
 }
 
-/** The group and the kind are globs. A missing group is the core group. */
+/**
+ * The keys of an `ignore` rule that select the entry's objects. Argo CD's `group` and `kind` are globs,
+ * and a missing group is the core group.
+ */
 function selectorOf(entry: Json): JsonObject {
   const [group = "", kind = ""] = [textAt(entry, "group"), textAt(entry, "kind")];
   const isExact = /^[A-Z][A-Za-z\d]* [a-z\d.-]*$/.test(`${kind} ${group}`);
@@ -66,7 +70,10 @@ function toRegex(glob: string): string {
   return glob.replaceAll(/[^\w-]/g, (each) => wildcards[each] ?? `\\${each}`) || "^$";
 }
 
-/** `undefined` unless the expression is a plain path. */
+/**
+ * Converts a jq expression to an `ignore` rule's `pointer` or `path`; `undefined` unless it is a plain
+ * path.
+ */
 function convertJqPath(expression: string): JsonObject | undefined {
   const steps = [...expression.matchAll(JQ_STEP)];
   if (!expression.startsWith(".") || steps.map(([text]) => text).join("") !== expression) {
@@ -78,7 +85,8 @@ function convertJqPath(expression: string): JsonObject | undefined {
     return name === undefined ? "*" : `[name=${name}]`;
   });
   const path = `/${segments.join("/")}`;
-  // Only a pointer has indexes, and only a path has wildcards.
+  // `pointer` supports list indexes and `path` supports wildcards, so an expression with both is
+  // unsupported.
   if (!/\*|\[name=/.test(path)) return { pointer: path };
   return steps.some(({ groups }) => groups?.["index"] !== undefined) ? undefined : { path };
 }

@@ -8,8 +8,8 @@ const COMPONENT =
   /^argocd-(?:(?:application|applicationset|notifications)-controller|(?:repo-|dex-|commit-)?server|redis|metrics|(?:[a-z-]+-)?(?:cm|secret))(?:-|$)/;
 
 /**
- * Whether an object is part of Argo CD itself. The label `part-of` is not enough, because teams put
- * it on all that they keep beside Argo CD, such as a Namespace or the Secret of a repository.
+ * Whether an object is part of Argo CD itself. The label `part-of: argocd` is not enough, because teams
+ * also put it on their own objects, such as a Namespace or the Secret of a repository.
  */
 export function isInstallation({ id, body }: ParsedManifest): boolean {
   if (id.kind === "CustomResourceDefinition") return CRD.test(id.name);

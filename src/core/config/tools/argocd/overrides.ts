@@ -34,8 +34,11 @@ export interface Overridable {
   readonly kustomize?: KustomizeSettings | undefined;
 }
 
-/** The key of a stack that each field replaces. Other fields are merged, or concern more than the render. */
-const KEYS: ReadonlyMap<string, string> = new Map([
+/**
+ * The stack key that each supported field of an override file replaces. Other fields are rejected,
+ * because Argo CD merges them or they affect more than the render.
+ */
+const STACK_KEY_BY_FIELD: ReadonlyMap<string, string> = new Map([
   ...[
     "directory.exclude",
     "directory.include",
@@ -60,7 +63,7 @@ const KEYS: ReadonlyMap<string, string> = new Map([
   ["helm.valuesObject", "values"],
 ]);
 
-const overridden = z.object({
+const overridableSchema = z.object({
   directory: directoryConfig,
   helm: z.object({
     ...helmRenderKeys,
@@ -82,12 +85,12 @@ export function applyOverrideFile(
   const build = ["helm", "kustomize"].find((key) => !isZero(patch[key]));
   function merge(section: string, current: object = {}): object {
     const replaced = Object.keys(objectAt(patch, section) ?? {}).map((field) =>
-      KEYS.get(`${section}.${field}`),
+      STACK_KEY_BY_FIELD.get(`${section}.${field}`),
     );
-    const kept = Object.entries(current).filter(([key]) => !replaced.includes(key));
-    return { ...Object.fromEntries(kept), ...objectAt(mapped, section) };
+    const remainingEntries = Object.entries(current).filter(([key]) => !replaced.includes(key));
+    return { ...Object.fromEntries(remainingEntries), ...objectAt(mapped, section) };
   }
-  const result = overridden.safeParse({
+  const result = overridableSchema.safeParse({
     directory: { build, ...merge("directory", settings.directory) },
     helm: merge("helm", settings.helm),
     kustomize:
@@ -152,10 +155,11 @@ function mapPatch(
   const findings = checkFields("", { spec: { source: patch } }, APPLICATION_FIELDS);
   const refused = [
     ...findings.map(({ field }) => field.replace(".spec.source.", "")),
-    ...fields.filter((field) => !KEYS.has(field)),
-    // The result would depend on which of the two fields the Application uses.
+    ...fields.filter((field) => !STACK_KEY_BY_FIELD.has(field)),
+    // Argo CD prefers `valuesObject` to `values`, and it is not known here which one the Application
+    // set.
     ...fields.filter(
-      (field) => KEYS.get(field) === "values" && Object.keys(helm.values).length > 0,
+      (field) => STACK_KEY_BY_FIELD.get(field) === "values" && Object.keys(helm.values).length > 0,
     ),
     ...fields.filter((field) => field.startsWith("helm.") && helm.chart !== undefined),
   ];

@@ -18,7 +18,10 @@ export function isFolderOf(stack: StackConfig, source: JsonObject): boolean {
   );
 }
 
-/** Whether the manifests have an Application for the stack's own folder, and none that reads its subfolders. */
+/**
+ * Whether the manifests include an Application for the stack's own folder, and no such Application sets
+ * `directory.recurse`.
+ */
 export function skipsSubfolders(stack: StackConfig, manifests: readonly ParsedManifest[]): boolean {
   const sources = manifests
     .filter(({ id }) => kindKey(id) === "Application.argoproj.io")

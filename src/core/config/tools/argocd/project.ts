@@ -39,7 +39,7 @@ export function checkProject(
   const { body } = application;
   const name = projectNameOf(application);
   const project = context.find(projectId(name));
-  const home = checkNamespace(application, project, context, remarks);
+  const argoNamespace = checkNamespace(application, project, context, remarks);
   if (project === undefined) {
     if (name !== "default") {
       remarks.fail(`is in project ${name}, which no stack declares`, "an AppProject of this name");
@@ -54,7 +54,7 @@ export function checkProject(
   const destination = valueAt(body, "spec", "destination");
   const limits = {
     name,
-    namespace: home,
+    namespace: argoNamespace,
     ...mapDestinations(spec, nonEmptyAt(destination, "name") ?? THIS_CLUSTER.name),
     kinds:
       (valueAt(spec, "namespaceResourceWhitelist") ?? null) === null
@@ -74,7 +74,8 @@ export function checkProject(
 }
 
 /**
- * Argo CD ignores an Application outside its own namespace, unless the project lists that one.
+ * Reports an Application outside Argo CD's namespace, which Argo CD ignores unless the project lists
+ * the Application's namespace in `sourceNamespaces`.
  *
  * @returns Argo CD's namespace.
  */
@@ -84,21 +85,23 @@ function checkNamespace(
   { parent }: MappingContext,
   remarks: Remarks,
 ): string {
-  // Without a written namespace, an object is in whichever one it was once applied to by hand.
-  const isKnown = nonEmptyAt(body, "metadata", "namespace") !== undefined;
-  const written = nonEmptyAt(project?.body, "metadata", "namespace");
+  // Without `metadata.namespace`, the namespace is unknown: it was chosen when someone applied the
+  // object.
+  const hasNamespace = nonEmptyAt(body, "metadata", "namespace") !== undefined;
+  const projectNamespace = nonEmptyAt(project?.body, "metadata", "namespace");
   const inherited = parent.allow?.projects?.at(-1)?.namespace;
-  const home = inherited ?? written ?? (isKnown ? id.namespace : (project?.id ?? id).namespace);
+  const argoNamespace =
+    inherited ?? projectNamespace ?? (hasNamespace ? id.namespace : (project?.id ?? id).namespace);
   const isListed = textsAt(project?.body, "spec", "sourceNamespaces").some((each) =>
     matchesGlob(each, id.namespace),
   );
-  if (id.namespace !== home && !isListed && (isKnown || inherited !== undefined)) {
+  if (id.namespace !== argoNamespace && !isListed && (hasNamespace || inherited !== undefined)) {
     remarks.fail(
-      `is outside Argo CD's namespace ${home}, and its project does not permit that`,
+      `is outside Argo CD's namespace ${argoNamespace}, and its project does not permit that`,
       `${id.namespace} in the project's sourceNamespaces`,
     );
   }
-  return home;
+  return argoNamespace;
 }
 
 function permitsSource(patterns: readonly string[], url: string): boolean {
@@ -124,7 +127,7 @@ function mapDestinations(
 ): Pick<ProjectLimits, "namespaces" | "deniedNamespaces"> {
   const destinations = listAt(spec, "destinations").map((each) => {
     const [name = "", server = ""] = [textAt(each, "name"), textAt(each, "server")];
-    // An empty glob matches only an empty namespace.
+    // `{}` is a glob that matches only the empty string.
     const namespace = nonEmptyAt(each, "namespace") ?? "{}";
     const hasName = matchesNegatable(name, clusterName);
     const hasServer = matchesNegatable(server, THIS_CLUSTER.server);

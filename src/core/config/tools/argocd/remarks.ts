@@ -9,7 +9,7 @@ export class Remarks {
   readonly #subject: string;
   readonly #accepted: readonly string[];
 
-  /** @param accepted `children.accept`. */
+  /** @param accepted The unsupported fields that `children.accept` tells Lockstep to ignore. */
   constructor(where: string, subject: string, accepted: readonly string[] = []) {
     this.#where = where;
     this.#subject = subject;

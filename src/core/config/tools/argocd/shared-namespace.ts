@@ -5,25 +5,26 @@ import { findOtherCluster } from "./destination.ts";
 import { namespaceMetadataOf, syncsAutomatically } from "./sync-policy.ts";
 
 /**
- * Whether a sibling keeps the same metadata on an Application's namespace. A Namespace can belong to
- * only one stack: that of the automated Application whose name comes first.
+ * Whether another Application of the same parent manages this one's namespace, with the same
+ * `managedNamespaceMetadata`. A Namespace can belong to only one stack, so the automated Application
+ * whose name sorts first gets it.
  */
 export function isNamespaceManagedBySibling(
   application: ToolObject,
   metadata: Json,
   { memos, parent, siblings }: MappingContext,
 ): boolean {
-  const manager = memos
-    .call(listManagers, siblings, parent.clusterName)
+  const owner = memos
+    .call(indexOwnersByNamespace, siblings, parent.clusterName)
     .get(namespaceOf(application));
   return (
-    manager !== undefined &&
-    manager.id.name !== application.id.name &&
-    isJsonEqual(namespaceMetadataOf(manager.body), metadata)
+    owner !== undefined &&
+    owner.id.name !== application.id.name &&
+    isJsonEqual(namespaceMetadataOf(owner.body), metadata)
   );
 }
 
-function listManagers(
+function indexOwnersByNamespace(
   siblings: readonly ToolObject[],
   clusterName: string | undefined,
 ): ReadonlyMap<string, ToolObject> {
@@ -33,7 +34,7 @@ function listManagers(
       syncsAutomatically(body) &&
       findOtherCluster(body, clusterName) === undefined,
   );
-  // Of several entries with one key, a Map keeps the last.
+  // Sort in descending order, because a Map keeps the last entry for a key.
   return new Map(
     candidates
       .toSorted((a, b) => compareText(b.id.name, a.id.name))

@@ -72,7 +72,10 @@ function checkSource(source: JsonObject, { application: { body }, remarks }: Con
   }
 }
 
-/** The variables that name the commit are missing, because settings do not change with each commit. */
+/**
+ * Argo CD's build environment. `ARGOCD_APP_REVISION…` is left out, because a stack's settings must not
+ * change with each commit.
+ */
 function environmentOf({ id, body }: ToolObject, source: JsonObject): Record<string, string> {
   return {
     ARGOCD_APP_NAME: id.name,
@@ -84,7 +87,10 @@ function environmentOf({ id, body }: ToolObject, source: JsonObject): Record<str
   };
 }
 
-/** Whether a chart in Git has `$values` in another repository or revision, which the stack then follows. */
+/**
+ * Whether a chart in Git reads `$values` from another repository or revision. If so, the stack's source
+ * is that of the values.
+ */
 function hasValuesElsewhere(source: JsonObject, { application, locate }: Context): boolean {
   if (isPublishedChart(source) || isOci(source)) return false;
   const own = locate(repositoryOf(source));
@@ -92,7 +98,11 @@ function hasValuesElsewhere(source: JsonObject, { application, locate }: Context
   return references.some((each) => isOci(each) || !dequal(locate(repositoryOf(each)), own));
 }
 
-/** @param files The source whose folder the stack reads, if there is one. */
+/**
+ * The stack's `source` keys.
+ *
+ * @param files The Application source whose folder the stack reads, if there is one.
+ */
 function locationOf(
   source: JsonObject,
   files: JsonObject | undefined,
@@ -133,7 +143,7 @@ function chartOf(source: JsonObject): JsonObject {
   const version = revision.startsWith("sha256:")
     ? { version: "*", digest: revision }
     : { version: revision };
-  // With the scheme, the URL is the chart's own. Without one, it is that of an OCI registry.
+  // An `oci://` URL ends in the chart's name. A URL without a scheme names an OCI registry.
   if (isOci(source)) {
     const slash = url.lastIndexOf("/");
     return { repository: url.slice(0, slash), name: url.slice(slash + 1), ...version };
@@ -143,7 +153,10 @@ function chartOf(source: JsonObject): JsonObject {
   return { repository, name: path.at(-1) ?? "", ...version };
 }
 
-/** The media type keeps a chart from being read as a folder without manifests. */
+/**
+ * The keys for an OCI source. Setting `mediaType` keeps a Helm chart from being read as an empty
+ * folder.
+ */
 function artifactOf(source: JsonObject): JsonObject {
   const revision = nonEmptyAt(source, "targetRevision") ?? "latest";
   const tagKey = /^\w[\w.+-]*$/.test(revision) && !/\.x$/i.test(revision) ? "tag" : "semver";

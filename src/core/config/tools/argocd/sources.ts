@@ -12,15 +12,18 @@ import { toStackName } from "../stack-name.ts";
 import type { ToolObject } from "../tool.ts";
 import { isZero, nonEmptyAt } from "./values.ts";
 
-/** The sources of an Application that make one stack. */
+/** The sources of an Application that are converted to one stack. */
 export interface Part {
   readonly name: string;
   readonly source: JsonObject;
-  /** A folder of manifests beside a published chart. */
+  /**
+   * A second source, of plain manifests, that shares the stack with a chart from a repository or
+   * registry.
+   */
   readonly folder?: JsonObject | undefined;
 }
 
-/** `sources` replaces `source`. */
+/** The Application's sources. If `spec.sources` is set, Argo CD ignores `spec.source`. */
 export function sourcesOf(application: JsonObject): readonly JsonObject[] {
   const sources = listAt(application, "spec", "sources").filter(isJsonObject);
   return sources.length > 0 ? sources : [objectAt(application, "spec", "source") ?? {}];
@@ -30,6 +33,7 @@ export function isOci(source: JsonObject): boolean {
   return textAt(source, "repoURL")?.startsWith("oci://") === true;
 }
 
+/** Whether the source is a chart in a Helm repository or OCI registry, rather than in Git. */
 export function isPublishedChart(source: JsonObject): boolean {
   return nonEmptyAt(source, "chart") !== undefined || (isOci(source) && !isZero(source["helm"]));
 }
@@ -72,7 +76,8 @@ export function partsOf({ id, body }: Pick<ToolObject, "id" | "body">): readonly
       (nonEmptyAt(each, "path") ?? nonEmptyAt(each, "chart")) !== undefined,
   );
   const chart = rendered.find(isPublishedChart);
-  const folder = chart && rendered.find((each) => fitsBeside(each, referencesOf(chart, sources)));
+  const folder =
+    chart && rendered.find((each) => canShareStackWithChart(each, referencesOf(chart, sources)));
   const [first = {}, ...others] = rendered.filter((each) => each !== folder);
   const labels = others.map(labelOf);
   return [first, ...others].map((source, index) => {
@@ -83,8 +88,11 @@ export function partsOf({ id, body }: Pick<ToolObject, "id" | "body">): readonly
   });
 }
 
-/** Whether a source is a folder without settings of a build, at the commit of a chart's values. */
-function fitsBeside(source: JsonObject, references: readonly JsonObject[]): boolean {
+/**
+ * Whether `source` can share a stack with a chart: it is a Git folder without `helm` or `kustomize`
+ * settings, at the same repository and revision as the chart's values (`references`).
+ */
+function canShareStackWithChart(source: JsonObject, references: readonly JsonObject[]): boolean {
   return (
     !isPublishedChart(source) &&
     !isOci(source) &&

@@ -111,8 +111,9 @@ function checkOption(option: string, remarks: Remarks): void {
 }
 
 /**
- * Why removing the Application from Git leaves its objects; `undefined` if it deletes them. The
- * annotation protects the Application itself from its parent, and the option protects its objects.
+ * Why removing the Application from Git keeps its objects; `undefined` if it deletes them. The
+ * `sync-options` annotation stops the parent from deleting the Application. `Delete=` in
+ * `spec.syncPolicy.syncOptions` stops the Application from deleting its objects.
  */
 export function findRemovalBan(application: JsonObject): string | undefined {
   if (!textsAt(application, "metadata", "finalizers").some((each) => FINALIZER.test(each))) {

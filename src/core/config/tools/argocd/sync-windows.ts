@@ -50,7 +50,10 @@ export function mapSyncWindows(
 
 const VALID: Checked<true> = { ok: true, value: true };
 
-/** One of the lists must match, or with `andOperator` all that are not empty. Without lists, it selects nothing. */
+/**
+ * Whether a sync window applies to the Application. One of `applications`, `clusters` and `namespaces`
+ * must match, or with `andOperator` all that are set. A window that sets none applies to nothing.
+ */
 function selects(window: Json, { id, body }: ToolObject): boolean {
   const destination = valueAt(body, "spec", "destination");
   const subjects = {
@@ -67,10 +70,10 @@ function selects(window: Json, { id, body }: ToolObject): boolean {
   return results.includes(true) && !(needsAll && results.includes(false));
 }
 
-/** The highest value of each field. */
+/** The highest value of each cron field. */
 const FIELD_MAXIMUMS = [59, 23, 31, 12, 6];
 
-/** Argo CD also reads `?` as `*`, and `5/10` as a range from 5 to the highest value. */
+/** Converts to Lockstep's cron syntax. Argo CD also accepts `?` for `*`, and `5/10` for `5-<max>/10`. */
 function toSchedule(text: string): string {
   return text
     .trim()
@@ -85,7 +88,10 @@ function toSchedule(text: string): string {
 
 const UNIT_SECONDS: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1 };
 
-/** Go's durations may have fractions, and units in any order. */
+/**
+ * Converts a Go duration, which may have fractions and units in any order, to Lockstep's. Empty if
+ * invalid.
+ */
 function toDuration(text: string): string {
   if (text.length > 100 || !/^(?:\d+(?:\.\d+)?[hms])+$/.test(text)) return "";
   if (/^(?:\d+h)?(?:\d+m)?(?:\d+s)?$/.test(text)) return text;

@@ -1,6 +1,6 @@
 import { type Json, textAt, valueAt } from "../../../model/object/json.ts";
 
-/** Go does not tell an empty string from a missing one. */
+/** The string at `keys`, or `undefined` if it is empty. Argo CD treats an empty string as unset. */
 export function nonEmptyAt(
   value: Json | undefined,
   ...keys: readonly string[]

@@ -17,7 +17,10 @@ export function findPreviousWave(
   return memos.call(wavesOf, siblings, parent).findLast(({ wave }) => wave < own)?.names ?? [];
 }
 
-/** In ascending order. An Application that does not roll out on its own would hold the later waves forever. */
+/**
+ * The siblings' stacks by sync wave, in ascending order. Applications that do not sync automatically
+ * are left out, because they would hold the later waves forever.
+ */
 function wavesOf(
   siblings: readonly ToolObject[],
   parent: StackConfig,

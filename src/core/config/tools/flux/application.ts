@@ -18,6 +18,10 @@ import {
   readSpec,
 } from "./specs.ts";
 
+/**
+ * A Flux Kustomization or HelmRelease, with its parsed `spec`. It is unrelated to Argo CD's
+ * Application.
+ */
 export interface Application<Spec extends ApplicationSpec = ApplicationSpec> {
   readonly object: ToolObject;
   readonly spec: Spec;
@@ -53,8 +57,9 @@ export function findPauseCause(
 }
 
 /**
- * A controller's own account means "with all of Flux's rights", and is part of its installation. The
- * stack then keeps its parent's identity, so that it can still declare tenants.
+ * The service account to impersonate. The accounts of Flux's controllers are not used: they are part of
+ * Flux's installation and only mean "with all of Flux's rights". The stack then keeps its parent's
+ * identity, so that it can still declare tenants.
  */
 function accountOf({ object, spec: { serviceAccountName } }: Application): string | undefined {
   if (serviceAccountName === undefined) return undefined;
@@ -62,7 +67,7 @@ function accountOf({ object, spec: { serviceAccountName } }: Application): strin
   return /^flux-system\/(?:kustomize|helm)-controller$/.test(account) ? undefined : account;
 }
 
-/** The stack to wait for in place of a Kustomization or HelmRelease; none if that is left out. */
+/** The name of the stack that a Kustomization or HelmRelease becomes; `undefined` if it is left out. */
 export function findStack(id: ObjectId, context: MappingContext): string | undefined {
   const object = context.peek(id);
   if (object !== undefined && findLeftOutReason(object, context) !== undefined) return undefined;
@@ -103,7 +108,7 @@ export function findRemovalBan({ object, spec }: Application): string | undefine
   return mark && `has ${mark}`;
 }
 
-/** Flux ignores such an object in Git, so the one in the cluster may differ. */
+/** The label or annotation with which Flux skips the object, so that the live one may differ from Git. */
 function findIgnoreMark(object: ToolObject): string | undefined {
   if (hasMark(object, "reconcile", "disabled")) return `${GROUPS.kustomize}/reconcile: disabled`;
   return hasMark(object, "ssa", "ignore") ? `${GROUPS.kustomize}/ssa: ignore` : undefined;
@@ -116,7 +121,7 @@ function hasMark({ body }: ToolObject, name: string, value: string): boolean {
   );
 }
 
-/** The `patches` and `images`, with the two kinds of patches that older API versions have. */
+/** Converts `patches` and `images`, including the two patch fields of older API versions. */
 export function overlayKeysOf(overlay: Overlay): JsonObject {
   return withoutUnset({
     patches: [

@@ -25,8 +25,9 @@ export function generatedIdsOf({ id, body }: ToolObject): readonly ObjectId[] {
 }
 
 /**
- * Finds where a folder of a generated artifact is in Git. It can be read there only if the copies keep
- * their places relative to each other, because its files may refer to those of another copy.
+ * Maps a folder of an ArtifactGenerator's artifact back to its GitRepository and path. This works only
+ * if the copied folders keep their positions relative to each other, because a file in one may refer to
+ * a file in another.
  */
 export function findOrigin(
   generator: ToolObject,
@@ -51,7 +52,8 @@ export function findOrigin(
   }
   const copy = copies.find(({ to }) => isWithin(path, to));
   if (copy === undefined) {
-    // Flux searches a folder without a kustomization, and here finds only this copy.
+    // `path` is above the copied folders. Flux searches it recursively, so if it contains only one of
+    // them, reading that one gives the same result.
     const [only, other] = copies.filter(({ to }) => isWithin(to, path));
     if (only !== undefined && other === undefined) {
       return { ok: true, value: { reference, path: only.from } };
@@ -75,7 +77,10 @@ function parseCopy(source: string, destination: string): Copy | undefined {
   return { alias, from, to: normalizeFolder(`${target}/${lastNameOf(from)}`) };
 }
 
-/** The copy without the names that both paths end in. It is equal for copies that move alike. */
+/**
+ * The copy rule without the trailing segments that `from` and `to` share. Two rules with the same
+ * result keep their folders' relative positions.
+ */
 function offsetOf({ alias, from, to }: Copy): string {
   return from !== "." && lastNameOf(from) === lastNameOf(to)
     ? offsetOf({ alias, from: folderOf(from), to: folderOf(to) })

@@ -82,7 +82,8 @@ function locateInGit(request: SourceRequest, template: ChartTemplate): Parsed<Ch
   if (template.chart.endsWith(".tgz")) {
     return refuse(request.user, "names a packaged chart in Git", "the folder of a chart");
   }
-  // The folder alone would also be read as plain manifests or a kustomization.
+  // Check the path of `Chart.yaml`, because the folder alone could be read as manifests or a
+  // kustomization.
   const folder = locateFolder(request, `${template.chart}/Chart.yaml`);
   if (!folder.ok) return folder;
   const helm = {
@@ -92,7 +93,10 @@ function locateInGit(request: SourceRequest, template: ChartTemplate): Parsed<Ch
   return { ok: true, value: { ...folder.value, helm } };
 }
 
-/** These files are relative to the source's root, and replace the chart's `values.yaml`. */
+/**
+ * Converts `valuesFiles`. In Flux they are relative to the source's root, and replace the chart's
+ * `values.yaml`.
+ */
 function valuesFilesOf(template: ChartTemplate, prefix: string): JsonObject {
   const files = [template.valuesFile ?? [], template.valuesFiles].flat();
   if (files.length === 0) return {};

@@ -37,7 +37,7 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
     ...commonKeysOf(release, chart.value.isSuspended),
     apply: (driftDetection.mode ?? "enabled") === "enabled" ? undefined : { selfHeal: false },
     gates: { progressDeadline: toProgressDeadline(seconds) },
-    // Helm waits for this long before an upgrade has failed.
+    // Flux treats an upgrade as failed only after its timeout, so roll back no earlier.
     onFailure: rollsBack(upgrade)
       ? { rollback: true, after: toProgressDeadline(secondsOf(upgrade.timeout ?? timeout)) }
       : undefined,
@@ -55,8 +55,10 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
 }
 
 /**
- * Whether helm-controller leaves a stalled upgrade rolled back. With retries left it rolls back and
- * tries again, and only negative `retries` never run out. Without waiting, it sees no stall.
+ * Whether helm-controller would leave a stalled upgrade rolled back. It rolls back before each retry,
+ * and after the last one only with `remediateLastFailure`. Negative `retries` are unlimited. With
+ * `disableWait`, it never notices a stall.
+ *
  * Source: `UpgradeRemediation`, and `actionForState` in internal/reconcile/atomic_release.go.
  */
 function rollsBack({ remediation, strategy, disableWait }: HelmReleaseSpec["upgrade"]): boolean {
@@ -90,8 +92,9 @@ function helmKeysOf({ object: { id }, spec }: Application<HelmReleaseSpec>): Jso
 }
 
 /**
- * With server-side apply, which is Flux's default, `Create` also updates existing CRDs. It then maps
- * to no policy, under which Lockstep updates them unless that narrows someone else's.
+ * Converts the CRD policies. With server-side apply, which is Flux's default, `Create` also updates
+ * existing CRDs. It then maps to Lockstep's default, which updates a CRD unless that would narrow one
+ * that another owner installed.
  */
 function crdPoliciesOf({ install, upgrade }: HelmReleaseSpec): JsonObject {
   const { serverSideApply: installApplies = true } = install;

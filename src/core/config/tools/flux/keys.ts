@@ -1,7 +1,7 @@
 import type { Parsed } from "../../../model/base/problem.ts";
 import { describeToolObject, type ToolObject } from "../tool.ts";
 
-/** `undefined` unless one of the flags is set, because a stack leaves out a key that is off. */
+/** `true` if any flag is set. Otherwise `undefined`, so that `withoutUnset` drops the key. */
 export function ifAny(...flags: readonly (boolean | undefined)[]): true | undefined {
   return flags.includes(true) ? true : undefined;
 }

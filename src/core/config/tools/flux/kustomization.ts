@@ -89,7 +89,10 @@ function decryptionOf({ object, spec: { decryption } }: Kustomization): JsonObje
   return { decryption: withoutUnset({ secretRef }) };
 }
 
-/** Flux's timeout limits the wait for health only if there is one, and `wait` replaces the list. */
+/**
+ * Converts `timeout` and `healthChecks`. Flux waits for health only with `wait` or `healthChecks`, and
+ * ignores `healthChecks` if `wait` is set. Its timeout defaults to `interval` minus 30 seconds.
+ */
 function gatesOf(kustomization: Kustomization): JsonObject {
   const { wait = false, healthChecks, timeout, interval = "10m" } = kustomization.spec;
   if (!wait && healthChecks.length === 0) return {};
@@ -100,7 +103,10 @@ function gatesOf(kustomization: Kustomization): JsonObject {
   });
 }
 
-/** Flux's own objects are not in the cluster, so a check of one is a check of its stack. */
+/**
+ * Converts `healthChecks`. Lockstep applies no Flux objects, so a check of one becomes a check of its
+ * stack.
+ */
 function healthChecksOf({ object, spec, context }: Kustomization): readonly JsonObject[] {
   return spec.healthChecks.flatMap(({ apiVersion = "apps/v1", kind, namespace, name }) => {
     const group = groupOf(apiVersion);

@@ -9,7 +9,10 @@ const INSTALLATION_CHARTS: ReadonlySet<string> = new Set([
   "flux2",
 ]);
 
-/** Namespaces stay, because applications keep their Secrets and variables in `flux-system`. */
+/**
+ * Whether an object is part of Flux itself. Namespaces never are, because applications keep their
+ * Secrets and variables in `flux-system`.
+ */
 export function isInstallation({ id, body }: ParsedManifest): boolean {
   const partOf = textAt(body, "metadata", "labels", "app.kubernetes.io/part-of");
   return isFluxGroup(id.group) || (partOf === "flux" && id.kind !== "Namespace");

@@ -18,7 +18,7 @@ export function isFluxGroup(group: string): boolean {
   return /\.(?:toolkit|extensions)\.fluxcd\.io$/.test(group) || group === GROUPS.operator;
 }
 
-/** `undefined` for a kind that declares no application. */
+/** The stack name for a Flux object; `undefined` for a kind that becomes no stack, such as a source. */
 export function stackNameOf({ kind, namespace, name }: ObjectId): string | undefined {
   const qualified = namespace === FLUX_SYSTEM ? name : `${namespace}-${name}`;
   if (kind === "Kustomization") return toStackName(qualified);

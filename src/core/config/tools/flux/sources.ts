@@ -13,6 +13,7 @@ import { readSpec, SOURCE_SPEC, type SourceSpec, type TypedReference } from "./s
 
 /** A reference from one object to its source. */
 export interface SourceRequest {
+  /** The object that holds the reference. */
   readonly user: ToolObject;
   readonly reference: TypedReference;
   readonly context: MappingContext;
@@ -27,13 +28,16 @@ export interface Source {
 interface Folder {
   /** The keys of `source`. */
   readonly source: JsonObject;
-  /** Flux then fetches nothing new, so the source may be ahead of the cluster. */
+  /**
+   * Whether the source has `spec.suspend`. Flux then fetches nothing new, so Git may be ahead of the
+   * cluster.
+   */
   readonly isSuspended: boolean;
 }
 
 export function findSource(request: SourceRequest): Parsed<Source> {
   const object = request.context.find(idOfSource(request));
-  if (object === undefined) return missing(request);
+  if (object === undefined) return missingSourceError(request);
   const spec = readSpec(object, SOURCE_SPEC);
   return spec.ok ? { ok: true, value: { object, spec: spec.value } } : spec;
 }
@@ -54,7 +58,7 @@ export function locateFolder(request: SourceRequest, rawPath: string): Parsed<Fo
   if (kind !== "ExternalArtifact") return refuseKind(request, "a GitRepository or OCIRepository");
   const { context } = request;
   const generator = context.find(idOfSource(request));
-  if (generator === undefined) return missing(request, "an ArtifactGenerator for it");
+  if (generator === undefined) return missingSourceError(request, "an ArtifactGenerator for it");
   const origin = findOrigin(generator, request.reference.name, path);
   if (!origin.ok) return origin;
   const { reference } = origin.value;
@@ -65,7 +69,8 @@ function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
   const { context } = request;
   const id = idOfSource(request);
   const folder = { path, conventions: "flux" };
-  // The Flux Operator and Terraform create this object outside Git.
+  // The Flux Operator and Terraform create the GitRepository `flux-system` outside Git. Assume that it
+  // names the top-level stack's repository.
   if (id.name === FLUX_SYSTEM && id.namespace === FLUX_SYSTEM && context.find(id) === undefined) {
     return {
       ok: true,
@@ -128,7 +133,7 @@ export function ociRefOf({ ref }: SourceSpec): SourceSpec["ref"] {
   const { digest, semver, tag = "latest" } = ref;
   if (digest !== undefined) return { digest };
   if (semver !== undefined) return { semver };
-  // Renovate pins a tag in this form.
+  // Renovate pins a tag as `tag@sha256:…`. The digest then decides.
   const pinned = splitDigest(tag);
   return pinned.digest === undefined ? { tag } : { digest: pinned.digest };
 }
@@ -147,7 +152,7 @@ function idOfSource({ user, reference }: Omit<SourceRequest, "context">): Object
   return { group: GROUPS.source, kind, namespace, name };
 }
 
-function missing(request: SourceRequest, wanted = "that object"): Parsed<never> {
+function missingSourceError(request: SourceRequest, wanted = "that object"): Parsed<never> {
   return refuse(
     request.user,
     `refers to ${describeToolObject(idOfSource(request))}, which no stack declares`,

@@ -1,4 +1,5 @@
-// The types of the fields that Lockstep reads. A value that a stack takes unchanged is validated there.
+// The schemas of the Flux fields that Lockstep reads. A value that is copied to a stack unchanged is
+// validated later, by the stack's schema.
 
 import { z } from "zod";
 import type { Parsed } from "../../../model/base/problem.ts";
@@ -7,10 +8,10 @@ import { describeToolObject, type ToolObject } from "../tool.ts";
 
 const text = z.string().optional();
 const flag = z.boolean().optional();
-const unchanged = z.custom<Json>().optional();
+const anyJson = z.custom<Json>().optional();
 const mapping = z.record(z.string(), z.custom<Json>());
-const local = z.object({ name: z.string() });
-const reference = local.extend({ namespace: text });
+const localReference = z.object({ name: z.string() });
+const reference = localReference.extend({ namespace: text });
 const typedReference = reference.extend({ kind: z.string(), apiVersion: text });
 const duration = z
   .string()
@@ -31,7 +32,7 @@ const overlay = z.object({
 const ignoreRules = list(z.object({ paths: z.array(z.string()), target: mapping.optional() }));
 
 const application = z.object({
-  commonMetadata: unchanged,
+  commonMetadata: anyJson,
   dependsOn: list(reference),
   healthCheckExprs: list(
     z.object({
@@ -50,8 +51,8 @@ const application = z.object({
 
 export const KUSTOMIZATION_SPEC = application.extend({
   ...overlay.shape,
-  components: unchanged,
-  decryption: z.object({ secretRef: local.optional() }).optional(),
+  components: anyJson,
+  decryption: z.object({ secretRef: localReference.optional() }).optional(),
   deletionPolicy: z.enum(["MirrorPrune", "Delete", "WaitForTermination", "Orphan"]).optional(),
   force: flag,
   healthChecks: list(typedReference),
@@ -62,7 +63,7 @@ export const KUSTOMIZATION_SPEC = application.extend({
   nameSuffix: text,
   path: z.string().default("."),
   postBuild: z
-    .object({ substitute: unchanged, substituteFrom: list(mapping), substituteStrategy: text })
+    .object({ substitute: anyJson, substituteFrom: list(mapping), substituteStrategy: text })
     .prefault({}),
   prune: flag,
   sourceRef: typedReference,
@@ -108,20 +109,20 @@ export const HELM_RELEASE_SPEC = application.extend({
       strategy: z.object({ name: text }).prefault({}),
     })
     .prefault({}),
-  values: unchanged,
+  values: anyJson,
   valuesFrom: list(mapping),
 });
 
 /** A GitRepository, HelmRepository or OCIRepository. */
 export const SOURCE_SPEC = z.object({
-  certSecretRef: local.optional(),
+  certSecretRef: localReference.optional(),
   ignore: text,
   insecure: flag,
   layerSelector: z.object({ mediaType: text }).prefault({}),
   ref: z
     .object({ branch: text, commit: text, digest: text, name: text, semver: text, tag: text })
     .prefault({}),
-  secretRef: local.optional(),
+  secretRef: localReference.optional(),
   sparseCheckout: list(z.string()),
   suspend: flag,
   type: text,
@@ -131,7 +132,7 @@ export const SOURCE_SPEC = z.object({
 export const ARTIFACT_GENERATOR_SPEC = z.object({
   sources: z.array(typedReference.extend({ alias: z.string() })),
   artifacts: z.array(
-    local.extend({ copy: z.array(z.object({ from: z.string(), to: z.string() })) }),
+    localReference.extend({ copy: z.array(z.object({ from: z.string(), to: z.string() })) }),
   ),
 });
 

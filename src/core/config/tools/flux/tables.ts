@@ -2,7 +2,7 @@ import { type JsonObject, valueAt } from "../../../model/object/json.ts";
 import { type FieldRule, type FieldTable, honoured, unsupported } from "../fields.ts";
 import { GROUPS } from "./names.ts";
 
-/** The same rule for each of the fields below a path. */
+/** The same rule for each of the space-separated `fields` below `path`. */
 function each(path: string, fields: string, rule = honoured()): FieldTable {
   return Object.fromEntries(fields.split(" ").map((field) => [`${path}.${field}`, rule]));
 }
@@ -20,7 +20,7 @@ const VERIFY: FieldRule = {
   ...unsupported("Lockstep cannot check this signature"),
   countsWhenEmpty: true,
 };
-const OWN_IDENTITY: FieldRule = {
+const CLOUD_IDENTITY: FieldRule = {
   status: "warns",
   note: "Lockstep does not log in with this cloud or app identity",
 };
@@ -56,7 +56,7 @@ const KUSTOMIZATION: FieldTable = {
   ),
   "spec.decryption.provider": { ...honoured("`decryption`"), values: ["sops"] },
   "spec.decryption.secretRef.name": honoured("`decryption`"),
-  "spec.decryption.serviceAccountName": OWN_IDENTITY,
+  "spec.decryption.serviceAccountName": CLOUD_IDENTITY,
   ...each("spec", "deletionPolicy prune", honoured("`prune.enabled`")),
   "spec.force": honoured("`apply.force`"),
   ...each("spec.healthChecks", REFERENCE, honoured("`gates.healthChecks`")),
@@ -174,7 +174,7 @@ const HELM_RELEASE: FieldTable = {
 
 const SOURCE: FieldTable = {
   ...each("spec", "interval timeout", NO_EFFECT),
-  "spec.provider": { ...OWN_IDENTITY, values: ["generic"] },
+  "spec.provider": { ...CLOUD_IDENTITY, values: ["generic"] },
   ...each("spec", "secretRef.name url"),
   "spec.suspend": honoured("`mode: observe`"),
 };
@@ -186,7 +186,7 @@ const GIT_REPOSITORY: FieldTable = {
   "spec.proxySecretRef": PROXY,
   "spec.recurseSubmodules": unsupported("a stack reads one repository"),
   ...each("spec.ref", "branch commit name semver tag"),
-  "spec.serviceAccountName": OWN_IDENTITY,
+  "spec.serviceAccountName": CLOUD_IDENTITY,
   "spec.sparseCheckout": honoured(),
   "spec.verify": VERIFY,
   ...former(each("spec", "accessFrom gitImplementation", NO_EFFECT)),
@@ -208,7 +208,7 @@ const OCI_REPOSITORY: FieldTable = {
   "spec.proxySecretRef": PROXY,
   ...each("spec.ref", "digest semver tag"),
   "spec.ref.semverFilter": unsupported("a range is matched against all tags"),
-  "spec.serviceAccountName": OWN_IDENTITY,
+  "spec.serviceAccountName": CLOUD_IDENTITY,
   "spec.verify": VERIFY,
 };
 

@@ -26,13 +26,16 @@ export interface GeneratedField {
   readonly pattern?: TextPattern;
   /** Whether the field is base64. `pattern` then describes the decoded bytes. */
   readonly isBase64?: boolean;
-  /** The decoded string of the second render. */
+  /** The field's decoded value in the second render. Charts are rendered twice to find generated fields. */
   readonly other?: string;
-  /** The strings that went into the render, if it has a salted hash. */
+  /**
+   * The strings that went into the render, if its output has a salted hash. One may be the hash's
+   * password.
+   */
   readonly hashInputs?: readonly HashInput[] | undefined;
 }
 
-/** A string of a chart's values or templates, with the key that it stands under. */
+/** A string from a chart's values or templates, and the key that holds it. */
 export type HashInput = readonly [key: string, text: string];
 
 /** Finds the fields that differ between two renders of one object. */
@@ -101,21 +104,23 @@ export interface GeneratedObject {
   readonly live: readonly JsonObject[];
 }
 
-const STAMP_PATH = ["metadata", "annotations", CONTROL_KEYS.hashInputs];
+const HASH_INPUTS_PATH = ["metadata", "annotations", CONTROL_KEYS.hashInputs];
 
 /**
- * Replaces the generated fields of the body with their live values, right or not.
+ * Replaces the generated fields of the body with their live values, without checking that those are
+ * still valid.
  *
- * @returns Also `conflicts`: fields whose fixed text changed so much that the live value cannot be
- * located.
+ * @returns The body, and `conflicts`: fields whose fixed text changed so much that the live value
+ * cannot be located.
  */
 export function keepLiveValues(object: GeneratedObject): {
   readonly body: JsonObject;
   readonly conflicts: readonly GeneratedField[];
 } {
   const conflicts: GeneratedField[] = [];
-  const stamp = textAt(object.live[0], ...STAMP_PATH);
-  let body = stamp === undefined ? object.body : setField(object.body, STAMP_PATH, stamp);
+  const inputsHash = textAt(object.live[0], ...HASH_INPUTS_PATH);
+  let body =
+    inputsHash === undefined ? object.body : setField(object.body, HASH_INPUTS_PATH, inputsHash);
   for (const field of object.fields) {
     const { path, pattern, isBase64 = false } = field;
     const live = findLiveField(object, field);

@@ -33,6 +33,7 @@ const FIXED_PREFIX = /^[^\n]*[A-Za-z_]{2}\w?["']?(?: ?[:=>] ?| )/;
  */
 const FIXED_SUFFIX = /[@&;,"'< ].{3,}$/s;
 
+/** Compares a string from two renders of a chart. The parts that differ are the generated ones. */
 export function findTextPattern(first: string, second: string): TextPattern {
   const lines = splitLines(first);
   const otherLines = splitLines(second);
@@ -87,7 +88,7 @@ export function findLiveValues(pattern: TextPattern, live: string): readonly str
   const candidates =
     pattern.length === 1 ? [live] : splitLines(live).filter((line) => !fixedParts.has(line));
   const generatedLines = pattern.filter((line) => typeof line !== "string");
-  const isAllClaimed =
+  const areAllLiveLinesMatched =
     candidates.length > 0 &&
     candidates.every((line) => generatedLines.some(({ before }) => line.startsWith(before)));
   const values = generatedLines.map((generatedLine) => {
@@ -95,8 +96,9 @@ export function findLiveValues(pattern: TextPattern, live: string): readonly str
       before.startsWith(generatedLine.before),
     );
     const matches = candidates.filter((line) => line.startsWith(generatedLine.before));
-    // The line is new, because no live line is left that could be its earlier form.
-    if (matches.length === 0 && isAllClaimed) return generatedLine.value;
+    // No live line is left that could be this line's earlier form, so it is new and keeps its rendered
+    // value.
+    if (matches.length === 0 && areAllLiveLinesMatched) return generatedLine.value;
     const afterPrefix = matches[samePrefixLines.indexOf(generatedLine)]?.slice(
       generatedLine.before.length,
     );

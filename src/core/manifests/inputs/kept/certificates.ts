@@ -8,12 +8,13 @@ interface Context {
   readonly fixedTexts: FixedTextsOf;
 }
 
-/** A field with PEM blocks. */
-interface Holder {
+/** A generated field that contains PEM blocks. */
+interface PemField {
   readonly kept: KeptText;
+  /** The blocks in the first render. `other` has those in the second. */
   readonly rendered: readonly string[];
   readonly other: readonly string[];
-  /** For each rendered block, the live one in its place. */
+  /** For each rendered block, the corresponding block of the live field. */
   readonly live: readonly (string | undefined)[];
 }
 
@@ -22,48 +23,49 @@ interface KeyPair {
   readonly key: string | undefined;
 }
 
-/** A generated certificate, and its private key if the chart stores that. */
-interface Generated extends KeyPair {
+/** A certificate that the chart generated, and its private key if the chart stores that. */
+interface GeneratedCertificate extends KeyPair {
   readonly certificate: Certificate;
-  /** Its counterpart in the second render, which shows what is fixed about it. */
+  /** The same certificate in the second render. What both have in common is fixed by the chart. */
   readonly other: Certificate;
-  readonly holders: readonly Holder[];
+  readonly holders: readonly PemField[];
   readonly liveCertificates: readonly string[];
   readonly liveKeys: readonly string[];
-  /** An object that exists, or is going to, holds its key. */
+  /** Whether an object that exists, or will be created, contains the private key. */
   readonly needsKey: boolean;
-  /** Another generated certificate is for the same key. */
+  /** Whether another generated certificate has the same key. */
   readonly sharesKey: boolean;
   readonly isSelfSigned: boolean;
-  /** `undefined` if it is self-signed, or the render lacks its CA. */
+  /** The PEM of its CA; `undefined` if it is self-signed, or the render lacks the CA. */
   readonly issuer: string | undefined;
 }
 
-/** The pair to apply in place of each generated one. */
-type Choices = readonly (readonly [Generated, KeyPair])[];
+/** The certificate and key to apply in place of each generated certificate. */
+type Choices = readonly (readonly [GeneratedCertificate, KeyPair])[];
 
 /**
- * Gives each generated certificate one value in all fields that hold it: a live one that has the
- * chart's names, is valid, matches its key and verifies against its CA, or else a new one. The
- * result depends only on the render and the cluster, so a set that was partly written converges.
+ * Chooses one value for each certificate that a chart generates, for all fields that contain it. A live
+ * certificate is kept if it has the chart's names, has not expired, matches its key and verifies
+ * against its CA. Otherwise a new one is used. The result depends only on the render and the cluster,
+ * so a CA and its certificates converge even if only some were written.
  */
 export function keepCertificates(
   texts: readonly KeptText[],
   context: Context,
 ): readonly KeptText[] {
-  const holders = texts.flatMap((kept) => toHolder(kept, context.cryptography));
+  const holders = texts.flatMap((kept) => toPemField(kept, context.cryptography));
   const all = findGenerated(holders, context);
   const roots = all.filter(({ issuer }) => !all.some(({ pem }) => pem === issuer));
   const choices = roots.flatMap((root) => {
     const issuer = root.issuer === undefined ? undefined : { pem: root.issuer, key: undefined };
-    return choose(root, issuer, all, context) ?? [];
+    return choosePairs(root, issuer, all, context) ?? [];
   });
   const results = new Map(holders.map((each) => [each.kept, fill(each, all, new Map(choices))]));
   for (const root of roots) {
-    const set = holdersBelow(root, all).flatMap(({ kept }) => results.get(kept) ?? []);
-    const doubt = findSetDoubt(set);
+    const chainFields = fieldsOfChain(root, all).flatMap(({ kept }) => results.get(kept) ?? []);
+    const doubt = findChainDoubt(chainFields);
     if (doubt === undefined) continue;
-    for (const { kept } of holdersBelow(root, all)) {
+    for (const { kept } of fieldsOfChain(root, all)) {
       const result = results.get(kept) ?? kept;
       const mayChange = ["writable", "install-only"].includes(kept.object.access);
       if (mayChange && result.text !== kept.live) results.set(kept, { ...kept, doubt });
@@ -72,7 +74,7 @@ export function keepCertificates(
   return texts.map((kept) => results.get(kept) ?? kept);
 }
 
-function toHolder(kept: KeptText, cryptography: Cryptography): readonly Holder[] {
+function toPemField(kept: KeptText, cryptography: Cryptography): readonly PemField[] {
   const rendered = findPemBlocks(kept.rendered);
   if (rendered.length === 0) return [];
   const other = findPemBlocks(kept.other);
@@ -99,7 +101,10 @@ function isKey(block: string): boolean {
   return !block.startsWith("-----BEGIN CERTIFICATE");
 }
 
-function findGenerated(holders: readonly Holder[], context: Context): readonly Generated[] {
+function findGenerated(
+  holders: readonly PemField[],
+  context: Context,
+): readonly GeneratedCertificate[] {
   const { cryptography } = context;
   const counterparts = new Map(
     holders.flatMap(({ rendered, other }) =>
@@ -114,7 +119,7 @@ function findGenerated(holders: readonly Holder[], context: Context): readonly G
     ...holders.flatMap(({ rendered }) => rendered),
     ...context.fixedTexts().flatMap(({ pemBlocks }) => pemBlocks),
   ].filter((block) => !isKey(block));
-  function holdersOf(block: string | undefined): readonly Holder[] {
+  function holdersOf(block: string | undefined): readonly PemField[] {
     return holders.filter(({ rendered }) => rendered.some((each) => each === block));
   }
   function liveOf(block: string | undefined): readonly string[] {
@@ -147,35 +152,42 @@ function findGenerated(holders: readonly Holder[], context: Context): readonly G
   });
 }
 
-function isOptional({ kept }: Holder): boolean {
+function isOptional({ kept }: PemField): boolean {
   return kept.object.access === "optional";
 }
 
-function holdersBelow(parent: Generated, all: readonly Generated[]): readonly Holder[] {
+function fieldsOfChain(
+  parent: GeneratedCertificate,
+  all: readonly GeneratedCertificate[],
+): readonly PemField[] {
   const children = all.filter(({ issuer }) => issuer === parent.pem);
-  return [...parent.holders, ...children.flatMap((child) => holdersBelow(child, all))];
+  return [...parent.holders, ...children.flatMap((child) => fieldsOfChain(child, all))];
 }
 
-/** Takes the first right pair under which everything that the certificate signs can be right too. */
-function choose(
-  generated: Generated,
+/** Chooses the first usable certificate and key for which every certificate that it signs has one too. */
+function choosePairs(
+  generated: GeneratedCertificate,
   issuer: KeyPair | undefined,
-  all: readonly Generated[],
+  all: readonly GeneratedCertificate[],
   context: Context,
 ): Choices | undefined {
   const children = all.filter((each) => each.issuer === generated.pem);
-  for (const pair of listRightPairs(generated, issuer, context)) {
+  for (const pair of listUsablePairs(generated, issuer, context)) {
     const results = children.map(
-      (child) => choose(child, pair, all, context) ?? (child.holders.every(isOptional) ? [] : null),
+      (child) =>
+        choosePairs(child, pair, all, context) ?? (child.holders.every(isOptional) ? [] : null),
     );
     if (results.every((each) => each !== null)) return [[generated, pair], ...results.flat()];
   }
   return undefined;
 }
 
-/** The right pairs, from the least change to the most: live, renewed for the live key, and new. */
-function* listRightPairs(
-  generated: Generated,
+/**
+ * The usable pairs of certificate and key, least disruptive first: the live pair, a certificate
+ * reissued for the live key, and the newly rendered pair.
+ */
+function* listUsablePairs(
+  generated: GeneratedCertificate,
   issuer: KeyPair | undefined,
   context: Context,
 ): Generator<KeyPair> {
@@ -183,32 +195,36 @@ function* listRightPairs(
   const live = generated.liveCertificates.flatMap((pem) => {
     const certificate = cryptography.readCertificate(pem);
     if (certificate === undefined) return [];
-    const isRight =
+    const matchesChart =
       hasChartNames(certificate, generated) &&
       (issuer === undefined || cryptography.isIssuedBy(pem, issuer.pem));
     const key = generated.liveKeys.find(
       (each) => cryptography.publicKeyOf(each) === certificate.publicKey,
     );
-    return { pem, key, isRight, isValid: nowMs <= certificate.notAfterMs };
+    return { pem, key, matchesChart, isValid: nowMs <= certificate.notAfterMs };
   });
   yield* live.filter(
-    ({ key, isRight, isValid }) => isRight && isValid && (key !== undefined || !generated.needsKey),
+    ({ key, matchesChart, isValid }) =>
+      matchesChart && isValid && (key !== undefined || !generated.needsKey),
   );
   // An expired or missing certificate is reissued for the live key, so the key does not change.
   for (const key of generated.liveKeys.filter((each) => each !== generated.key)) {
     const current = live.find((each) => each.key === key);
-    if (current?.isRight === false && !generated.sharesKey) continue;
-    const { pem } = current?.isRight === true ? current : generated;
+    if (current?.matchesChart === false && !generated.sharesKey) continue;
+    const { pem } = current?.matchesChart === true ? current : generated;
     yield* issue(generated, { pem, key }, issuer, context);
   }
-  const isRenderedRight =
+  const isRenderedUsable =
     nowMs <= generated.certificate.notAfterMs &&
     (issuer === undefined || cryptography.isIssuedBy(generated.pem, issuer.pem));
-  yield* isRenderedRight ? [generated] : issue(generated, generated, issuer, context);
+  yield* isRenderedUsable ? [generated] : issue(generated, generated, issuer, context);
 }
 
-/** Whether a certificate has everything that both renders agree on. A name may itself be random. */
-function hasChartNames(live: Certificate, generated: Generated): boolean {
+/**
+ * Whether a live certificate has the names, key and issuer on which both renders agree. A name may be
+ * random.
+ */
+function hasChartNames(live: Certificate, generated: GeneratedCertificate): boolean {
   const { certificate, other } = generated;
   const isIssuerUnseen = generated.issuer === undefined && !generated.isSelfSigned;
   function follows(part: "issuer" | "publicKey"): boolean {
@@ -223,11 +239,12 @@ function hasChartNames(live: Certificate, generated: Generated): boolean {
 }
 
 /**
- * Signs a pair again, if the issuer's key is known. A render may be older than the lifetime of its
- * certificates, so their dates advance by whole lifetimes, which gives each pass the same result.
+ * Signs the certificate again, if the issuer's key is known. A cached render may be older than its
+ * certificates' lifetime, so the dates advance by whole lifetimes, which gives each pass the same
+ * result.
  */
 function issue(
-  { certificate, isSelfSigned }: Generated,
+  { certificate, isSelfSigned }: GeneratedCertificate,
   { pem: template, key }: KeyPair,
   issuer: KeyPair | undefined,
   { cryptography, nowMs }: Context,
@@ -243,12 +260,12 @@ function issue(
 }
 
 function fill(
-  holder: Holder,
-  all: readonly Generated[],
-  choices: ReadonlyMap<Generated, KeyPair>,
+  pemField: PemField,
+  all: readonly GeneratedCertificate[],
+  choices: ReadonlyMap<GeneratedCertificate, KeyPair>,
 ): KeptText {
-  const { kept, rendered, other, live } = holder;
-  if (!all.some(({ holders }) => holders.includes(holder))) return kept;
+  const { kept, rendered, other, live } = pemField;
+  if (!all.some(({ holders }) => holders.includes(pemField))) return kept;
   const blocks = rendered.map((block, index) => {
     const generated = all.find(({ pem, key }) => block === pem || block === key);
     if (generated === undefined) return other.includes(block) ? block : (live[index] ?? block);
@@ -261,10 +278,13 @@ function fill(
   return { ...kept, text: doubt === undefined ? fillPemBlocks(text, blocks) : text, doubt };
 }
 
-/** Why no part of a set may change: a CA and what it signs work only together. */
-function findSetDoubt(set: readonly KeptText[]): Doubt | undefined {
-  if (set.some(({ object }) => object.access === "unknown")) return "unknown-source";
-  const isStuck = set.some(
+/**
+ * Why none of the fields of a CA and the certificates that it signs may change; `undefined` if they
+ * may. They work only together, so either all are updated or none is.
+ */
+function findChainDoubt(chainFields: readonly KeptText[]): Doubt | undefined {
+  if (chainFields.some(({ object }) => object.access === "unknown")) return "unknown-source";
+  const isStuck = chainFields.some(
     ({ object: { access }, text, live, doubt }) =>
       access !== "optional" && (doubt === "mixed-text" || (access !== "writable" && text !== live)),
   );

@@ -18,7 +18,10 @@ export type WriterOf = (
   field: Pick<ObjectText, "object" | "path">,
 ) => "other" | "both" | "lockstep";
 
-/** The generated values of the fields. Fields that hold nothing else come first. */
+/**
+ * Pairs each generated value in the fields with the value to apply. Values that are a whole field come
+ * first.
+ */
 export function listValues(texts: readonly KeptText[]): readonly KeptValue[] {
   const values = texts.flatMap((source) => {
     const { pattern = [] } = source.field;
@@ -54,8 +57,8 @@ function unquote(value: string): string {
 const SHARED_LENGTH_MIN = 5;
 
 /**
- * Gives a new field or item the live value that the render also puts elsewhere, as it is, in base64
- * or as a checksum.
+ * Replaces a rendered random value with the kept live one wherever a new field or list item repeats it:
+ * as plain text, in base64 or as a checksum.
  */
 export function shareValues(texts: readonly KeptText[], digest: Digest): readonly KeptText[] {
   const sources = listValues(texts).filter(
@@ -81,14 +84,14 @@ export function shareValues(texts: readonly KeptText[], digest: Digest): readonl
   });
 }
 
-/** A value that is too long to occur twice by chance, and is not a date or time. */
+/** Matches a value that is too long to occur twice by chance, and is not a date or time. */
 const PASSWORD = /^(?![\d\W]*(?:T[\d\W]*Z?)?$)\S{8,}$/;
 
 const NEEDS_NO_ESCAPING = /^[\w.~-]+$/;
 
 /**
- * Carries a password that a user edited in a Secret to the URLs and files that the render puts it
- * in. Copies that differ in any other way are held.
+ * Copies a generated password that a user edited in a Secret to the URLs and files that embed it. If
+ * the copies differ in any other way, their objects are held.
  */
 export function followEdits(texts: readonly KeptText[], writerOf: WriterOf): readonly KeptText[] {
   const values = listValues(texts).filter(
@@ -116,7 +119,10 @@ export function followEdits(texts: readonly KeptText[], writerOf: WriterOf): rea
   return texts.map((kept) => results.get(kept) ?? kept);
 }
 
-/** A field that holds only the password may be the original, so no edit elsewhere replaces it. */
+/**
+ * Puts the edited password into one copy, or marks the copy as `copies-differ`. A field that holds only
+ * the password may be the original, so an edit elsewhere never replaces it.
+ */
 function withEdit(kept: KeptText, copy: KeptValue, edit: KeptValue | undefined): KeptText {
   const parts = kept.text.split(copy.value);
   const canFollow =

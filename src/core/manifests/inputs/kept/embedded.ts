@@ -12,6 +12,7 @@ const BASE64 = /[A-Za-z0-9+/]{78,}={0,2}/g;
 /** How many layers of base64 are searched. */
 const DEPTH_MAX = 2;
 
+/** A hash or PEM block inside a longer text. */
 export interface Embedded {
   readonly value: string;
   /** The word before it on its line, such as the user in an htpasswd file. */
@@ -56,7 +57,7 @@ export function isDerived(text: string): boolean {
   return [PEM, HASH].some((pattern) => findEmbedded(text, pattern).length > 0);
 }
 
-/** Replaces the matches in order. */
+/** Replaces the matches of `pattern`, in order, with `values`. */
 export function fillEmbedded(text: string, pattern: RegExp, values: readonly string[]): string {
   const remaining = [...values];
   return replaceEmbedded(text, pattern, ({ value }) => remaining.shift() ?? value);

@@ -24,7 +24,7 @@ interface Candidate {
   readonly value: string;
   readonly isLikely: boolean;
   readonly object?: RenderedObject;
-  /** It is generated, and its live value could not be found. */
+  /** Set for a generated password whose live value could not be found. */
   readonly isUnknown?: boolean;
 }
 
@@ -34,17 +34,19 @@ const PASSWORD_LENGTH_MAX = 72;
 /** A comparison takes about 0.1 seconds, so the search ends after this many for one hash. */
 const TRIES_PER_HASH_MAX = 48;
 
-/** The same limit for all failed comparisons of one render. */
+/** The most failed comparisons for all hashes of one render. */
 const MISSES_MAX = 240;
 
 const PASSWORD_KEY = /pass|pwd|secret|token/i;
 
 /**
- * Keeps each live bcrypt hash that matches its password, and replaces the others. The password is
- * the string of the chart's inputs or output that the rendered hash matches.
+ * A chart's bcrypt hashes get a new salt in each render. This keeps each live hash that still matches
+ * its password, and replaces the others. The password is found by testing the strings of the chart's
+ * inputs and output against the rendered hash.
  *
- * @returns Also the annotation `hashInputs` for each object with a hash whose password was not
- * found. It is a hash of all inputs, which shows later whether the password may have changed.
+ * @returns The fields, and `stamps`: the annotation `hashInputs` for each object with a hash whose
+ * password was not found. It is a hash of all inputs, which shows later whether the password may have
+ * changed.
  */
 export async function keepHashes(
   texts: readonly KeptText[],
@@ -82,7 +84,7 @@ function withHashes(kept: KeptText, hashes: readonly string[], doubt: Doubt | un
     : { ...kept, doubt: doubt ?? frame.doubt };
 }
 
-/** The live hash of the same user. */
+/** The live hash with the same label, such as the user name in an htpasswd file. */
 function findLiveHash(
   kept: KeptText,
   hash: Embedded,
@@ -94,7 +96,7 @@ function findLiveHash(
   return found[wanted.indexOf(hash)]?.value;
 }
 
-interface Subject {
+interface HashField {
   readonly kept: KeptText;
   readonly hash: string;
   readonly live: string | undefined;
@@ -107,7 +109,7 @@ interface Choice {
 }
 
 async function chooseHash(
-  subject: Subject,
+  subject: HashField,
   search: PasswordSearch,
   context: Context,
 ): Promise<Choice> {
@@ -124,11 +126,12 @@ async function chooseHash(
 }
 
 /**
- * Decides on a hash whose password the template computes. The live one stays while the chart's
- * inputs do. After that the rendered one is right, unless it may stem from a discarded random value.
+ * Chooses a hash whose password was not found, because the template computes it. The live hash is kept
+ * while the chart's inputs are unchanged. After a change the rendered hash is used, unless its password
+ * may derive from a random value that a live one replaced. The object is then held.
  */
 async function chooseByInputs(
-  { kept, hash, live }: Subject,
+  { kept, hash, live }: HashField,
   hasKeptValues: boolean,
   { cryptography, digest }: Context,
 ): Promise<Choice> {
@@ -146,8 +149,8 @@ async function chooseByInputs(
 class PasswordSearch {
   readonly #values: readonly KeptValue[];
   readonly #context: Context;
-  readonly #found = new Map<string, Candidate | undefined>();
-  #misses = 0;
+  readonly #passwordByHash = new Map<string, Candidate | undefined>();
+  #missCount = 0;
 
   constructor(values: readonly KeptValue[], context: Context) {
     this.#values = values.filter(
@@ -159,23 +162,23 @@ class PasswordSearch {
     this.#context = context;
   }
 
-  /** Whether a live value replaces a rendered one that a password could be made from. */
+  /** Whether any random value that could be part of a password is replaced by a live one. */
   get hasKeptValues(): boolean {
     return this.#values.some(({ rendered, value }) => rendered !== value);
   }
 
-  async find({ kept, hash }: Subject): Promise<Candidate | undefined> {
-    if (this.#found.has(hash)) return this.#found.get(hash);
+  async find({ kept, hash }: HashField): Promise<Candidate | undefined> {
+    if (this.#passwordByHash.has(hash)) return this.#passwordByHash.get(hash);
     let password: Candidate | undefined;
     for (const candidate of this.#listCandidates(kept)) {
-      if (this.#misses >= MISSES_MAX) break;
+      if (this.#missCount >= MISSES_MAX) break;
       if (await this.#context.cryptography.matchesHash(candidate.rendered, hash)) {
         password = candidate;
         break;
       }
-      this.#misses += 1;
+      this.#missCount += 1;
     }
-    this.#found.set(hash, password);
+    this.#passwordByHash.set(hash, password);
     return password;
   }
 
@@ -197,15 +200,21 @@ class PasswordSearch {
         })),
     );
     // Users rarely share a password, so one that was already found is tried later.
-    const used = new Set([...this.#found.values()].map((each) => each?.rendered));
+    const foundPasswords = new Set(
+      [...this.#passwordByHash.values()].map((each) => each?.rendered),
+    );
     function rankOf({ rendered, isLikely, object }: Candidate): number {
-      return (isLikely ? 0 : 4) + (used.has(rendered) ? 2 : 0) + (object === kept.object ? 0 : 1);
+      return (
+        (isLikely ? 0 : 4) +
+        (foundPasswords.has(rendered) ? 2 : 0) +
+        (object === kept.object ? 0 : 1)
+      );
     }
-    const seen = new Set<string>();
+    const seenTexts = new Set<string>();
     return [...generated, ...inputs, ...outputs]
       .filter(({ rendered }) => isPassword(rendered))
       .toSorted((a, b) => rankOf(a) - rankOf(b))
-      .filter(({ rendered }) => !seen.has(rendered) && seen.add(rendered))
+      .filter(({ rendered }) => !seenTexts.has(rendered) && seenTexts.add(rendered))
       .slice(0, TRIES_PER_HASH_MAX);
   }
 }

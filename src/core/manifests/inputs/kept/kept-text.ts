@@ -10,13 +10,13 @@ import type { Manifest } from "../../manifest.ts";
 import { type GeneratedField, isBase64Field } from "../generated/generated-fields.ts";
 import { fillEmbedded, findEmbedded, findPemBlocks, PEM } from "./embedded.ts";
 
-/** An object of a render, with what the cluster has of it. */
+/** An object of a render, with its live versions. */
 export interface RenderedObject {
   readonly manifest: Manifest;
   /** Versions of the live object, newest first. A deleted field is taken from an older version. */
   readonly live: readonly JsonObject[];
   /**
-   * What a change of its values leads to.
+   * Whether a change to the object's generated values would be applied.
    *
    * - `writable`: it is applied.
    * - `frozen`: it exists and is not updated, because of its mode or a skip.
@@ -27,7 +27,10 @@ export interface RenderedObject {
   readonly access: "writable" | "frozen" | "install-only" | "optional" | "unknown";
 }
 
-/** Why a field cannot be given a value that is known to be right. */
+/**
+ * Why the correct value of a generated field cannot be determined. The object is then held. `DOUBTS` in
+ * `kept-values.ts` explains each reason.
+ */
 export type Doubt =
   | "mixed-text"
   | "list-order"
@@ -44,7 +47,10 @@ export interface ObjectText {
   readonly rendered: string;
 }
 
-/** A generated string field, with the value to apply. */
+/**
+ * A string field that a chart generates differently in each render. `text` is the value to apply, usually the
+ * live one.
+ */
 export interface KeptText extends ObjectText {
   readonly field: GeneratedField;
   /** The value in the second render. */
@@ -52,11 +58,17 @@ export interface KeptText extends ObjectText {
   readonly live: string | undefined;
   readonly text: string;
   readonly doubt?: Doubt | undefined;
-  /** Fields of other objects that show the doubt. They are held too, or it would go unnoticed. */
+  /**
+   * Fields of other objects that revealed the doubt. Those objects are held too, because applying them
+   * would hide it from the next pass.
+   */
   readonly evidence?: readonly ObjectText[];
 }
 
-/** The strings of a manifest that are the same in each render, by what they may tell. */
+/**
+ * The strings of a manifest that are the same in each render, and that help to interpret generated
+ * ones.
+ */
 export interface FixedTexts {
   /** Strings that are short enough to be a password or a list of names. */
   readonly short: readonly Omit<ObjectText, "object">[];
@@ -90,8 +102,9 @@ export function decodeField(body: JsonObject, path: readonly Step[], value: stri
 }
 
 /**
- * The text into which the right certificates or hashes are put. If nothing else in the field is
- * generated, that is the render, so their number and the text around them follow Git.
+ * The text into which the chosen certificates or hashes (the matches of `pattern`) are inserted. If
+ * nothing else in the field is generated, that is the rendered text, so that their number and the text
+ * around them follow Git.
  */
 export function chooseFrame(kept: KeptText, pattern: RegExp): Pick<KeptText, "text" | "doubt"> {
   const { length } = findEmbedded(kept.rendered, pattern);
@@ -103,7 +116,7 @@ export function chooseFrame(kept: KeptText, pattern: RegExp): Pick<KeptText, "te
     ),
   );
   const hasSameCount = findEmbedded(kept.text, pattern).length === length;
-  // Keeps white space around a live certificate, which is no reason to write.
+  // Prefer the live text for certificates, so that a difference in white space causes no write.
   const isKeptUsable = hasSameCount && kept.doubt === undefined && pattern === PEM;
   if (frame === otherFrame && !isKeptUsable) return { text: kept.rendered, doubt: undefined };
   return { text: kept.text, doubt: hasSameCount ? kept.doubt : "mixed-text" };

@@ -37,35 +37,40 @@ interface Context {
 
 export interface KeptObject {
   readonly body: JsonObject;
-  /** The fields whose live value is no longer right, with that value. */
+  /** The fields whose live value must be replaced, each with that live value. */
   readonly outdated: readonly { readonly path: readonly Step[]; readonly live: string }[];
 }
 
 export interface KeptValues {
   readonly objects: ReadonlyMap<RenderedObject, KeptObject>;
-  /** The objects to hold, because the right value of a field is unknown. */
+  /** The objects to hold, because the correct value of a generated field is unknown. */
   readonly held: ReadonlyMap<ObjectKey, readonly Problem[]>;
 }
 
 /**
- * Chooses the values of all generated fields of a render. Random values stay as they are in the
- * cluster, and what is derived from them follows its inputs.
+ * Chooses the value to apply for each field that a chart generates differently in each render. Random
+ * values keep their live value. Certificates, hashes and copies are updated only if their inputs
+ * changed.
  */
 export async function keepValues(
   objects: readonly RenderedObject[],
   context: Context,
 ): Promise<KeptValues> {
-  const located = new Map(objects.map((each) => [each, keepLiveValues(toGenerated(each))]));
-  const listed = [...located]
+  const withLiveValues = new Map(objects.map((each) => [each, keepLiveValues(toGenerated(each))]));
+  const listed = [...withLiveValues]
     .flatMap(([object, result]) => toTexts(object, result))
     .map((kept) => (isDerived(kept.rendered) ? kept : keepListItems(kept, context.fixedTexts)));
   const shared = shareValues(followEdits(listed, context.writerOf), context.digest);
-  const certified = keepCertificates(shared, context);
-  const { texts, stamps } = await keepHashes(certified, listValues(certified), context);
+  const withCertificates = keepCertificates(shared, context);
+  const { texts, stamps } = await keepHashes(
+    withCertificates,
+    listValues(withCertificates),
+    context,
+  );
   const textsByObject = groupBy(texts, ({ object }) => object);
-  const results = [...located].map(([object, { body }]) => {
+  const results = [...withLiveValues].map(([object, { body }]) => {
     const result = toKeptObject(body, textsByObject.get(object) ?? []);
-    return [object, withStamp(object, result, stamps.get(object))] as const;
+    return [object, withHashInputs(object, result, stamps.get(object))] as const;
   });
   const problems = groupBy(texts.flatMap(describeDoubt), ({ key }) => key);
   return {
@@ -96,7 +101,7 @@ function toTexts(
   });
 }
 
-function toKeptObject(located: JsonObject, texts: readonly KeptText[]): KeptObject {
+function toKeptObject(withLiveValues: JsonObject, texts: readonly KeptText[]): KeptObject {
   const settled = texts.filter(({ doubt }) => doubt === undefined);
   const body = settled.reduce(
     (result, kept) =>
@@ -105,17 +110,20 @@ function toKeptObject(located: JsonObject, texts: readonly KeptText[]): KeptObje
         kept.path,
         kept.field.isBase64 === true ? encodeBytes(kept.text) : kept.text,
       ),
-    located,
+    withLiveValues,
   );
   const outdated = settled.flatMap(({ path, live: liveText }) => {
-    const live = textAt(located, ...path) ?? "";
+    const live = textAt(withLiveValues, ...path) ?? "";
     return liveText === undefined || live === textAt(body, ...path) ? [] : [{ path, live }];
   });
   return { body, outdated };
 }
 
-/** Adds the annotation `hashInputs`. Its absence alone is no reason to write the object. */
-function withStamp(
+/**
+ * Adds the annotation `hashInputs` (see `keepHashes`). A missing annotation alone does not cause a
+ * write.
+ */
+function withHashInputs(
   { manifest, live: [live = {}] }: RenderedObject,
   kept: KeptObject,
   stamp: string | undefined,

@@ -2,28 +2,32 @@ import { findLiveValue } from "../generated/generated-fields.ts";
 import { fillPattern, findLiveValues, generatedValues } from "../generated/generated-text.ts";
 import { decodeField, type FixedTextsOf, type KeptText, type ObjectText } from "./kept-text.ts";
 
-/** A name or an item. The padding of base64 counts as a separator. */
+/** Matches a name or a generated item in a list. The `=` padding of base64 counts as a separator. */
 const WORD = /[\w+/.@-]{2,}|\w/g;
 const ONLY_SEPARATORS = /^[\s,;:=|"'[\]{}-]*$/;
 
 /** Shorter random items are too often equal, or mistaken for parts of a date. */
 const ITEM_LENGTH_MIN = 4;
 
-/** One text in both renders and in the cluster. */
+/** One text in the first render, the second render (`other`) and the cluster. */
 interface Versions {
   readonly rendered: string;
   readonly other: string;
   readonly live: string;
 }
 
-/** For each rendered item the live one, or `undefined` if it is new. */
+/**
+ * For each rendered item the live one, or `undefined` if it is new. Or the reason why they cannot be
+ * matched.
+ */
 type Match =
   | { readonly items: readonly (string | undefined)[] }
   | Pick<KeptText, "doubt" | "evidence">;
 
 /**
- * Gives a list of generated values the length that it has in the render. Each live item stays with
- * its name. The list may be the whole field, or the value of one line.
+ * Handles a list of generated values, such as one password per user, that has grown or shrunk in Git.
+ * The result has the rendered length, and each name keeps its live item. The list may be the whole
+ * field, or the value of one line.
  */
 export function keepListItems(kept: KeptText, fixedTexts: FixedTextsOf): KeptText {
   const { live, field } = kept;
@@ -52,7 +56,10 @@ export function keepListItems(kept: KeptText, fixedTexts: FixedTextsOf): KeptTex
   return { ...kept, text: fillPattern(field.pattern, values) };
 }
 
-/** Pairs each generated item of a list with the one in the kept text. Empty for other texts. */
+/**
+ * Pairs each generated item of a rendered list with the item to apply, from `text`. Empty if it is not
+ * a list.
+ */
 export function pairItems(
   renders: Omit<Versions, "live">,
   text: string,
@@ -124,7 +131,7 @@ function areRelated(names: readonly string[], liveNames: readonly string[]): boo
   );
 }
 
-/** Matches a list without names. Another field may have them, as `users` beside `passwords`. */
+/** Matches a list without names. Another field may hold the names, as `users` does for `passwords`. */
 function matchBareItems(
   versions: Versions,
   kept: KeptText,
@@ -157,7 +164,10 @@ function matchEditedItems({ rendered, live }: Versions): Match | undefined {
   return count === liveCount ? undefined : { doubt: "list-order" };
 }
 
-/** Moves the items with their names. That is safe only within one object, which is written at once. */
+/**
+ * Reorders the live items to follow their names. That is safe only if the names are in the same object,
+ * so that one write changes both.
+ */
 function matchByNames(nameLists: readonly NameList[], liveItems: readonly string[]): Match {
   const positions = nameLists[0]?.positions ?? [];
   const isClear =
@@ -169,11 +179,14 @@ function matchByNames(nameLists: readonly NameList[], liveItems: readonly string
 }
 
 interface NameList extends ObjectText {
-  /** For each rendered name its index in the live list, or -1. */
+  /** For each rendered name, its index in the live list, or -1. */
   readonly positions: readonly number[];
 }
 
-/** The fixed fields that change from `liveCount` names to `count`. */
+/**
+ * The non-generated fields that may hold the list's names: `count` words in the render, `liveCount`
+ * live.
+ */
 function findNameLists(
   fixedTexts: FixedTextsOf,
   count: number,

@@ -11,11 +11,14 @@ import { type Assignment, formatSetPath, parseAssignments } from "./set-syntax.t
 export interface ReferencedText extends Pick<ValuesReference, "targetPath" | "literal"> {
   readonly where: string;
   readonly text: string;
-  /** Is given each string and number of the text, and may replace it. */
+  /** Called with each string and number of the text. Its result replaces the value. */
   readonly onValue?: ((value: string | number) => string | number) | undefined;
 }
 
-/** Mutable, because the result depends on which mappings Flux shares between its merges. */
+/**
+ * Mutable, like Go's maps in Flux. Merges share nested mappings, and setting a `targetPath` changes
+ * them in place, which affects the result.
+ */
 type Node = string | number | bigint | boolean | null | Node[] | Mapping;
 type Mapping = Map<string, Node>;
 
@@ -67,8 +70,11 @@ function invalid(where: string, what: string, expected: string): Parsed<never> {
 function merge(base: Mapping, top: Mapping): Mapping {
   const merged = new Map(base);
   for (const [key, value] of top) {
-    const below = merged.get(key);
-    merged.set(key, value instanceof Map && below instanceof Map ? merge(below, value) : value);
+    const baseValue = merged.get(key);
+    merged.set(
+      key,
+      value instanceof Map && baseValue instanceof Map ? merge(baseValue, value) : value,
+    );
   }
   return merged;
 }
@@ -120,7 +126,10 @@ function toMapping(values: JsonObject, onValue?: ReferencedText["onValue"]): Map
   return new Map(Object.entries(values).map(([key, value]) => [key, toNode(value)]));
 }
 
-/** Helm reads each number of a values file as a float, so integers must also be passed with `--set`. */
+/**
+ * Converts back to JSON, and reports each integer set by `targetPath` to `onInteger`. Helm reads all
+ * numbers in a values file as floats, so integers must also be passed with `--set`.
+ */
 function toObject(
   mapping: Mapping,
   at: readonly Step[],

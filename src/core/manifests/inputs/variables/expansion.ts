@@ -3,7 +3,7 @@ export type Lookup = (name: string, hasDefault: boolean) => string | undefined;
 
 interface Options {
   readonly depth?: number;
-  /** Is given the result of each expression, after the lookups that it needed. */
+  /** Called with the result of each expression, after `lookup` has been called for its variables. */
   readonly onExpression?: (text: string) => void;
 }
 

@@ -33,13 +33,13 @@ const specSchema = z.object({
 
 type Spec = z.output<typeof specSchema>;
 
-interface Surroundings {
+interface GeneratorContext {
   readonly repository: Repository;
   readonly cluster: ClusterMetadata | undefined;
   readonly engine: GoEngine;
 }
 
-interface Generated {
+interface GeneratedApplications {
   readonly applications: readonly JsonObject[];
   readonly footprint: Footprint;
   readonly warnings: readonly string[];
@@ -48,8 +48,8 @@ interface Generated {
 /** Runs an ApplicationSet's generators, and fills in its template for each result. @throws {GeneratorError} */
 export async function generateApplications(
   set: NonNullable<StackConfig["applicationSet"]>,
-  { repository, cluster, engine }: Surroundings,
-): Promise<Generated> {
+  { repository, cluster, engine }: GeneratorContext,
+): Promise<GeneratedApplications> {
   const spec = readAs(specSchema, set.spec, "spec");
   const isStrict = spec.goTemplateOptions?.at(-1) === "missingkey=error";
   const templates = new Templates(spec.goTemplate === true ? { engine, isStrict } : undefined);
@@ -109,7 +109,7 @@ async function fillTemplate(
   const isPreserved =
     syncPolicy?.preserveResourcesOnDeletion === true || Object.keys(parameters).length === 0;
   const own = written.length > 0 || isPreserved ? written : [FINALIZER];
-  // Finalizers are the only list that a strategic merge patch of an Application adds to.
+  // In a strategic merge patch of an Application, `finalizers` is merged. All other lists are replaced.
   const finalizers =
     valueAt(patch, "metadata", "finalizers") === null
       ? []

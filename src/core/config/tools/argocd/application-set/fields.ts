@@ -2,7 +2,7 @@ import { listAt, textsAt } from "../../../../model/object/json.ts";
 import type { FieldRule, FieldTable } from "../../fields.ts";
 
 const HONOURED: FieldRule = { status: "honoured" };
-const ASKS_SERVER: FieldRule = {
+const NEEDS_EXTERNAL_SERVICE: FieldRule = {
   status: "unsupported",
   note: "this generator needs a service other than Git",
   countsWhenEmpty: true,
@@ -16,7 +16,7 @@ const NO_LIVE_APPLICATION: FieldRule = {
 
 export const APPLICATION_SET_FIELDS: FieldTable = {
   "spec.applyNestedSelectors": { status: "no-effect", note: "nested selectors always apply" },
-  "spec.generators.clusterDecisionResource": ASKS_SERVER,
+  "spec.generators.clusterDecisionResource": NEEDS_EXTERNAL_SERVICE,
   "spec.generators.clusters.flatList": HONOURED,
   "spec.generators.clusters.selector": {
     status: "honoured",
@@ -48,17 +48,17 @@ export const APPLICATION_SET_FIELDS: FieldTable = {
   "spec.generators.merge.generators": NESTED,
   "spec.generators.merge.mergeKeys": HONOURED,
   "spec.generators.merge.template": TEMPLATE,
-  "spec.generators.plugin": ASKS_SERVER,
-  "spec.generators.pullRequest": ASKS_SERVER,
-  "spec.generators.scmProvider": ASKS_SERVER,
+  "spec.generators.plugin": NEEDS_EXTERNAL_SERVICE,
+  "spec.generators.pullRequest": NEEDS_EXTERNAL_SERVICE,
+  "spec.generators.scmProvider": NEEDS_EXTERNAL_SERVICE,
   "spec.generators.selector": HONOURED,
   "spec.goTemplate": { status: "honoured", note: "needs the helm program" },
   "spec.goTemplateOptions": HONOURED,
   "spec.ignoreApplicationDifferences": {
     status: "unsupported",
     note: "edits of the Applications in the cluster are not read; rules for only labels and annotations just warn",
-    // An ignored field keeps its live value, even when the template changes. In `spec`, that may be
-    // a pinned revision or image, which the template would replace.
+    // Argo CD keeps the live value of an ignored field. In `spec`, that may be a pinned revision or
+    // image, which Lockstep would replace with the template's. So only labels and annotations are safe.
     onlyWarnsIn: (spec) =>
       listAt(spec, "ignoreApplicationDifferences").every((rule) =>
         [...textsAt(rule, "jsonPointers"), ...textsAt(rule, "jqPathExpressions")].every((path) =>

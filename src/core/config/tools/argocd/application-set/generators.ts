@@ -19,9 +19,12 @@ import {
 } from "./parameters.ts";
 import type { Templates } from "./templates.ts";
 
-/** The most sets of parameters that all generators of a set yield, counting those inside others. */
+/**
+ * The most parameter sets that the generators of one ApplicationSet may yield, including nested
+ * generators.
+ */
 const PARAMETERS_MAX = 20_000;
-/** A matrix or merge generator may hold another one, which holds no further ones. */
+/** Matrix and merge generators may be nested only one level deep, as in Argo CD. */
 const DEPTH_MAX = 2;
 
 export const mappings = z.array(z.custom<JsonObject>(isJsonObject, "expected a mapping"));
@@ -69,13 +72,16 @@ function kindsOf(entry: JsonObject): readonly string[] {
   return Object.keys(entry).filter((key) => key !== "selector" && entry[key] !== null);
 }
 
-/** Runs the generators of one set, as Argo CD's `applicationset/generators` do. Methods throw `GeneratorError`. */
+/**
+ * Runs the generators of one ApplicationSet, like Argo CD's `applicationset/generators`. Methods throw
+ * `GeneratorError`.
+ */
 export class Generators {
   readonly git: GitGenerators;
   readonly warnings = new Set<string>();
   readonly #templates: Templates;
   readonly #cluster: ClusterMetadata | undefined;
-  #count = 0;
+  #parameterSetCount = 0;
 
   constructor(templates: Templates, repository: Repository, cluster: ClusterMetadata | undefined) {
     this.git = new GitGenerators(repository, templates.isGo);
@@ -112,11 +118,13 @@ export class Generators {
     generator: JsonObject,
     depth: number,
   ): Promise<readonly Parameters[]> {
-    if (kind === "list") return this.#counted(this.#list(readAs(listSchema, generator, kind)));
+    if (kind === "list") {
+      return this.#countAgainstLimit(this.#list(readAs(listSchema, generator, kind)));
+    }
     if (kind === "clusters") return this.#clusters(readAs(clustersSchema, generator, kind));
     if (kind === "git") {
       const git = readAs(gitSchema, generator, kind);
-      return this.#addValues(this.#counted(await this.git.run(git)), git.values);
+      return this.#addValues(this.#countAgainstLimit(await this.git.run(git)), git.values);
     }
     if (kind !== "matrix" && kind !== "merge") {
       throw new GeneratorError(
@@ -146,7 +154,7 @@ export class Generators {
     return [...written, ...readAs(mappings, readYaml(elementsYaml ?? "", path) ?? [], path)];
   }
 
-  /** `cluster.labels` and `cluster.annotations` stand for the Secret that registers the local cluster. */
+  /** The cluster generator. `cluster.labels` and `cluster.annotations` replace Argo CD's cluster Secret. */
   async #clusters({
     selector,
     values,
@@ -177,7 +185,7 @@ export class Generators {
     depth: number,
   ): Promise<readonly Parameters[]> {
     const rows = (await this.run(first, depth)).map(async (outer) =>
-      this.#counted(await this.run(second, depth, outer)).map((inner) =>
+      this.#countAgainstLimit(await this.run(second, depth, outer)).map((inner) =>
         this.#templates.isGo ? mergeDeeply(inner, outer) : combine(flatten(outer), flatten(inner)),
       ),
     );
@@ -209,9 +217,9 @@ export class Generators {
     return Promise.all(all.map(async (each) => this.#templates.addValues(each, values ?? {})));
   }
 
-  #counted(results: readonly Parameters[]): readonly Parameters[] {
-    this.#count += results.length;
-    if (this.#count <= PARAMETERS_MAX) return results;
+  #countAgainstLimit(results: readonly Parameters[]): readonly Parameters[] {
+    this.#parameterSetCount += results.length;
+    if (this.#parameterSetCount <= PARAMETERS_MAX) return results;
     throw new GeneratorError(
       `its generators yield more than ${PARAMETERS_MAX} sets of parameters`,
       "several smaller sets",
@@ -244,7 +252,7 @@ function indexByKeys(
   );
 }
 
-/** The generator's own template, which takes precedence over the set's. */
+/** The generator's own template, which takes precedence over the ApplicationSet's. */
 export function templateOf(entry: JsonObject): JsonObject {
   return objectAt(entry, kindsOf(entry)[0] ?? "", "template") ?? {};
 }

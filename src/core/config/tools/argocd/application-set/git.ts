@@ -23,7 +23,7 @@ export const gitSchema = z.object({
 
 type Git = z.output<typeof gitSchema>;
 
-/** The commit that the Git generators of a set read. */
+/** The commit that the Git generators of an ApplicationSet read. */
 export interface Repository {
   readonly entries: readonly TreeEntry[];
   readonly readText: (entry: TreeEntry) => Promise<string>;
@@ -33,10 +33,11 @@ export interface Repository {
 
 /** Runs Git generators, and records the paths that they depend on. */
 export class GitGenerators {
+  /** The paths that the generators read: each pattern up to its first wildcard. */
   readonly footprint = new Set<string>();
   readonly #repository: Repository;
-  readonly #isGo: boolean;
-  /** Argo CD skips hidden folders. */
+  readonly #usesGoTemplates: boolean;
+  /** All folders of the commit, except hidden ones, which Argo CD skips. */
   readonly #folders = once(() => {
     const folders = this.#repository.entries.map(({ path, kind }) =>
       kind === "submodule" ? path : folderOf(path),
@@ -46,9 +47,9 @@ export class GitGenerators {
       .toSorted();
   });
 
-  constructor(repository: Repository, isGo: boolean) {
+  constructor(repository: Repository, usesGoTemplates: boolean) {
     this.#repository = repository;
-    this.#isGo = isGo;
+    this.#usesGoTemplates = usesGoTemplates;
   }
 
   async run(git: Git): Promise<readonly Parameters[]> {
@@ -76,13 +77,13 @@ export class GitGenerators {
     for (const file of files) {
       const path = this.#describePath(prefix, folderOf(file.path), baseName(file.path));
       for (const each of await this.#read(file)) {
-        results.push({ ...(this.#isGo ? each : flatten(each)), ...path });
+        results.push({ ...(this.#usesGoTemplates ? each : flatten(each)), ...path });
       }
     }
     return results;
   }
 
-  /** An exclusion wins over any other pattern. */
+  /** Compiles path patterns to a predicate. An exclusion wins over any other pattern. */
   #compile(
     items: Git["files"],
     compile: (pattern: string) => (path: string) => boolean,
@@ -121,7 +122,7 @@ export class GitGenerators {
       ...(filename !== undefined && { filename, filenameNormalized: normalizeName(filename) }),
     };
     const segments = folder.split("/");
-    if (this.#isGo) {
+    if (this.#usesGoTemplates) {
       const path = { ...names, path: folder, segments };
       return prefix === "" ? { path } : { [prefix]: { path } };
     }
@@ -158,7 +159,8 @@ function compileGlob(pattern: string, any: string): RegExp {
     if (token.startsWith("*")) chunks.push("");
     else chunks.push(`${chunks.pop()}${token === "?" ? any : toExpression(token)}`);
   }
-  // The lookahead takes the first match of a chunk and never another, so that matching stays fast.
+  // The chunks are the parts between `*`. A lookahead with a backreference acts as an atomic group: it
+  // takes a chunk's first match and never backtracks, so matching stays fast.
   const source = chunks.map((chunk, index) => {
     if (index === 0) return chunk;
     return index === chunks.length - 1 ? `${any}*${chunk}` : `(?=(${any}*?${chunk}))(?:\\${index})`;
@@ -170,7 +172,10 @@ function compileGlob(pattern: string, any: string): RegExp {
   }
 }
 
-/** Converts a character, an escaped one, or a class. An unclosed class gives an invalid expression. */
+/**
+ * Converts a glob character, escape or `[…]` class to a regular expression. An unclosed `[` becomes
+ * `(`, so that compiling the expression fails.
+ */
 function toExpression(token: string): string {
   if (token === "[") return "(";
   const literal = token.startsWith("[") ? /\\(.)/gsu : /\\?(.)/gsu;

@@ -1,5 +1,6 @@
-// Go templates run in Helm's engine, which has the same Sprig functions as Argo CD's. It takes no
-// other functions or options, so calls to Argo CD's own, and accesses to fields, are rewritten.
+// An ApplicationSet's Go templates are rendered by Helm, which has the same Sprig functions as Argo CD.
+// Helm accepts no custom functions or template options, so this file rewrites calls to Argo CD's own
+// functions (`normalize`, `slugify`) and field accesses (for `missingkey`).
 
 import { parseJson, textsAt, valueAt } from "../../../../model/object/json.ts";
 import { GeneratorError, type Parameters } from "./parameters.ts";
@@ -58,19 +59,19 @@ const HELPERS = `
   {{- $slug }}
 {{- end }}`;
 
-/** The data is one string, because Helm drops null values. */
-const MAIN = `{{- $data := mustFromJson .Values.data }}
+/** The chart's only manifest. `.Values.data` is one JSON string, because Helm drops null values. */
+const RESULTS_TEMPLATE = `{{- $data := mustFromJson .Values.data }}
 results:
 {{- range $data.requests }}
 - {{ include (printf "set/templates/_%d" (int (first .))) (index $data.parameters (int (last .))) | toJson }}
 {{- end }}`;
 
-/** A chart whose render answers all requests. */
+/** A generated Helm chart that fills in all requested templates in one `helm template` run. */
 export class TemplateChart {
   /** The chart is in `chart/`, and its values in `values.json`. */
   readonly files = new Map([
     ["chart/Chart.yaml", "{apiVersion: v2, name: set, version: 1.0.0}"],
-    ["chart/templates/results.yaml", MAIN],
+    ["chart/templates/results.yaml", RESULTS_TEMPLATE],
   ]);
   readonly #requests: readonly TemplateRequest[];
   readonly #texts: string[] = [];
@@ -103,7 +104,7 @@ export class TemplateChart {
     return this.#requests.map(({ text, isStrict }, index) => {
       const result = results[index];
       if (result === undefined) throw templateError(text, "helm printed no result");
-      // The rewriting does not see a field of a call's result.
+      // `missingkey=error` is not emulated for a field of a function's result, so check the output too.
       if (isStrict && result.includes("<no value>")) {
         throw templateError(text, "a parameter has no value");
       }
@@ -111,7 +112,10 @@ export class TemplateChart {
     });
   }
 
-  /** Words a failure of Helm without the rewritten text and the chart's files. */
+  /**
+   * Converts Helm's error message to one that quotes the user's template instead of the generated
+   * chart.
+   */
   explain(message: string): GeneratorError {
     const [, index] = /set\/templates\/_(\d+)/.exec(message) ?? [];
     const cause = message.replace(/^.*(?:executing "[^"]*" at <.*?>|error at \(.*?\)): /, "");
@@ -149,7 +153,10 @@ export class TemplateChart {
   }
 }
 
-/** Helm accepts a missing last key and fails on any other, whereas Argo CD fails on all or on none. */
+/**
+ * Rewrites an access such as `.a.b`. Helm tolerates a missing last key and fails on a missing earlier
+ * one. Argo CD fails on any missing key with `missingkey=error`, and otherwise on none.
+ */
 function rewriteFields(variable: string, fields: string, isStrict: boolean): string {
   const mayBeMethod = variable.length > 1 && /\.[A-Z]\w*$/.test(fields);
   if (mayBeMethod) return variable + fields;

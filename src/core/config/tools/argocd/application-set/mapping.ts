@@ -52,14 +52,15 @@ export function mapApplicationSet(
       source: { ...(source && locate(source)), path: "." },
       applicationSet: { namespace: object.id.namespace, spec },
       ...(dependsOn.length > 0 && { dependsOn }),
-      // The set has no objects. Each Application's finalizer decides what its removal deletes.
+      // The ApplicationSet's stack has only children. Each Application's finalizer decides whether its
+      // objects are deleted.
       prune: { enabled: mayDelete },
     },
     prunesOnRemoval: mayDelete && !isProtected,
   };
 }
 
-/** Whether a Git generator of the stack's set names the repository and revision that the stack reads. */
+/** Whether a Git generator's `url` and `revision` are the ones that the ApplicationSet's stack reads. */
 export function readsSource(stack: StackConfig, url: string, revision: string): boolean {
   const own = findSource(stack.applicationSet?.spec);
   const isFirst =

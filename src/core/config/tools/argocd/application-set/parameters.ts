@@ -58,7 +58,7 @@ export function normalizeName(name: string): string {
     .replaceAll(/^[-.]+|[-.]+$/g, "");
 }
 
-/** The scalars as text, by dotted path. A list index is a step like any other. */
+/** Converts nested values to strings by dotted path: `{a: [1]}` becomes `{"a.0": "1"}`. */
 export function flatten(parameters: JsonObject): Readonly<Record<string, string>> {
   return Object.fromEntries(
     Object.entries(parameters).flatMap(([key, value]) => scalarsOf(value, key)),
@@ -70,7 +70,10 @@ function scalarsOf(value: Json, path: string): readonly (readonly [string, strin
   return Object.entries(value).flatMap(([key, member]) => scalarsOf(member, `${path}.${key}`));
 }
 
-/** Go's `%v`, for which each number is a float. */
+/**
+ * Formats a scalar like Go's `%v`. Argo CD parses every number as a float, so large ones get an
+ * exponent.
+ */
 function formatScalar(value: string | number | boolean | null): string {
   if (typeof value !== "number") return String(value ?? "<nil>");
   const size = Math.abs(value);
@@ -78,7 +81,10 @@ function formatScalar(value: string | number | boolean | null): string {
   return isPlain ? String(value) : value.toExponential().replace(/(?<=e[+-])\d$/, "0$&");
 }
 
-/** Merges mappings at every depth. `choose` decides between two other values, or drops the key. */
+/**
+ * Merges mappings at every depth. For any other value, `choose` returns the result, or `undefined` to
+ * drop the key.
+ */
 export function mergeDeeply(
   base: JsonObject,
   override: JsonObject,

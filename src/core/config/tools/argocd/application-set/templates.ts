@@ -8,12 +8,12 @@ import {
 import { hasFieldsOf, type TemplateRequest } from "./go-templates.ts";
 import { GeneratorError, type Parameters } from "./parameters.ts";
 
-/** The most text that the templates of one set may produce. */
+/** The most text that the templates of one ApplicationSet may produce. */
 const OUTPUT_MIB_MAX = 64;
 
 export type GoEngine = (request: TemplateRequest) => Promise<string>;
 
-/** Fills in templates, in the syntax that the set has chosen. */
+/** Fills in an ApplicationSet's templates, as Go templates or in the plain `{{name}}` syntax. */
 export class Templates {
   readonly #go: { readonly engine: GoEngine; readonly isStrict: boolean } | undefined;
   #outputLength = 0;
@@ -28,13 +28,15 @@ export class Templates {
   }
 
   async fillText(text: string, parameters: Parameters): Promise<string> {
-    if (!text.includes("{{")) return this.#count(text);
+    if (!text.includes("{{")) return this.#countAgainstLimit(text);
     if (this.#go === undefined) {
       return text.replaceAll(/\{\{(.*?)\}\}/gs, (tag, name: string) =>
-        this.#count(textAt(parameters, name.trim()) ?? tag),
+        this.#countAgainstLimit(textAt(parameters, name.trim()) ?? tag),
       );
     }
-    return this.#count(await this.#go.engine({ text, parameters, isStrict: this.#go.isStrict }));
+    return this.#countAgainstLimit(
+      await this.#go.engine({ text, parameters, isStrict: this.#go.isStrict }),
+    );
   }
 
   /** Fills in every key and string. Like Argo CD, it drops the keys whose value is null. */
@@ -47,12 +49,15 @@ export class Templates {
     return Object.fromEntries(await Promise.all(entries));
   }
 
-  /** Fills in each of a generator's `values` for which the parameters suffice. */
+  /**
+   * Fills in those of a generator's `values` that use only the given parameters, and leaves the rest
+   * unchanged.
+   */
   async fillKnown(values: JsonObject, parameters: Parameters): Promise<JsonObject> {
-    const known = Object.entries(values).filter(
+    const fillable = Object.entries(values).filter(
       ([, text]) => typeof text === "string" && (!this.isGo || hasFieldsOf(text, parameters)),
     );
-    return { ...values, ...(await this.fill(Object.fromEntries(known), parameters)) };
+    return { ...values, ...(await this.fill(Object.fromEntries(fillable), parameters)) };
   }
 
   /** Adds a generator's `values`, which are templates themselves. */
@@ -72,7 +77,7 @@ export class Templates {
     return isJsonObject(value) ? this.fill(value, parameters) : value;
   }
 
-  #count(text: string): string {
+  #countAgainstLimit(text: string): string {
     this.#outputLength += text.length;
     if (this.#outputLength <= OUTPUT_MIB_MAX * 2 ** 20) return text;
     throw new GeneratorError(
