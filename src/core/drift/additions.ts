@@ -64,9 +64,10 @@ function additionsByEntry(analysis: DriftAnalysis): readonly Move[] {
 }
 
 /**
- * Whether an entry's paths can be additions. Writes through `scale` are not, because Lockstep does
- * not manage replicas that Git omits. The role `legacy` is a client-side apply or an earlier name
- * of Lockstep. An Apply entry under such a name is migrated whole instead.
+ * Whether an entry's paths can be additions. Writes through `scale` are not, because Lockstep does not
+ * manage replicas that Git omits. The role `legacy` is a client-side apply or an earlier name of
+ * Lockstep. An Apply entry under an earlier name is excluded, because `ownership-drift.ts` transfers
+ * all of it to Lockstep.
  */
 function canHoldAdditions(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
   const role = managerRoleOf(entry, analysis.input.rules);
@@ -101,8 +102,8 @@ interface AdditionSearch {
 }
 
 /**
- * The paths of a set that are additions. A container counts only if everything that the entry owns
- * in it does.
+ * The paths of a set that are additions. A map or list counts only if everything that the entry owns in
+ * it is an addition too.
  */
 function filterAdditions(search: AdditionSearch, set: FieldSet, prefix: FieldPath): FieldSet {
   const nodes = new Map<string, FieldNode>();
@@ -157,8 +158,8 @@ function isAddition(search: AdditionSearch, node: FieldNode, path: FieldPath): b
 }
 
 /**
- * Whether an allowed manager owns the path or fields below it. A path with separately owned
- * children cannot be atomic.
+ * Whether an allowed manager owns the path or fields below it. A map or list that holds such fields
+ * must stay, so it is not an addition as a whole.
  */
 function isOwnedByAllowed(allowedPaths: FieldSet, path: FieldPath, node: FieldNode): boolean {
   const other = nodeAt(allowedPaths, path);
@@ -167,8 +168,8 @@ function isOwnedByAllowed(allowedPaths: FieldSet, path: FieldPath, node: FieldNo
 }
 
 /**
- * Whether a dry-run create produces the value too. For a container that it produces, only the
- * contents can be additions.
+ * Whether the value is a server default: a dry-run create of the desired object produces it too. For a
+ * map or list that the dry run produces, only the contents can be additions.
  */
 function isDefault(
   analysis: DriftAnalysis,
@@ -215,7 +216,7 @@ function describeAddition(
 }
 
 /**
- * The paths at or below `path`, with any added containers above it. It is empty if there is nothing
+ * The paths at or below `path`, with any added maps and lists above it. It is empty if there is nothing
  * at `path`.
  */
 function subsetAt(paths: FieldSet, path: FieldPath): FieldSet {
@@ -227,10 +228,10 @@ function subsetAt(paths: FieldSet, path: FieldPath): FieldSet {
 }
 
 /**
- * The part of an addition that can be transferred to Lockstep. The server merges old entries into
- * `ancient-changes`, including those of allowed managers, so only paths in `ownership.revert` are
- * taken from it. From an entry with another apiVersion, only paths that mean the same in both
- * versions are taken.
+ * The part of an addition that can be transferred to Lockstep. The server merges old entries, including
+ * those of allowed managers, into the manager `ancient-changes`. So only paths that the user lists in
+ * `ownership.revert` are taken from that manager. From an entry with another apiVersion, only paths
+ * that mean the same in both versions are taken.
  *
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
  */
@@ -275,7 +276,7 @@ function isReportedWhole(analysis: DriftAnalysis, node: FieldNode, path: FieldPa
 }
 
 /**
- * Whether a container also holds something that is not an addition: a field of another manager, one
+ * Whether a map or list also holds something that is not an addition: a field of another manager, one
  * from Git, or a default.
  */
 function hasOtherContent(analysis: DriftAnalysis, node: FieldNode, path: FieldPath): boolean {
@@ -323,8 +324,8 @@ export function isCertainlyAdded({ drift, location }: FoundDrift, live: JsonObje
 }
 
 /**
- * Whether the value is a default of a CRD. A dry-run create cannot show those, because a CRD's name
- * follows from its spec.
+ * Whether the value is one that the server defaults on a CustomResourceDefinition itself. The dry-run
+ * create that reveals defaults needs another name, and a CRD's name is fixed by its spec.
  */
 function isCrdDefault({ id, path, live: value }: FoundDrift["drift"], live: JsonObject): boolean {
   if (!isCrd(id)) return false;

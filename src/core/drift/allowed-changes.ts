@@ -26,8 +26,8 @@ export interface Allowance {
   readonly why: string;
   /**
    * What allows the value: a user's or built-in `rule`, a catalogue entry (`integration`), or the
-   * manager being the object's `controller`. `serialization` means that the two values are
-   * equivalent, so there is nothing to report.
+   * manager being the object's `controller`. `serialization` means that a client only wrote Git's value
+   * in another form, so there is nothing to report.
    */
   readonly by: "rule" | "integration" | "controller" | "serialization";
 }
@@ -44,9 +44,9 @@ const SERIALIZATION_ALLOWANCE: Allowance = {
 };
 
 /**
- * Why the entry may keep a changed value, or `undefined` if it may not. Adding one member inside an
- * atomic list takes over the whole list, so such a value is allowed if every difference inside it
- * is.
+ * Why the entry may keep a changed value, or `undefined` if it may not. A manager that adds one field
+ * inside an atomic list becomes the owner of the whole list. So such a list is allowed if every
+ * difference inside it is allowed.
  */
 export function findChangeAllowance(
   entry: ManagerEntry,
@@ -58,24 +58,26 @@ export function findChangeAllowance(
   const rule = findAllowRule(entry, target, rules);
   if (rule !== undefined) return allowanceOfRule(rule);
   if (change.live === undefined || change.desired === undefined) return undefined;
-  const nested = findMismatches(change).map((each) => findMismatchAllowance(entry, each, context));
-  if (nested.includes(undefined)) return undefined;
-  return nested.find((each) => each !== SERIALIZATION_ALLOWANCE) ?? nested[0];
+  const nestedAllowances = findMismatches(change).map((each) =>
+    findMismatchAllowance(entry, each, context),
+  );
+  if (nestedAllowances.includes(undefined)) return undefined;
+  return nestedAllowances.find((each) => each !== SERIALIZATION_ALLOWANCE) ?? nestedAllowances[0];
 }
 
 /**
- * The managers whose disallowed additions are still inside an atomic value, although another
- * manager now owns it.
+ * The managers whose disallowed additions are still inside an atomic list or map, although
+ * `managedFields` now names only a later writer as its owner.
  */
 export function findEarlierForeignWriters(
   change: Mismatch,
   edits: readonly AtomicEdit[],
   context: AllowanceContext,
 ): readonly ManagerEntry[] {
-  const nested = edits.filter(({ path }) => path === formatPath(change.path));
-  if (nested.length === 0) return [];
+  const editsOfValue = edits.filter(({ path }) => path === formatPath(change.path));
+  if (editsOfValue.length === 0) return [];
   const added = findMismatches(change).filter(({ desired }) => desired === undefined);
-  return nested.flatMap(({ writer, members }) => {
+  return editsOfValue.flatMap(({ writer, members }) => {
     const entry = { ...writer, raw: {}, apiVersion: "", subresource: "", fields: EMPTY_SET };
     const writtenPrefixes = members.map((each) => `${formatPath(each)}/`);
     const isForeign = added.some(

@@ -47,7 +47,7 @@ export interface DriftInput {
   readonly byVersion?: ObjectByVersion;
   /** The result of a dry-run apply onto `live`, which shows exactly what an apply would change. */
   readonly dryRunApplied?: JsonObject | undefined;
-  /** The writers of members inside atomic values, as seen by the watch. */
+  /** Which managers wrote the fields inside atomic lists and maps, as seen by the watch. */
   readonly atomicEdits?: readonly AtomicEdit[];
 }
 

@@ -8,8 +8,9 @@ import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import { resolvePath } from "./ownership/fields/resolution.ts";
 
 /**
- * The members that one manager wrote inside an atomic value. `managedFields` loses this information
- * as soon as another manager changes the value.
+ * The fields and items (`members`) that one manager wrote inside an atomic list or map. `managedFields`
+ * has one owner for the whole value, so it loses this information as soon as another manager changes
+ * the value.
  */
 export interface AtomicEdit {
   /** The path of the atomic value, from `formatPath`. */
@@ -21,6 +22,7 @@ export interface AtomicEdit {
 /** The most edits kept for one object. The oldest are dropped. */
 const EDITS_MAX = 64;
 
+/** One write to an object, as seen by the watch. */
 interface Write {
   readonly differences: readonly Difference[];
   readonly after: JsonObject;

@@ -202,8 +202,8 @@ export function isEmptyValue(value: Json | undefined): boolean {
 }
 
 /**
- * When the last applied object is unknown, finds the paths that the pending one sets and that only
- * other managers own.
+ * Finds changes when the last applied object is unknown: the paths that the pending desired object sets
+ * and that only other managers own.
  */
 function changesWithoutBaseline(analysis: DriftAnalysis): readonly Change[] {
   const { git } = analysis;
@@ -236,8 +236,9 @@ function findAllowance(analysis: DriftAnalysis, change: Change): Allowance | und
 }
 
 /**
- * The managers to blame for a changed value. These are its owners, unless they only rewrote an
- * atomic value with another manager's addition in it.
+ * The managers to blame for a changed value. These are usually its owners. But a controller may only
+ * have rewritten an atomic list that already held another manager's addition, and then that manager is
+ * blamed.
  */
 function writersOf(analysis: DriftAnalysis, change: Change): readonly ManagerEntry[] {
   const { id, live, rules, atomicEdits = [] } = analysis.input;

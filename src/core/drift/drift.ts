@@ -22,10 +22,13 @@ export type DriftAction =
   | "open"
   | "hotfix";
 
-/** The rule of an edit whose hot-fix has ended. */
+/** The `rule` of a drift that a hot-fix allowed until it ended. */
 export const HOTFIX_RULE = "hot-fix";
 
-/** Whether a drift is the edit of a hot-fix, which has its own pull request and notifications. */
+/**
+ * Whether a drift belongs to a current or ended hot-fix, which has its own pull request and
+ * notifications.
+ */
 export function isHotfixDrift(drift: { readonly action: string; readonly rule?: string }): boolean {
   return drift.action === "hotfix" || drift.rule === HOTFIX_RULE;
 }
@@ -54,7 +57,10 @@ export interface Drift {
   readonly operation: "Apply" | "Update" | "";
   /** When the manager last wrote, as RFC 3339. Empty if unknown. */
   readonly at: string;
-  /** How certain `manager` is. `recorded`: managedFields names only this writer. `shared`: it names several. */
+  /**
+   * How certain `manager` is. `recorded`: `managedFields` names only this writer. `shared`: it names
+   * several. `unknown`: it does not show who wrote the value.
+   */
   readonly attribution: "recorded" | "shared" | "unknown";
   /** The other managers that own the same path. */
   readonly sharedWith: readonly string[];

@@ -16,8 +16,9 @@ export interface DriftFinding {
   /** Differences at ignored paths, which are reported but not reverted. */
   readonly ignored: readonly Drift[];
   /**
-   * A probe is needed: a dry-run create (`dryRunCreated`) that shows which differences are only
-   * server defaults. Additions must not be transferred before it.
+   * The caller must do a dry-run create (the "probe") and call again with `dryRunCreated`, to learn
+   * which differences are only server defaults. Additions must not be transferred to Lockstep before
+   * that.
    */
   readonly needsProbe: boolean;
 }

@@ -4,8 +4,9 @@ import type { Drift } from "./drift.ts";
 import { type FieldPath, formatPath, parsePath } from "./ownership/fields/path.ts";
 import { valueIn } from "./ownership/fields/resolution.ts";
 
-// Adoption appends added list items in the order of their drifts. If that differed from the live order, a
-// merge would restart pods, and break an environment variable that refers to an earlier one.
+// The sort order of drifts. Adoption appends added list items in the order of their drifts. If that
+// differed from the live order, merging the pull request would restart pods, and break an environment
+// variable that refers to an earlier one.
 
 /**
  * The path by which a drift is sorted. All items that were added to one list get the same path, which ends in

@@ -40,7 +40,7 @@ function isLockstepObjectKey(key: string): boolean {
   return OBJECT_ANNOTATIONS.has(key) || key.startsWith(CONTROL_PREFIXES.seen);
 }
 
-/** The `content-` annotations restart the pods when such content changes. */
+/** The pod template's `content-` annotations restart the pods when a Secret or ConfigMap changes. */
 function isLockstepTemplateKey(key: string): boolean {
   return key.startsWith(CONTROL_PREFIXES.content);
 }

@@ -13,8 +13,8 @@ import { resolvePath, valueIn } from "./ownership/fields/resolution.ts";
  * Serializes the values that Lockstep's `managedFields` entry owns, for the caller to hash. A
  * different hash later suggests that they were changed, removed or reordered.
  *
- * For a container with owned children only its existence counts, so additions by others have no
- * effect. The order of list items counts.
+ * For a map or list with owned children only its existence counts, so additions by other managers have
+ * no effect. The order of list items counts.
  *
  * @returns A JSON list with one `[path, ...state]` row for each member of the set.
  */
@@ -34,7 +34,7 @@ export function serializeOwnedValues(live: JsonObject, ownEntry: ManagerEntry): 
 }
 
 /**
- * What follows a path in its row: a leaf's value, a container's existence, or nothing if the path
+ * What follows a path in its row: a leaf's value, "present" for a map or list, or nothing if the path
  * is missing.
  */
 function stateOf(childValue: Json | undefined, node: FieldNode): string {

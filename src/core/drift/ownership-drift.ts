@@ -45,8 +45,9 @@ export function findOwnershipDrift(analysis: DriftAnalysis): readonly FoundDrift
 }
 
 /**
- * Whether an object has Lockstep's label but not its entry, because `managedFields` was reset or
- * the label was copied. It is also true for a released object that Git has again.
+ * Whether an object has Lockstep's label but not its `managedFields` entry, because `managedFields` was
+ * reset or the label was copied. It is also true for an object that was released (`lockstep release`)
+ * and is now managed from Git again.
  */
 export function isOwnEntryLost(analysis: DriftAnalysis): boolean {
   const { live } = analysis.input;
@@ -59,8 +60,9 @@ export function isOwnEntryLost(analysis: DriftAnalysis): boolean {
 }
 
 /**
- * After Lockstep's entry was lost, finds unowned fields that are not in Git, not defaults and not
- * exempt. They are claimed, so that the next apply removes them.
+ * After Lockstep's `managedFields` entry was lost, finds unowned fields that are not in Git, not
+ * defaults and not exempt. They are listed in `claims` to be added to Lockstep's entry, so that the
+ * next apply removes them.
  */
 export function findUnownedAdditions(analysis: DriftAnalysis): readonly FoundDrift[] {
   const { live, dryRunCreated } = analysis.input;

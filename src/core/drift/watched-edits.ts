@@ -23,6 +23,7 @@ import { fieldPath, formatPath } from "./ownership/fields/path.ts";
 import { isAtOrBelow } from "./ownership/fields/pattern.ts";
 import { isAttributable } from "./ownership/rules/field-managers.ts";
 
+/** A write that the watch saw, kept to attribute drift whose writer `managedFields` does not show. */
 export type WatchedEdit = ValueEdit | AtomicEdit;
 
 /** A removal, or a value set by another manager's apply, as seen by the watch. */
@@ -132,8 +133,8 @@ function writerOf(writer: ManagerEntry | undefined): WatchedEdit["writer"] {
  * Finds the manager that made a write: the one entry that is new, has a new time, or gained fields.
  * Other entries can only lose fields.
  *
- * The writer is unknown if the write only removed fields, or if the server merged entries at the
- * same time, so that two gained.
+ * The writer is unknown if the write only removed fields, or if the server merged old entries in the
+ * same write, so that two entries gained fields.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 function findWriter(

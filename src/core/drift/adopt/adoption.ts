@@ -30,7 +30,7 @@ export const UNADOPTED_REASONS = [
   "secret",
   /** The object is RBAC or an admission webhook, and the request did not opt in to those. */
   "rights",
-  /** No edit of the overlay renders the live value. */
+  /** No edit of the kustomize overlay renders the live value. */
   "kustomize",
   /** The value comes from a variable, or a plain manifest uses variables. */
   "rendered",
@@ -69,7 +69,7 @@ export const UNADOPTED_REASONS = [
   "no-safe-edit",
   /** A template generates a new value for the field on each render. */
   "generated",
-  /** No single value of the chart accounts for the field. */
+  /** No single Helm value of the chart produces the field. */
   "no-value",
   /** The stack has no unencrypted values file of its own. */
   "no-values-file",
@@ -87,7 +87,10 @@ export const UNADOPTED_REASONS = [
   "credential",
   /** `reports.values` is false, so pull requests contain no edits. */
   "values-off",
-  /** No values file sets the field, and the child stack has Helm values in its declaration. */
+  /**
+   * No values file sets the field, and the child stack's Helm values are inline, in the object that
+   * declares it.
+   */
   "inline-values",
   /** The HelmRelease or Application that holds the values is generated, encrypted or shared. */
   "declaration",
@@ -112,8 +115,8 @@ export interface UnadoptedDrift<D extends AdoptableDrift = AdoptableDrift> {
 }
 
 /**
- * The file edits that make Git match the live values. Each drift is in exactly one of the two
- * lists, in request order.
+ * The file edits that make Git match the live values. Each drift is in either `edited` or `refused`, in
+ * request order.
  */
 export interface Adoption<D extends AdoptableDrift = AdoptableDrift> {
   /** The new text of each changed file, by path. */

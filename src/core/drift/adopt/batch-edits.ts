@@ -43,6 +43,7 @@ export function editInBatch(
   return editInBatch(afterFirstHalf, batch.slice(middle), progress);
 }
 
+/** An edit with the text replacements (splices) that perform it. */
 interface SplicedEdit {
   readonly edit: DocumentEdit;
   readonly changes: readonly TextChange[];
@@ -139,14 +140,14 @@ function hasLiveValues(
   const changed = after.filter(
     ({ body }, index) => !isJsonEqual(body, before[index]?.body ?? null),
   );
-  const targets = new Set(
+  const editedObjects = new Set(
     changes.map(({ edit: { document, manifestSteps } }) =>
       JSON.stringify([document, manifestSteps]),
     ),
   );
   return (
     haveSameIds(before, after) &&
-    changed.length === targets.size &&
+    changed.length === editedObjects.size &&
     changes.every(({ edit }) => changed.some(({ body }) => hasValueAt(body, edit.path, edit.live)))
   );
 }

@@ -62,9 +62,9 @@ export function findChange(
  * Whether a value has the right type to contain the path element. A null can become a map or a
  * list.
  */
-function canContain(container: Json, element: PathElement): boolean {
-  if (container === null) return true;
-  return element.kind === "field" ? isJsonObject(container) : isJsonList(container);
+function canContain(collection: Json, element: PathElement): boolean {
+  if (collection === null) return true;
+  return element.kind === "field" ? isJsonObject(collection) : isJsonList(collection);
 }
 
 function changeExisting(
@@ -108,11 +108,11 @@ function changeMissing(
   if (live === undefined) return "not-in-file";
   const [element, ...remainingPath] = unresolved;
   if (element === undefined) return "unclear-path";
-  const container = wrapInPath(unresolved, live);
-  if (container === undefined) return "unclear-path";
-  if (value === null) return { kind: "set", steps, value: container };
-  if (isJsonList(container) && isJsonList(value)) {
-    const [item = null] = container;
+  const collection = wrapInPath(unresolved, live);
+  if (collection === undefined) return "unclear-path";
+  if (value === null) return { kind: "set", steps, value: collection };
+  if (isJsonList(collection) && isJsonList(value)) {
+    const [item = null] = collection;
     return { kind: "set", steps: [...steps, value.length], value: item };
   }
   const member = wrapInPath(remainingPath, live);
@@ -151,13 +151,13 @@ const ITEMS_MAX = 200;
 function findReordering(gitValue: Json, live: Json): readonly number[] | undefined {
   if (!isJsonList(gitValue) || !isJsonList(live)) return undefined;
   if (gitValue.length !== live.length || gitValue.length > ITEMS_MAX) return undefined;
-  const unresolved = new Set(gitValue.keys());
+  const unmatchedIndexes = new Set(gitValue.keys());
   const order = live.map((item) => {
     const index =
-      [...unresolved].find((each) => isJsonEqual(gitValue[each], item)) ??
-      [...unresolved].find((each) => isSubset(gitValue[each] ?? null, item)) ??
+      [...unmatchedIndexes].find((each) => isJsonEqual(gitValue[each], item)) ??
+      [...unmatchedIndexes].find((each) => isSubset(gitValue[each] ?? null, item)) ??
       -1;
-    unresolved.delete(index);
+    unmatchedIndexes.delete(index);
     return index;
   });
   const isReordered = order.some((from, to) => from !== to);
@@ -165,19 +165,19 @@ function findReordering(gitValue: Json, live: Json): readonly number[] | undefin
 }
 
 /** Whether `container` has every value that `part` has. */
-function isSubset(part: Json, container: Json): boolean {
-  if (isJsonObject(part) && isJsonObject(container)) {
+function isSubset(part: Json, collection: Json): boolean {
+  if (isJsonObject(part) && isJsonObject(collection)) {
     return Object.entries(part).every(
-      ([key, value]) => Object.hasOwn(container, key) && isSubset(value, container[key] ?? null),
+      ([key, value]) => Object.hasOwn(collection, key) && isSubset(value, collection[key] ?? null),
     );
   }
-  if (isJsonList(part) && isJsonList(container)) {
+  if (isJsonList(part) && isJsonList(collection)) {
     return (
-      part.length === container.length &&
-      part.every((item, index) => isSubset(item, container[index] ?? null))
+      part.length === collection.length &&
+      part.every((item, index) => isSubset(item, collection[index] ?? null))
     );
   }
-  return isJsonEqual(part, container);
+  return isJsonEqual(part, collection);
 }
 
 /** An edit that sets a value regardless of what Git had before. */

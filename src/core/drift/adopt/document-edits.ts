@@ -40,8 +40,8 @@ export interface EditedParts {
 }
 
 /**
- * Edits each document separately, so that a large file is parsed whole only twice: before the
- * edits, and to verify them.
+ * Edits each YAML document of a file (a "part") separately, so that a large file is parsed whole only
+ * twice: before the edits, and to verify them.
  */
 export function editParts(
   path: string,
@@ -135,14 +135,14 @@ function asRolledBack(result: FileOutcome): FileOutcome {
 function areOthersUnchanged(
   before: readonly ParsedManifest[],
   after: readonly ParsedManifest[] | undefined,
-  appliedEdits: ReadonlySet<ManifestLocation>,
+  editedLocations: ReadonlySet<ManifestLocation>,
 ): boolean {
   return (
     after !== undefined &&
     haveSameIds(before, after) &&
     before.every(
       ({ body, location }, index) =>
-        appliedEdits.has(location) || isJsonEqual(after[index]?.body, body),
+        editedLocations.has(location) || isJsonEqual(after[index]?.body, body),
     )
   );
 }

@@ -79,8 +79,11 @@ export interface LocatedDrift<D extends AdoptableDrift> {
 }
 
 interface ClassifiedDrifts<D extends AdoptableDrift> {
+  /** Drifts in plain YAML files, which are edited directly. */
   readonly plain: LocatedDrift<D>[];
+  /** Drifts in objects that kustomize or Helm renders. Their edits need a trial render. */
   readonly built: LocatedDrift<D>[];
+  /** Drifts that cannot be adopted. */
   readonly refused: UnadoptedDrift<D>[];
 }
 

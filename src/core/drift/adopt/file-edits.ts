@@ -191,12 +191,12 @@ function verifyEdit(
   const before = source.editable.documents.map(({ value }) => value);
   const after = edited.documents.map(({ value }) => value);
   // The original documents with only this change applied.
-  const original = before.map((value, index) =>
+  const withOnlyThisChange = before.map((value, index) =>
     index === edit.document ? withChange(value, change) : value,
   );
-  const expected = isJsonEqual(original, after)
-    ? original
-    : withSharedAnchorEdits(original, edited, attempt.others);
+  const expected = isJsonEqual(withOnlyThisChange, after)
+    ? withOnlyThisChange
+    : withSharedAnchorEdits(withOnlyThisChange, edited, attempt.others);
   if (!isJsonEqual(expected, after)) return hasAnchor(edited) ? "shared-anchor" : "no-safe-edit";
   const manifests = readManifests(source.path, edited.text, budget);
   if (manifests === undefined) return "no-safe-edit";

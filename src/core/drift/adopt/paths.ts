@@ -36,10 +36,10 @@ export function followPath(value: Json, path: FieldPath): FollowedPath {
   return { steps, value: current, unresolved: [] };
 }
 
-function stepOf(container: Json, element: PathElement): Step | undefined {
-  if (isJsonList(container)) return indexOf(container, element);
-  if (element.kind !== "field" || !isJsonObject(container)) return undefined;
-  return Object.hasOwn(container, element.name) ? element.name : undefined;
+function stepOf(collection: Json, element: PathElement): Step | undefined {
+  if (isJsonList(collection)) return indexOf(collection, element);
+  if (element.kind !== "field" || !isJsonObject(collection)) return undefined;
+  return Object.hasOwn(collection, element.name) ? element.name : undefined;
 }
 
 /**
@@ -77,8 +77,8 @@ function isLiveControlKey(name: string): boolean {
 }
 
 /**
- * Keys that configure Lockstep from Git. On a live object they have no effect, but adopting them
- * would activate them.
+ * Labels and annotations with Lockstep's prefixes. Many configure Lockstep only from Git: on a live
+ * object they have no effect, but adopting them would activate them.
  */
 const ANY_CONTROL_KEY = /^(?:(?:[^/]+\.)?lockstep\.dev|applyset\.kubernetes\.io)\//;
 

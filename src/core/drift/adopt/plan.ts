@@ -25,8 +25,8 @@ const FILE_LENGTH_MAX = 1024 * 1024;
  */
 export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<D>): Adoption<D> {
   const manifests = new Map(request.manifests.map((each) => [objectKey(each.id), each]));
-  const editsOrRefusals = request.drifts.map((drift) => driftEditOf(drift, request, manifests));
-  const driftEdits = editsOrRefusals.flatMap((each) => ("edit" in each ? [each] : []));
+  const editsOrUnadopted = request.drifts.map((drift) => driftEditOf(drift, request, manifests));
+  const driftEdits = editsOrUnadopted.flatMap((each) => ("edit" in each ? [each] : []));
   const byFile = groupBy(driftEdits, ({ manifest }) => manifest.location.file);
   const files = new Map<string, string>();
   const edited = new Map<D, AdoptedDrift<D>>();
@@ -44,7 +44,7 @@ export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<
       else edited.set(result.drift, result);
     }
   }
-  for (const each of editsOrRefusals) if ("reason" in each) refused.set(each.drift, each);
+  for (const each of editsOrUnadopted) if ("reason" in each) refused.set(each.drift, each);
   return {
     files,
     edited: request.drifts.flatMap((drift) => edited.get(drift) ?? []),
@@ -86,7 +86,8 @@ function driftEditOf<D extends AdoptableDrift>(
   const reason = findUnadoptableReason(drift, { manifest, includesRights });
   if (manifest === undefined) return { drift, reason: reason ?? "no-manifest" };
   if (reason !== undefined) return refuse({ drift, manifest }, reason);
-  // Edits of built manifests need a trial render, which `adoptRenderedDrift` does.
+  // An object that Helm or kustomize renders can only be edited with a trial render, which
+  // `adoptRenderedDrift` does.
   if (isBuilt(manifest)) return refuse({ drift, manifest }, "kustomize");
   const path = parsePath(drift.path);
   if (path === undefined) return refuse({ drift, manifest }, "unclear-path");

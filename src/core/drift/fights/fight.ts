@@ -1,4 +1,7 @@
-/** How often a path may be reverted before reverts slow down. */
+/**
+ * How often a path may be reverted before reverts slow down. A path that has used up its budget is
+ * "contested".
+ */
 export interface FightRules {
   /** The number of reverts of one path per window that run without delay. */
   readonly budget: number;

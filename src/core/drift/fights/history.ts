@@ -26,16 +26,16 @@ export function recordForeignChanges(
     foreignChanges.map((each) => [fightKeyOf(each.path), each.managers] as const),
   );
   const paths = new Map<string, Fight>();
-  let isSame = true;
+  let isUnchanged = true;
   for (const [path, before] of fights.paths) {
     const after = observeFight(before, managersByPath.get(path), context);
-    isSame = isSame && after === before;
+    isUnchanged = isUnchanged && after === before;
     paths.set(path, after);
   }
   const managers = foreignChanges.flatMap((each) => each.managers);
   const currentManagers = foreignChanges.length === 0 ? undefined : managers;
   const whole = fights.whole && observeFight(fights.whole, currentManagers, context);
-  return isSame && whole === fights.whole ? fights : { whole, paths };
+  return isUnchanged && whole === fights.whole ? fights : { whole, paths };
 }
 
 /**

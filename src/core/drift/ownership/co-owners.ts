@@ -31,9 +31,9 @@ export interface CoOwners {
   /** The paths of allowed managers. They remain, and are reported. */
   readonly retainedPaths: readonly Move[];
   /**
-   * Lockstep's maps and lists that contain fields of an allowed manager. Lockstep must disown them
-   * before the apply, because without a schema the server would remove them with all their
-   * contents.
+   * Lockstep's maps and lists (not pod containers) that hold fields of an allowed manager. They must be
+   * removed from Lockstep's `managedFields` entry before the apply. Otherwise, for a kind without a
+   * schema, the server would delete them with all their contents.
    */
   readonly disownedContainers: FieldSet;
 }
@@ -43,6 +43,7 @@ interface Removal {
   readonly id: ObjectId;
   readonly entries: readonly ManagerEntry[];
   readonly removed: FieldSet;
+  /** The maps and lists that the apply would leave empty, from `findEmptiedContainers`. */
   readonly emptyContainers: FieldSet;
   readonly rules: OwnershipRules;
   readonly object?: ManagedObject;
@@ -52,9 +53,9 @@ interface Removal {
  * Finds the co-owners of the paths that Git removes (`findRemovedPaths`), including what they own
  * below those paths.
  *
- * Containers that would become empty (`findEmptiedContainers`) are transferred even from an allowed
- * manager, if it owns nothing inside them. A list item is removed with all its fields unless an
- * allowed manager owns the item itself.
+ * Maps and lists that would become empty (`findEmptiedContainers`) are transferred even from an allowed
+ * manager, if it owns nothing inside them. A list item is removed with all its fields unless an allowed
+ * manager owns the item itself.
  */
 export function findCoOwners(input: Removal): CoOwners {
   const { removed, emptyContainers, rules } = input;
@@ -73,7 +74,7 @@ export function findCoOwners(input: Removal): CoOwners {
     entry,
     paths: filterSet(keptPaths, (path) => !isRemovedWithItem({ removed, keptByAny }, path)),
   }));
-  const disownedContainers = filterSet(removed, (path) => isSharedContainer(allowedPaths, path));
+  const disownedContainers = filterSet(removed, (path) => holdsAllowedFields(allowedPaths, path));
   return {
     moves: moves.filter(hasPaths),
     retainedPaths: retainedPaths.filter(hasPaths),
@@ -95,8 +96,8 @@ function splitAffectedPaths(
   const movedPaths = filterSet(
     affectedPaths,
     (path) =>
-      !isSharedContainer(allowedPaths, path) &&
-      (ownsOnlyContainer(entry, emptyContainers, path) || !mayKeepPath(entry, path, input)),
+      !holdsAllowedFields(allowedPaths, path) &&
+      (ownsOnlyEmptiedCollection(entry, emptyContainers, path) || !mayKeepPath(entry, path, input)),
   );
   const keptPaths = filterSet(differenceSets(affectedPaths, movedPaths), (path) =>
     isWithin(removed, path),
@@ -131,13 +132,13 @@ function isScaledByAutoscaler({ manager, subresource }: ManagerEntry): boolean {
 }
 
 /** Whether a map or list must remain, because an allowed manager owns something inside it. */
-function isSharedContainer(allowedPaths: FieldSet, path: FieldPath): boolean {
+function holdsAllowedFields(allowedPaths: FieldSet, path: FieldPath): boolean {
   const node = path.at(-1)?.kind === "field" ? nodeAt(allowedPaths, path) : undefined;
   return node !== undefined && !isEmptySet(node.children);
 }
 
-/** Whether the entry owns an emptied container but nothing inside it. */
-function ownsOnlyContainer(
+/** Whether the entry owns a map or list that becomes empty, but nothing inside it. */
+function ownsOnlyEmptiedCollection(
   entry: ManagerEntry,
   emptyContainers: FieldSet,
   path: FieldPath,

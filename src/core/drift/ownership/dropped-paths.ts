@@ -21,19 +21,19 @@ export function findRemovedPaths(owned: FieldSet, desired: JsonObject): FieldSet
 
 /**
  * The maps and lists whose contents Lockstep owns and that the desired object no longer sets. A
- * co-owner of the container would keep it as an empty map, or as a null that a CRD schema rejects.
+ * co-owner of such a map would keep it as an empty map, or as a null that a CRD schema rejects.
  */
 export function findEmptiedContainers(owned: FieldSet, desired: JsonObject): FieldSet {
-  return fieldSetOf(containersOf(owned, []).filter((path) => !setsPath(desired, path)));
+  return fieldSetOf(collectionPathsOf(owned, []).filter((path) => !setsPath(desired, path)));
 }
 
-function containersOf(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
+function collectionPathsOf(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
   return sortedNodes(set).flatMap((node) => {
     const path = [...prefix, node.element];
     if (isEmptySet(node.children)) return [];
-    // A list item is owned like a value, so it does not count as a container.
+    // A list item is owned like a single value, so its own path is left out.
     const ownPath = node.element.kind === "field" ? [path] : [];
-    return [...ownPath, ...containersOf(node.children, path)];
+    return [...ownPath, ...collectionPathsOf(node.children, path)];
   });
 }
 
@@ -54,8 +54,8 @@ export function isInDroppedSection(
 }
 
 /**
- * The last applied paths that other managers own. Lockstep may not own them at all, if another
- * manager changed a value and changed it back. Writes through `scale` are excluded, because
+ * The paths of the last applied object that other managers own. Lockstep may not own them at all, if
+ * another manager changed a value and changed it back. Writes through `scale` are excluded, because
  * Lockstep does not manage replicas that Git omits.
  *
  * @param isExempt Whether a path must never be transferred from its owner.

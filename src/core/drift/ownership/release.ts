@@ -66,8 +66,8 @@ function metadataPointer(field: "labels" | "annotations"): (key: string) => stri
 }
 
 /**
- * Replaces Lockstep's entries with the release marker. It works on the raw entries, so that one
- * with unparsable fields is removed too.
+ * Replaces Lockstep's entries with the release marker (see `renderReleaseMarker`). It works on the raw
+ * entries, so that one with unparsable fields is removed too.
  */
 function removeOwnEntries({ live, managers, time }: ReleaseInput): readonly Operation[] {
   const rawEntries = listAt(live, "metadata", "managedFields");
@@ -89,7 +89,10 @@ function isLockstepEntry(raw: Json, managers: readonly string[]): boolean {
   );
 }
 
-/** The field manager of the release marker. */
+/**
+ * The field manager of the release marker: the `managedFields` entry that shows that Lockstep released
+ * the object.
+ */
 export const MARKER_MANAGER = "lockstep-released";
 
 /** The marker owns this annotation, but it is never set on the object. */

@@ -261,8 +261,8 @@ export function rebasePaths(
     const inTarget = resolvePath(target, path);
     if (inSource.kind === "missing" || inTarget.kind === "missing") return false;
     const node = nodeAt(entry.fields, path);
-    // A container need only exist, because its children are checked separately.
-    const isContainer = node !== undefined && !isLeaf(node);
-    return isContainer || isJsonEqual(inSource.value, inTarget.value);
+    // A map or list need only exist, because its children are checked separately.
+    const isCollection = node !== undefined && !isLeaf(node);
+    return isCollection || isJsonEqual(inSource.value, inTarget.value);
   });
 }

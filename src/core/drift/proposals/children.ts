@@ -2,26 +2,28 @@ import { driftIdentity, type ProposalList, type ProposedChange } from "./proposa
 import { isSameProposal } from "./tracking.ts";
 
 /**
- * A configured stack's proposals, with copies of its children's. A child knows what has drifted,
- * and the configured stack what became of it in the pull request, so each record has a single
- * writer.
- *
- * @param found The proposals of each child whose state is known.
- * @param mayExist Whether the copies of any other child must be kept.
+ * Copies the children's proposals (changes that a pull request offers to adopt) into the list of their
+ * top-level stack, which opens the pull request. The child owns what has drifted, and the top-level
+ * stack owns the pull request number and whether it was declined. So each field has a single writer.
+ * @param proposalsByChild The proposals of each child whose state is known.
+ * @param mayExist Whether a child that is not in `proposalsByChild` may still exist. If so, its copies
+ * are kept.
  */
 export function copyChildProposals(
   proposals: ProposalList,
-  found: ReadonlyMap<string, ProposalList>,
+  proposalsByChild: ReadonlyMap<string, ProposalList>,
   mayExist: (child: string) => boolean,
 ): ProposalList {
-  const earlier = byIdentity(proposals);
-  const copies = [...found].flatMap(([stack, ofChild]) =>
-    ofChild.map((each) => copyOf({ ...each, stack }, earlier.get(driftIdentity(each.drift)))),
+  const earlierByIdentity = byIdentity(proposals);
+  const copies = [...proposalsByChild].flatMap(([stack, childProposals]) =>
+    childProposals.map((each) =>
+      copyOf({ ...each, stack }, earlierByIdentity.get(driftIdentity(each.drift))),
+    ),
   );
-  const kept = proposals.filter(
-    ({ stack }) => stack === undefined || (!found.has(stack) && mayExist(stack)),
+  const keptProposals = proposals.filter(
+    ({ stack }) => stack === undefined || (!proposalsByChild.has(stack) && mayExist(stack)),
   );
-  const next = new Set([...kept, ...copies]);
+  const next = new Set([...keptProposals, ...copies]);
   const isSame = next.size === proposals.length && proposals.every((each) => next.has(each));
   return isSame ? proposals : [...next];
 }
@@ -34,7 +36,10 @@ function copyOf(proposal: ProposedChange, earlier: ProposedChange | undefined): 
   return reportedIn === undefined ? copy : { ...copy, reportedIn };
 }
 
-/** A child's proposals, with what became of their copies. Those that a commit resolved are dropped. */
+/**
+ * Updates a child's proposals from the top-level stack's `copies`: their pull request, and whether they
+ * were declined. Proposals that a commit has resolved are dropped.
+ */
 export function applyOutcomes(proposals: ProposalList, copies: ProposalList): ProposalList {
   const outcomes = byIdentity(copies);
   const next = proposals.flatMap((proposal) => {

@@ -22,6 +22,7 @@ interface HotfixContent {
   readonly cluster: string;
   readonly hotfix: { readonly id: string; readonly reason: string; readonly untilMs: number };
   readonly adoption: Adoption<ProposedDrift>;
+  /** The rollback or window that keeps the stack at an earlier commit, if any. */
   readonly pin: Pick<StackStatus, "rollback" | "window">;
   /** Whether the edits are based on an earlier commit than the branch's tip. */
   readonly isBehind: boolean;
@@ -74,6 +75,7 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
   return { title, body: `${body.join("\n\n")}\n`, message };
 }
 
+/** Warnings about what a merge does while a rollback or window keeps the stack at an earlier commit. */
 function warnOfPin({ pin: { rollback, window }, isBehind }: HotfixContent): readonly string[] {
   const warnings = [
     rollback &&
@@ -95,7 +97,10 @@ function tableOf(columns: readonly string[], rows: readonly string[]): readonly 
   );
 }
 
-/** Says which edits have no pull request, and why. `undefined` if it has them all. */
+/**
+ * Explains which of a hot-fix's edits are not in its pull request, and why. `undefined` if all of them
+ * are.
+ */
 export function explainUnproposed(
   { edited, refused }: Adoption<ProposedDrift>,
   editCount: number,

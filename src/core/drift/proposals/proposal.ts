@@ -23,7 +23,7 @@ export interface ProposedDrift
   readonly withheld?: UnadoptedReason;
 }
 
-/** A change in the cluster that users can adopt into Git by merging a pull request. */
+/** A proposal: a change in the cluster that users can adopt into Git by merging a pull request. */
 export interface ProposedChange {
   readonly drift: ProposedDrift;
   /**
@@ -44,9 +44,12 @@ export interface ProposedChange {
    * it.
    */
   readonly reportedIn?: number;
-  /** Set on a configured stack's copy of a child's proposal: the child's name. */
+  /** The child's name, if this is a top-level stack's copy of a child stack's proposal. */
   readonly stack?: string;
-  /** Set on such a copy once a commit has resolved it, until the child has dropped it too. */
+  /**
+   * Set on a copy of a child's proposal once a commit has resolved it. The copy stays until the child
+   * has seen this and dropped the original.
+   */
   readonly isResolved?: true;
 }
 
@@ -63,8 +66,8 @@ interface PullRequestRecord {
   /** The last commit that Lockstep pushed to its branch; empty if unknown. */
   readonly pushed: string;
   /**
-   * The newest pull request number before Lockstep tried to open one. A higher number identifies
-   * the one that it opened.
+   * The newest pull request number before Lockstep tried to open one. If the forge's response is lost,
+   * a higher number identifies the pull request that Lockstep opened.
    */
   readonly newest: number;
   /**

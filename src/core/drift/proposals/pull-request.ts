@@ -157,7 +157,7 @@ function editedTable({ adoption, proposals }: PullRequestContent): MarkdownTable
           `**${markdownCode(objectKey(drift.id))}**`,
           markdownCode(readablePath(drift.path)),
           `${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
-          `in ${markdownCode(`${file}:${line}`)}${ofChild(proposals.get(drift))}`,
+          `in ${markdownCode(`${file}:${line}`)}${childStackSuffix(proposals.get(drift))}`,
         ].join("<br>"),
         codeOrUnknown(drift.manager),
         proposals.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
@@ -171,13 +171,13 @@ function formatField({ id, path }: ProposedDrift): string {
   return `${markdownCode(objectKey(id))} ${markdownCode(readablePath(path))}`;
 }
 
-function ofChild(proposal: ProposedChange | undefined): string {
+function childStackSuffix(proposal: ProposedChange | undefined): string {
   return proposal?.stack === undefined ? "" : ` of stack ${markdownCode(proposal.stack)}`;
 }
 
 /**
- * A file that lists the children's changes that have no edit. It lets a pull request exist that only
- * reports them, as a stack's own report does. `undefined` if there are none.
+ * Renders a Markdown file that lists the children's changes that cannot be adopted. A pull request
+ * needs a changed file, so this lets one be opened only to report them. `undefined` if there are none.
  */
 export function renderChildChanges({
   adoption,
@@ -197,7 +197,7 @@ function unadoptedTable({
     columns: ["Difference", "Reason"],
     rows: refused.map((each) =>
       markdownRow([
-        formatField(each.drift) + ofChild(proposals.get(each.drift)),
+        formatField(each.drift) + childStackSuffix(proposals.get(each.drift)),
         renderUnadoptedReason(each),
       ]),
     ),

@@ -92,10 +92,10 @@ export function serializeProposals({ proposals, notes }: StoredProposals): strin
   const newestFirst = proposals.toReversed();
   const ranked = newestFirst.toSorted((a, b) => rankOf(b) - rankOf(a));
   const budget = SERIALIZED_LENGTH_MAX - JSON.stringify({ notes, offers: [] }).length;
-  const kept = new Set(takeFitting(ranked, budget, serializeProposal));
+  const fittingProposals = new Set(takeFitting(ranked, budget, serializeProposal));
   return JSON.stringify({
     notes,
-    offers: proposals.filter((entry) => kept.has(entry)).map(toStoredProposal),
+    offers: proposals.filter((entry) => fittingProposals.has(entry)).map(toStoredProposal),
   });
 }
 

@@ -40,20 +40,20 @@ export function updateProposals(
   rules: ProposalRules,
 ): ProposalList {
   const existing = new Map(proposals.map((proposal) => [driftIdentity(proposal.drift), proposal]));
-  const hotfixed = new Set(
+  const hotfixCandidates = new Set(
     scan.proposalCandidates.filter(({ action, drift }) => isHotfixDrift({ ...drift, action })),
   );
-  const found = scan.proposalCandidates
-    .filter((each) => !hotfixed.has(each))
+  const foundProposals = scan.proposalCandidates
+    .filter((each) => !hotfixCandidates.has(each))
     .flatMap((each) => toProposal(each, existing, { scan, rules }));
   // A hot-fix's own pull request replaces an earlier proposal for the same field.
-  const foundFields = new Set([...found, ...hotfixed].map(fieldKey));
-  const kept = proposals.filter(
+  const foundFields = new Set([...foundProposals, ...hotfixCandidates].map(fieldKey));
+  const keptProposals = proposals.filter(
     (proposal) =>
       !foundFields.has(fieldKey(proposal)) &&
       (proposal.stack !== undefined || isStillProposed(proposal, scan, rules)),
   );
-  const next = [...kept, ...found].slice(-TRACKED_PROPOSALS_MAX);
+  const next = [...keptProposals, ...foundProposals].slice(-TRACKED_PROPOSALS_MAX);
   return isSameList(proposals, next) ? proposals : next;
 }
 
@@ -221,13 +221,17 @@ export function markReported(
   );
 }
 
-/** A child remembers a reverted change by itself, so its copy is marked for the child to see. */
+/**
+ * Removes the proposals whose `driftIdentity` is in `dropped`. A copy of a child's reverted change is
+ * marked `isResolved` instead: the child still has the original, and drops it only when it sees that
+ * flag.
+ */
 export function dropProposals(proposals: ProposalList, dropped: ReadonlySet<string>): ProposalList {
   if (dropped.size === 0) return proposals;
   return proposals.flatMap((each): ProposalList => {
     if (!dropped.has(driftIdentity(each.drift))) return [each];
-    const isRemembered = each.stack !== undefined && each.state === "reverted";
-    return isRemembered ? [{ ...each, isResolved: true }] : [];
+    const isKeptByChild = each.stack !== undefined && each.state === "reverted";
+    return isKeptByChild ? [{ ...each, isResolved: true }] : [];
   });
 }
 

@@ -39,7 +39,10 @@ export const AUTOSCALERS = {
   keda: { group: "keda.sh", kind: "ScaledObject" },
 } as const;
 
-/** An autoscaler: only its key if it uses the scale subresource, and otherwise its policies too. */
+/**
+ * An autoscaler. One that uses the scale subresource is just its key. One that edits other fields of
+ * the scaled object also has the policies that say which fields.
+ */
 export type Scaler = ObjectKey | (ScalingPolicies & { readonly key: ObjectKey });
 
 /** Workloads that have replicas whether or not Git sets them. */
@@ -82,7 +85,7 @@ function usesScaleSubresource(id: ObjectId): boolean {
   return SCALE_SUBRESOURCE_KINDS.some(({ group, kind }) => kind === id.kind && group === id.group);
 }
 
-/** Indexes autoscalers by the key of their target. Other objects are skipped. */
+/** Indexes autoscalers by the key of the object that they scale. Other objects are skipped. */
 export function indexAutoscalers(
   bodies: Iterable<JsonObject>,
   configured?: readonly AutoscalerEntry[],
@@ -138,7 +141,10 @@ export function autoscalerEntries(
   return [...configured, ...remainingBuiltIn];
 }
 
-/** The policies of one autoscaler, and the entry that defines how to read them. */
+/**
+ * The scaling policies in one autoscaler object, and the catalogue or configuration entry that says how
+ * to read them.
+ */
 interface ScalingPolicies {
   readonly entry: AutoscalerEntry;
   readonly targetName: string;
@@ -156,8 +162,8 @@ function readPolicies(autoscaler: JsonObject, entry: AutoscalerEntry): ScalingPo
 
 /**
  * The path patterns that an autoscaler's policies control.
- * @param targets The target in Git and in the cluster. The live one may still have items that Git
- * has removed.
+ * @param targets The scaled object in Git and in the cluster. The live one may still have items that
+ * Git has removed.
  */
 export function findAutoscaledPaths(
   { entry, policies }: ScalingPolicies,
@@ -186,8 +192,9 @@ function itemsOf(
 }
 
 /**
- * Whether a policy applies to an item. An item without the matched field matches every policy,
- * because wrongly treating it as autoscaled cannot remove replicas.
+ * Whether a policy applies to a list item of the scaled object. An item without the matched field
+ * matches every policy: wrongly treating it as autoscaled only keeps its live values, whereas a revert
+ * could remove replicas.
  */
 function appliesTo(policy: Json, item: Json, { match }: AutoscalerEntry): boolean {
   if (match === undefined) return true;

@@ -19,7 +19,7 @@ import { isOfMainResource, type OwnershipRules } from "../ownership/rules/allow-
 import { matchesManager } from "../ownership/rules/field-managers.ts";
 import { findAutoscaledPaths, type Scaler } from "./autoscalers.ts";
 import { findReplacedPorts } from "./flagger-ports.ts";
-import { resolvePointer, selectsObject, yieldsToChange } from "./ignore-scope.ts";
+import { isSuspendedByGitChange, resolvePointer, selectsObject } from "./ignore-scope.ts";
 import { findProtectedPaths } from "./live-protections.ts";
 import {
   findFilledPlaceholders,
@@ -30,7 +30,7 @@ import { describeIgnoreRule, type IgnoreRule, type UnmanagedPath } from "./unman
 
 /** The inputs that decide which paths are unmanaged. */
 export interface UnmanagedPathInputs {
-  /** The autoscalers in Git and in the cluster, by target. See `indexAutoscalers`. */
+  /** The autoscalers in Git and in the cluster, by the object that they scale. See `indexAutoscalers`. */
   readonly autoscalers: ReadonlyMap<ObjectKey, readonly Scaler[]>;
   /** Namespaces in which live autoscalers cannot be listed, with the reason. */
   readonly autoscalerListErrors: ReadonlyMap<string, string>;
@@ -72,7 +72,8 @@ const REPLICAS_PATH = "/spec/replicas";
 /** The field manager of the HorizontalPodAutoscaler controller. */
 const HPA_MANAGER = "kube-controller-manager";
 
-interface UnmanagedSubject extends PlaceholderSubject {
+/** One object as it is in Git, in the cluster, and as last applied. */
+interface ObjectVersions extends PlaceholderSubject {
   readonly id: ObjectId;
   /** The manifest that was last applied, if it is known. */
   readonly appliedBody?: JsonObject | undefined;
@@ -92,14 +93,14 @@ interface ObjectInputs {
  * Finds the paths of one object that controllers or ignore rules take out of Lockstep's management.
  */
 export function findUnmanagedPaths(
-  object: UnmanagedSubject,
+  object: ObjectVersions,
   inputs: UnmanagedPathInputs,
 ): UnmanagedPaths {
   const rules = inputs.ignore.filter(
     (rule) =>
       inputs.nowMs < (rule.untilMs ?? Infinity) &&
       selectsObject(rule, object) &&
-      !yieldsToChange(rule, object),
+      !isSuspendedByGitChange(rule, object),
   );
   const scalers = inputs.autoscalers.get(objectKey(object.id)) ?? [];
   const autoscalerListFailed = inputs.autoscalerListErrors.has(object.id.namespace);
@@ -124,7 +125,7 @@ export function findUnmanagedPaths(
   return unmanagedPathsOf(object, objectInputs);
 }
 
-function unmanagedPathsOf(object: UnmanagedSubject, objectInputs: ObjectInputs): UnmanagedPaths {
+function unmanagedPathsOf(object: ObjectVersions, objectInputs: ObjectInputs): UnmanagedPaths {
   const { rules, controllerPaths } = objectInputs;
   const entries = object.live === undefined ? [] : readManagerEntries(object.live).entries;
   const ignored = rules.flatMap((rule) => {
@@ -166,7 +167,7 @@ function ignoresObject({ path, manager }: IgnoreRule): boolean {
 }
 
 function findAutoscaled(
-  { body, live = {} }: UnmanagedSubject,
+  { body, live = {} }: ObjectVersions,
   { scalers, autoscalerListFailed, replicasPath }: ObjectInputs,
   entries: readonly ManagerEntry[],
 ): readonly UnmanagedPath[] {
@@ -251,7 +252,7 @@ function findAtomicAncestors(
         .split("/")
         .every((segment, index) => matchesSegment(patternSegments[index] ?? "", segment));
     const found = isAncestor ? resolvePath(object.body, leaf) : undefined;
-    if (found?.kind !== "found" || !isNonEmptyContainer(found.value)) return [];
+    if (found?.kind !== "found" || !isNonEmptyCollection(found.value)) return [];
     const isByName = /^(?:\*$|\[name=)/.test(patternSegments[leaf.length + 1] ?? "");
     const hasNamedItems =
       isByName && isJsonList(found.value) && itemsByName(found.value) !== undefined;
@@ -259,7 +260,7 @@ function findAtomicAncestors(
   });
 }
 
-function isNonEmptyContainer(value: Json): boolean {
+function isNonEmptyCollection(value: Json): boolean {
   return isJsonList(value)
     ? value.length > 0
     : isJsonObject(value) && Object.keys(value).length > 0;

@@ -16,7 +16,10 @@ import { formatPath, type PathElement } from "../ownership/fields/path.ts";
 import { matchesSegment } from "../ownership/fields/pattern.ts";
 import type { IgnoreRule } from "./unmanaged-path.ts";
 
-/** Whether a rule is for this manifest. Like Flux, it reads the labels in Git, not the live ones. */
+/**
+ * Whether an ignore rule selects this manifest. Like Flux, it reads the labels in Git, not the live
+ * ones.
+ */
 export function selectsObject(
   {
     kinds,
@@ -34,8 +37,11 @@ export function selectsObject(
   );
 }
 
-/** Whether a `driftOnly` rule is lifted, because Git's change of its value is still to be applied. */
-export function yieldsToChange(
+/**
+ * Whether a `driftOnly` ignore rule is suspended, because Git has changed the value at its path and
+ * that change is still to be applied.
+ */
+export function isSuspendedByGitChange(
   { driftOnly, path }: IgnoreRule,
   {
     body,
@@ -77,10 +83,11 @@ function matchesTarget(
 }
 
 /**
- * The paths, as `formatPath` writes them, that a JSON pointer stands for. The object's identity and
- * status are never ignored, so pointers to them stand for nothing.
- *
- * @param objects A list index names the item of the first of these that has one there.
+ * Converts an ignore rule's JSON pointer into paths as `formatPath` writes them, with list items
+ * addressed by key instead of index. The object's identity and status are never ignored, so pointers to
+ * them give no path.
+ * @param objects The versions of the object in which to look up a list index. The first that has an
+ * item there is used.
  */
 export function resolvePointer(
   pointer: string,
@@ -104,8 +111,8 @@ function elementsOf(
   const item = items.find((each) => each !== undefined);
   const field: PathElement = { kind: "field", name: segment };
   if (item === undefined) {
-    const below = values.map((each) => valueAt(each, segment) ?? null);
-    return [field, ...elementsOf(others, below, shape?.fields.get(segment))];
+    const childValues = values.map((each) => valueAt(each, segment) ?? null);
+    return [field, ...elementsOf(others, childValues, shape?.fields.get(segment))];
   }
   const name = textAt(item, "name");
   const byName: PathElement =

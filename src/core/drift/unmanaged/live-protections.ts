@@ -10,24 +10,24 @@ import type { UnmanagedPath } from "./unmanaged-path.ts";
 type Managers = Pick<OwnershipRules, "manager" | "renamedFrom">;
 
 /**
- * The deletion protections that were set on the live object and do not come from Git. Those that
- * Lockstep applied are excluded, so that a commit can remove them again.
+ * The labels and annotations that protect the live object from deletion and do not come from Git. Those
+ * that Lockstep applied are excluded, so that a commit can remove them again.
  */
 export function findLiveProtections(
   live: JsonObject,
   git: JsonObject,
   { manager, renamedFrom }: Managers,
 ): readonly ProtectionMark[] {
-  const marks = findProtections(live);
-  if (marks.length === 0) return marks;
+  const protections = findProtections(live);
+  if (protections.length === 0) return protections;
   const inGit = findProtections(git);
   const ownEntries = readManagerEntries(live).entries.filter((entry) =>
     [manager, ...renamedFrom].some((name) => isOwnEntry(entry, name)),
   );
-  return marks.filter(
-    (mark) =>
-      !inGit.some((each) => isSameMark(each, mark)) &&
-      !ownEntries.some(({ fields }) => hasPath(fields, pathOf(mark))),
+  return protections.filter(
+    (protection) =>
+      !inGit.some((each) => isSameProtection(each, protection)) &&
+      !ownEntries.some(({ fields }) => hasPath(fields, pathOf(protection))),
   );
 }
 
@@ -40,8 +40,8 @@ export function findProtectedPaths(
   rules: OwnershipRules | undefined,
 ): readonly UnmanagedPath[] {
   if (live === undefined || rules === undefined) return [];
-  return findLiveProtections(live, body, rules).flatMap((mark): readonly UnmanagedPath[] => {
-    const path = formatPath(pathOf(mark));
+  return findLiveProtections(live, body, rules).flatMap((protection): readonly UnmanagedPath[] => {
+    const path = formatPath(pathOf(protection));
     if (rules.revertPaths?.some((pattern) => matchesPattern(pattern, path)) === true) return [];
     const controllerOrRule = "a protection on the live object";
     const advice = "add the protection to the manifest, or remove it from the object";
@@ -49,7 +49,7 @@ export function findProtectedPaths(
   });
 }
 
-function isSameMark(a: ProtectionMark, b: ProtectionMark): boolean {
+function isSameProtection(a: ProtectionMark, b: ProtectionMark): boolean {
   return a.field === b.field && a.key === b.key && a.value === b.value;
 }
 

@@ -25,8 +25,9 @@ interface Walk {
 }
 
 /**
- * The body with live values at its `copied` paths. Omitting a value inside an atomic list would delete it, so the apply
- * repeats it instead. The apply's resourceVersion precondition keeps a stale copy from being written.
+ * The body with live values at its unmanaged paths of kind `copied`. Omitting a value inside an atomic
+ * list would delete it, so the apply repeats the live value instead. The apply's resourceVersion
+ * precondition keeps a stale copy from being written.
  */
 export function withLiveValues(
   body: JsonObject,
@@ -36,7 +37,10 @@ export function withLiveValues(
   return copyFields(body, live, startWalk(unmanaged, false)) ?? body;
 }
 
-/** The body without its `copied` paths, for a hash that does not change with their values. */
+/**
+ * The body without its unmanaged paths of kind `copied`, for a hash that does not change with their
+ * values.
+ */
 export function withoutCopiedValues(
   body: JsonObject,
   unmanaged: readonly UnmanagedPath[],

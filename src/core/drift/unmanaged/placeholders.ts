@@ -20,8 +20,8 @@ export interface PlaceholderSubject {
   readonly body: JsonObject;
   readonly live: JsonObject | undefined;
   /**
-   * The field managers that filled the object before Git gave it data. Defaults to those in the
-   * live object's `filled-by` annotation.
+   * The field managers that wrote the Secret's data before Git set any. Defaults to those in the live
+   * object's `filled-by` annotation.
    */
   readonly dataWriters?: readonly string[];
 }

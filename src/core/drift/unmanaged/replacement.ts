@@ -97,15 +97,15 @@ function replaceAt(value: Json, cursor: Cursor, walk: Walk): Json | undefined {
 
 function replaceFields(value: JsonObject, cursor: Cursor, walk: Walk): JsonObject | undefined {
   const names = Object.keys(value);
-  const kept = names.flatMap((name): readonly (readonly [string, Json])[] => {
+  const keptFields = names.flatMap((name): readonly (readonly [string, Json])[] => {
     const fieldValue = valueAt(value, name) ?? null;
     const element: PathElement = { kind: "field", name };
     const next = cursor.keys.has(name) ? undefined : stepInto(cursor, element);
     const replacedValue = next === undefined ? fieldValue : replaceAt(fieldValue, next, walk);
     return replacedValue === undefined ? [] : [[name, replacedValue]];
   });
-  const isEmptied = kept.length === 0 && names.length > 0;
-  return isEmptied && !walk.keepsEmpty(cursor) ? undefined : Object.fromEntries(kept);
+  const isEmptied = keptFields.length === 0 && names.length > 0;
+  return isEmptied && !walk.keepsEmpty(cursor) ? undefined : Object.fromEntries(keptFields);
 }
 
 function replaceItems(
@@ -113,13 +113,13 @@ function replaceItems(
   cursor: Cursor,
   walk: Walk,
 ): readonly Json[] | undefined {
-  const kept = list.flatMap((item) => {
+  const keptItems = list.flatMap((item) => {
     const element = itemElementOf(item, cursor);
     const replacedValue =
       element === undefined ? item : replaceAt(item, stepInto(cursor, element), walk);
     return replacedValue === undefined ? [] : [replacedValue];
   });
-  return kept.length === 0 && list.length > 0 ? undefined : kept;
+  return keptItems.length === 0 && list.length > 0 ? undefined : keptItems;
 }
 
 function stepInto(cursor: Cursor, element: PathElement): Cursor {

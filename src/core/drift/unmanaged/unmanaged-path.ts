@@ -29,7 +29,7 @@ export interface UnmanagedPath {
   readonly controllerOrRule: string;
   /** Git sets only an empty value, which the API server may require, so no warning is shown. */
   readonly isPlaceholder?: true;
-  /** Its rule lets changes in Git through, so no warning is shown. */
+  /** The ignore rule is `driftOnly`: a change in Git is still applied, so no warning is shown. */
   readonly isDriftOnly?: true;
   /** The advice to show if Git sets the path. The default is to remove it from the manifest. */
   readonly advice?: string;
@@ -114,12 +114,18 @@ export interface IgnoreRule {
   readonly names: readonly string[];
   /** Namespaces, with `*` as a wildcard. */
   readonly namespaces?: readonly string[] | undefined;
-  /** Kustomize's selector: two label selectors, and regular expressions for the rest. */
+  /**
+   * Selects objects as a kustomize patch `target` does: a label and an annotation selector, and regular
+   * expressions for the other fields.
+   */
   readonly target?: { readonly [Field in TargetField]?: string | undefined } | undefined;
   /** A pattern for `matchesPattern`, or a JSON pointer if `isPointer` is set. */
   readonly path: string;
   readonly isPointer?: true;
-  /** A change in Git of the value at the pointer is applied, as in the upgrade of a HelmRelease. */
+  /**
+   * Ignore only drift: if Git changes the value at the pointer, the change is applied, as in the
+   * upgrade of a Flux HelmRelease.
+   */
   readonly driftOnly?: boolean | undefined;
   /**
    * Limits the rule to the paths that this manager currently owns. `undefined` means any manager.

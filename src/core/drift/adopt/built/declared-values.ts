@@ -21,12 +21,16 @@ import { editSource, parseSourceText, type SourceEdit, type SourceText } from ".
 /** The Helm values in a rendered HelmRelease or Application. */
 export interface InlineValues {
   readonly object: ParsedManifest;
-  /** The path of the values in the object: a mapping, or the text of one. */
+  /** The path of the values in the object. It leads to a map, or to a string of YAML that holds one. */
   readonly steps: readonly Step[];
   readonly values: JsonObject;
 }
 
-/** @param stack The name of the stack. An Application with several sources declares several. */
+/**
+ * Finds the Helm values in the HelmRelease or Application `id`.
+ * @param stack The name of the child stack. It selects the source in an Application with several
+ * sources, each of which becomes its own stack.
+ */
 export function findInlineValues(
   objects: readonly ParsedManifest[],
   id: ObjectId,
@@ -41,8 +45,8 @@ export function findInlineValues(
   );
   if (object === undefined) return undefined;
   const steps = id.kind === "HelmRelease" ? ["spec", "values"] : locateInApplication(object, stack);
-  const written = valueAt(object.body, ...steps) ?? {};
-  const values = typeof written === "string" ? parseValues(written) : written;
+  const renderedValues = valueAt(object.body, ...steps) ?? {};
+  const values = typeof renderedValues === "string" ? parseValues(renderedValues) : renderedValues;
   return isJsonObject(values) ? { object, steps, values } : undefined;
 }
 
@@ -57,7 +61,7 @@ function locateInApplication({ id, body }: ParsedManifest, stack: string): reado
   return [...helm, isText ? "values" : "valuesObject"];
 }
 
-/** Whether a change of the values would replace the value of a variable, or copy it. */
+/** Whether a change of the values would overwrite or copy a field that was substituted from a variable. */
 export function overlapsVariable({ object, steps }: InlineValues, change: TextChange): boolean {
   const path = [...steps, ...change.steps];
   return (
@@ -69,8 +73,9 @@ export function overlapsVariable({ object, steps }: InlineValues, change: TextCh
 }
 
 /**
- * Candidate edits that make a change to the values: in the documents and inline patches that set the
- * value, then in the object's others, and then as a new patch of `overlay`.
+ * Candidate edits that change the inline Helm values, in the order to try them. First come the
+ * documents and inline patches that already set the value, then the other ones for the same object, and
+ * last a new patch in the kustomization `overlay`.
  */
 export function* inlineValuesEdits(
   inline: InlineValues,
@@ -97,7 +102,10 @@ export function* inlineValuesEdits(
   }
 }
 
-/** A build may extend the name or fill in its variables. */
+/**
+ * Whether a document may define or patch the object. Names are matched loosely, because a kustomize
+ * build may add a prefix or suffix, or substitute variables.
+ */
 function mayDefine(document: Json, { kind, name }: ObjectId): boolean {
   const parts = textAt(document, "metadata", "name")?.split(/\$\{[^}]*\}/);
   return textAt(document, "kind") === kind && parts?.every((part) => name.includes(part)) === true;
@@ -113,30 +121,38 @@ function documentChanges(
   if (listDepth >= 0 && valueAt(document, ...steps.slice(0, listDepth + 1)) === undefined) {
     return [];
   }
-  const written = valueAt(document, ...steps);
+  const valuesInFile = valueAt(document, ...steps);
   if (typeof valueAt(object.body, ...steps) === "string") {
-    const text = typeof written === "string" ? parseSourceText("", written) : undefined;
-    const own = text?.documents[0]?.value ?? {};
-    const edits = text && isJsonEqual(own, values) ? editSource(text, change) : [];
+    const text = typeof valuesInFile === "string" ? parseSourceText("", valuesInFile) : undefined;
+    const parsedValues = text?.documents[0]?.value ?? {};
+    const edits = text && isJsonEqual(parsedValues, values) ? editSource(text, change) : [];
     return edits.map((edit) => ({ kind: "set", steps, value: edit.text }));
   }
   const hasSecrets = object.rendering?.isSensitive === true;
   // A patch replaces a list as a whole, as a values file does.
-  const changes = hasSameLists(written, values, change.steps)
+  const changes = hasSameLists(valuesInFile, values, change.steps)
     ? [change]
-    : overridesOf(change, written ?? null, { merged: values, hasSecrets });
+    : overridesOf(change, valuesInFile ?? null, { merged: values, hasSecrets });
   return changes
     .filter((each) => !overlapsVariable(inline, each))
     .map((each) => ({ ...each, steps: [...steps, ...each.steps] }));
 }
 
-/** Whether a path has list indexes, and all mean the same in both values. Their items may differ by variables. */
-function hasSameLists(written: Json | undefined, values: Json, steps: readonly Step[]): boolean {
+/**
+ * Whether the path goes through lists, and each has the same length in the file as in the rendered
+ * values, so that the indexes mean the same. Items are not compared, because variables may make them
+ * differ.
+ */
+function hasSameLists(
+  valuesInFile: Json | undefined,
+  values: Json,
+  steps: readonly Step[],
+): boolean {
   const lists = steps.flatMap((step, depth) =>
     typeof step === "number" ? [steps.slice(0, depth)] : [],
   );
   return (
     lists.length > 0 &&
-    lists.every((list) => listAt(written, ...list).length === listAt(values, ...list).length)
+    lists.every((list) => listAt(valuesInFile, ...list).length === listAt(values, ...list).length)
   );
 }

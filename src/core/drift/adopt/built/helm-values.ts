@@ -40,8 +40,9 @@ export function* valuesEdits(
 }
 
 /**
- * Candidate changes of `overrides`, each of one value. A value scores 2 for each word that its path
- * shares with the drifted field, and -1 for each other word.
+ * Candidate changes of `overrides`, the content of the values file, best first. Each changes one Helm
+ * value. A value scores 2 for each word that its path shares with the drifted field, and -1 for each
+ * other word.
  */
 export function* valuesChanges(
   driftedField: RenderedField,
@@ -81,7 +82,10 @@ function wordsOf(text: string): readonly string[] {
   );
 }
 
-/** Handles a template that prints the value as the whole field or as part of it. */
+/**
+ * Candidate changes for the case that a template prints this Helm value as the whole drifted field, or
+ * as part of it.
+ */
 function scalarChanges(
   driftedField: RenderedField,
   { steps, value }: ValueNode,
@@ -135,8 +139,8 @@ function replacedPart(from: string, to: string, part: string): string | undefine
 }
 
 /**
- * Handles a template that copies the value to the field or one of its parents, as with `toYaml
- * .Values.resources`.
+ * Candidate changes for the case that a template copies this Helm value to the drifted field or one of
+ * its parents, as with `toYaml .Values.resources`.
  */
 function blockChanges(
   { object, path, live }: RenderedField,

@@ -79,6 +79,7 @@ function rootOf(file: SourceText): Json {
   return file.documents[0]?.value ?? null;
 }
 
+/** Changes to an existing `images`, `replicas` or `configMapGenerator` entry of the kustomization. */
 function existingEntryChanges(driftedField: RenderedField, root: Json): readonly TextChange[] {
   const images = imagesOf(driftedField);
   if (images !== undefined) {

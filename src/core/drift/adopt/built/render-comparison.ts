@@ -55,7 +55,7 @@ export function findRenderedField(
 }
 
 export interface RenderComparison<D> {
-  /** The drifts whose live value the new render has. One edit may account for several. */
+  /** The drifts whose live value is in the new render. One edit may adopt several. */
   readonly adopted: readonly D[];
   /** The renders differ only in the adopted fields. */
   readonly isExact: boolean;
@@ -67,24 +67,24 @@ export function compareRenders<D extends AdoptableDrift>(
   after: readonly ParsedManifest[],
   drifts: readonly D[],
 ): RenderComparison<D> {
-  const actual = comparableBodies(after);
-  const expected = comparableBodies(before);
+  const actualBodies = comparableBodies(after);
+  const expectedBodies = comparableBodies(before);
   const adopted = drifts.filter((drift) => isAdopted(before, after, drift));
   for (const drift of adopted) {
     const driftedField = findRenderedField(before, drift);
     if (typeof driftedField === "string") continue;
     const key = objectKey(driftedField.object.id);
-    const body = expected.get(key) ?? null;
+    const body = expectedBodies.get(key) ?? null;
     // An earlier change may have moved the items of a list.
     const change = findChange(body, [], fieldEditFor(driftedField.path, driftedField.live));
     if (typeof change === "string") continue;
     const parent = change.kind === "remove" ? change.steps.slice(0, -1) : [];
-    expected.set(key, withoutEmpty(withChange(body, change), parent));
-    actual.set(key, withoutEmpty(actual.get(key) ?? null, parent));
+    expectedBodies.set(key, withoutEmpty(withChange(body, change), parent));
+    actualBodies.set(key, withoutEmpty(actualBodies.get(key) ?? null, parent));
   }
   const isExact =
     before.length === after.length &&
-    [...expected].every(([key, body]) => isJsonEqual(body, actual.get(key)));
+    [...expectedBodies].every(([key, body]) => isJsonEqual(body, actualBodies.get(key)));
   return { adopted, isExact };
 }
 

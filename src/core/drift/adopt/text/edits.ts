@@ -96,11 +96,11 @@ function changeMissing(
   const { node, depth } = located;
   if (change.kind !== "set" && change.kind !== "insert") return "not-in-file";
   const afterChange = withChange(document.value, change);
-  const parentPart = valueAt(afterChange, ...change.steps.slice(0, depth)) ?? null;
+  const parentValue = valueAt(afterChange, ...change.steps.slice(0, depth)) ?? null;
   const step = change.steps[depth] ?? "";
-  const value = valueAt(parentPart, step) ?? null;
+  const value = valueAt(parentValue, step) ?? null;
   if (!(isMap(node) || isSeq(node)) || node.items.length === 0) {
-    return replaceNode(located, parentPart, editable);
+    return replaceNode(located, parentValue, editable);
   }
   return isMap(node)
     ? addMember(node, { key: String(step), value }, editable)
@@ -108,8 +108,8 @@ function changeMissing(
 }
 
 /**
- * Edits a value behind a YAML alias without changing the anchor. The alias becomes a map that
- * merges it and overrides one key, or else the whole new value.
+ * Edits a value behind a YAML alias without changing the anchor. The alias is replaced by a map that
+ * merges it (`<<`) and overrides one key, or, if that is not possible, by the whole new value.
  */
 function changeAliased(
   located: Extract<TracedNode, { kind: "alias" }>,
@@ -117,9 +117,9 @@ function changeAliased(
 ): Splices {
   const { editable, document, change } = request;
   const { depth } = located;
-  const parentPart = change.steps.slice(0, depth);
+  const aliasSteps = change.steps.slice(0, depth);
   const step = change.steps[depth];
-  const afterChange = valueAt(withChange(document.value, change), ...parentPart);
+  const afterChange = valueAt(withChange(document.value, change), ...aliasSteps);
   if (afterChange === undefined) return [];
   const value = typeof step === "string" ? valueAt(afterChange, step) : undefined;
   const isOverride = isJsonObject(afterChange) && typeof step === "string" && value !== undefined;

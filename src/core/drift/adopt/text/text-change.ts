@@ -156,20 +156,20 @@ function diffLists(
   ) {
     suffixLength += 1;
   }
-  const oldValue = before.slice(prefixLength, before.length - suffixLength);
+  const oldItems = before.slice(prefixLength, before.length - suffixLength);
   const newItems = after.slice(prefixLength, after.length - suffixLength);
-  const pairedCount = Math.min(oldValue.length, newItems.length);
+  const pairedCount = Math.min(oldItems.length, newItems.length);
   const changed = newItems
     .slice(0, pairedCount)
     .flatMap((value, index) =>
-      diffValues(oldValue[index] ?? null, value, [...steps, prefixLength + index]),
+      diffValues(oldItems[index] ?? null, value, [...steps, prefixLength + index]),
     );
   const added = newItems.slice(pairedCount).map((value, index) => ({
     kind: "insert" as const,
     steps: [...steps, prefixLength + pairedCount + index],
     value,
   }));
-  const removed = oldValue
+  const removed = oldItems
     .slice(pairedCount)
     .map((_, index) => ({
       kind: "remove" as const,

@@ -8,7 +8,8 @@ import {
 } from "../../../model/object/json.ts";
 import type { FieldPath, PathElement } from "./path.ts";
 
-// Most lists in custom resources are atomic: managedFields has one owner for the whole list, and no paths inside it.
+// Compares the insides of atomic values. Most lists in custom resources are atomic: managedFields has
+// one owner for the whole list, and no paths inside it.
 
 /** A path at which the live value differs from the desired one. */
 export interface Mismatch {

@@ -73,7 +73,10 @@ export function unionAll(sets: readonly FieldSet[]): FieldSet {
   return unionSets(unionAll(sets.slice(0, half)), unionAll(sets.slice(half)));
 }
 
-/** The members of `a` that are not in `b`. Removing a container does not remove its children. */
+/**
+ * The members of `a` that are not in `b`. Removing the path of a map or list does not remove its
+ * children.
+ */
 export function differenceSets(a: FieldSet, b: FieldSet): FieldSet {
   if (isEmptySet(a) || isEmptySet(b)) return a;
   return mapNodes(a, (node, key) => {
@@ -116,7 +119,7 @@ export function nodeAt(set: FieldSet, path: FieldPath): FieldNode | undefined {
   return found;
 }
 
-/** Every member path in canonical order, a container before its children. */
+/** Every member path in canonical order, a parent before its children. */
 export function pathsOf(set: FieldSet): readonly FieldPath[] {
   return collectPaths(set, [], (node) => node.isMember);
 }
@@ -126,7 +129,7 @@ export function leavesOf(set: FieldSet): readonly FieldPath[] {
   return collectPaths(set, [], (node) => isLeaf(node));
 }
 
-/** Whether a node is a member without children: a scalar, an atomic value or an empty container. */
+/** Whether a node is a member without children: a scalar, an atomic value, or an empty map or list. */
 export function isLeaf(node: FieldNode): boolean {
   return node.isMember && isEmptySet(node.children);
 }

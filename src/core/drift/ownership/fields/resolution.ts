@@ -44,22 +44,22 @@ export function defaultOfKey(key: string): Json | undefined {
   return key === "protocol" ? "TCP" : undefined;
 }
 
-function canContain(container: Json, element: PathElement): boolean {
-  return element.kind === "field" ? isJsonObject(container) : isJsonList(container);
+function canContain(collection: Json, element: PathElement): boolean {
+  return element.kind === "field" ? isJsonObject(collection) : isJsonList(collection);
 }
 
-function childAt(container: Json, element: PathElement): Json | undefined {
+function childAt(collection: Json, element: PathElement): Json | undefined {
   switch (element.kind) {
     case "field":
-      return valueAt(container, element.name);
+      return valueAt(collection, element.name);
     case "index":
-      return valueAt(container, element.index);
+      return valueAt(collection, element.index);
     case "value":
-      return isJsonList(container)
-        ? container.find((item) => isJsonEqual(item, element.value))
+      return isJsonList(collection)
+        ? collection.find((item) => isJsonEqual(item, element.value))
         : undefined;
     case "key":
-      return isJsonList(container) ? itemWithKeys(container, element.keys) : undefined;
+      return isJsonList(collection) ? itemWithKeys(collection, element.keys) : undefined;
   }
 }
 

@@ -41,7 +41,10 @@ export interface AllowRule {
 /** Lockstep's field manager names, and the user's ownership settings. */
 export interface OwnershipRules extends KnownManagers {
   readonly allow: readonly AllowRule[];
-  /** `ownership.strict`: disables inferred allowances and most catalogue rules. */
+  /**
+   * `ownership.strict`: disables most catalogue rules, and `inferAllowance`, which allows a
+   * controller's fields without a rule.
+   */
   readonly isStrict?: boolean;
   /**
    * `ownership.revert`: path patterns for which catalogue rules and inferred allowances do not
@@ -212,8 +215,9 @@ const BUILT_IN_RULES: readonly AllowRule[] = [
   controllerRule("cloud-controller-manager"),
   // Taints and annotations on nodes and pods.
   controllerRule("cluster-autoscaler"),
-  // The label that Helm adds with its release annotations, and needs to take the object back. Its
-  // manager name is that of the program, so the annotation identifies it.
+  // Helm adds this label with its release annotations, and needs it to manage the object again. Helm's
+  // manager name is that of whichever program embeds it, so the rule matches any manager that owns the
+  // release annotation.
   {
     ...controllerRule("helm"),
     manager: compilePattern("*"),

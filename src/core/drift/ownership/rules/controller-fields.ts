@@ -38,18 +38,18 @@ export function explainAllowedAddition(
   object: ManagedObject,
 ): string | undefined {
   const pointer = formatPath(path);
-  if (isDataKind(object.git) && isFilledData(entry, pointer)) {
+  if (isDataKind(object.git) && isProgramWrittenData(entry, pointer)) {
     if (declaresNoData(object.git)) return "Git gives it no data, and a program filled it";
     if ([object.git, object.live].flatMap(readDataWriters).includes(entry.manager)) {
       return "this program filled it before Git gave it data";
     }
   }
   const role = findControllerRole(entry, object);
-  const isCustom = !isBuiltInKind(object.live);
-  if (role !== undefined && (isCustom || isControllerMetadata(pointer, role))) {
+  const isCustomResource = !isBuiltInKind(object.live);
+  if (role !== undefined && (isCustomResource || isControllerMetadata(pointer, role))) {
     return `added by the object's controller, which ${role}`;
   }
-  return isCustom && isEmptyMember(entry, path, object.live)
+  return isCustomResource && isEmptyFieldFromUpdate(entry, path, object.live)
     ? "an empty member from a whole-object update"
     : undefined;
 }
@@ -65,8 +65,8 @@ export function ownsData({ fields }: ManagerEntry): boolean {
 }
 
 /**
- * The programs that wrote a Secret's or ConfigMap's data before Git set any, from the `filled-by`
- * annotation.
+ * The programs that wrote a Secret's or ConfigMap's data before Git set any. Lockstep records them in
+ * the `filled-by` annotation.
  */
 export function readDataWriters(body: JsonObject | undefined): readonly string[] {
   const text = body && annotationOf(body, CONTROL_KEYS.filledBy);
@@ -101,7 +101,7 @@ export function isPlaceholder(value: Json): boolean {
  * Whether the path is data, or an annotation of a program that owns data. Such programs track their
  * writes in annotations, and write again if those are removed.
  */
-function isFilledData(entry: ManagerEntry, pointer: string): boolean {
+function isProgramWrittenData(entry: ManagerEntry, pointer: string): boolean {
   const isBookkeeping = matchesPattern("/metadata/annotations", pointer) && !isDeployTool(entry);
   return (
     DATA_FIELDS.some((name) => matchesPattern(`/${name}`, pointer)) ||
@@ -150,7 +150,7 @@ const MEANINGFUL_WHEN_EMPTY = /selector$|^labels$|^annotations$/i;
  * Whether the field is an empty value that an Update added. Go clients serialize unset struct
  * fields, which adds members such as `auth: {}`.
  */
-function isEmptyMember(entry: ManagerEntry, path: FieldPath, live: JsonObject): boolean {
+function isEmptyFieldFromUpdate(entry: ManagerEntry, path: FieldPath, live: JsonObject): boolean {
   if (entry.operation !== "Update" || isDeployTool(entry)) return false;
   if (path.some((each) => each.kind === "field" && MEANINGFUL_WHEN_EMPTY.test(each.name))) {
     return false;

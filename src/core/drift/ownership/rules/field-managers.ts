@@ -82,7 +82,7 @@ export interface KnownManagers {
   readonly people?: readonly ManagerPattern[];
 }
 
-/** Whether the entry is neither a person's nor Lockstep's. */
+/** Whether the entry belongs to a program, such as a controller: neither to a person nor to Lockstep. */
 export function isProgram({ manager }: ManagerEntry, knownManagers: KnownManagers): boolean {
   const isLockstep =
     manager === knownManagers.manager || knownManagers.renamedFrom.includes(manager);

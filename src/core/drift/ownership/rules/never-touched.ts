@@ -10,7 +10,10 @@ export interface NeverTouchedOptions {
   readonly revert: readonly string[];
   /** `skipLabels`: extra labels that users set on live objects to pause reconciliation. */
   readonly labels: readonly string[];
-  /** Path patterns of the marks of a tool that can take the object back. */
+  /**
+   * Path patterns of the tracking labels and annotations of Flux or Argo CD. They are kept, so that the
+   * tool can manage the object again.
+   */
   readonly marks?: readonly string[] | undefined;
 }
 
@@ -74,9 +77,10 @@ const POD_TEMPLATE_PATHS = ["/spec/template", "/spec/jobTemplate/spec/template"]
  * The paths that are preserved when Git does not set them.
  *
  * The tracking keys of Argo CD and Flux, such as `argocd.argoproj.io/tracking-id` and
- * `app.kubernetes.io/instance`, are omitted on purpose. Those tools delete objects that have their
- * keys and are not in their Git. So the first sync removes the keys, and the status names the other
- * tool. A stack that reads the tool's own objects has the same Git, and keeps them as `marks`.
+ * `app.kubernetes.io/instance`, are omitted on purpose. Those tools delete objects that have their keys
+ * and are not in their Git. So the first sync removes the keys, and the status names the other tool.
+ * The exception is a stack that runs the tool's own repository: the tool would not delete its objects,
+ * so the keys are preserved through `NeverTouchedOptions.marks`.
  *
  * Service mesh sidecars and VerticalPodAutoscaler resources need no entry. They are set on pods, or
  * by a webhook and so without an owner.
@@ -129,7 +133,8 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
   // Helm's record of the release. Without it, Helm refuses to take the object back.
   // https://github.com/helm/helm/blob/main/pkg/action/validate.go
   { paths: ["/metadata/annotations/meta.helm.sh~1release-*"] },
-  // Restart annotations left on a released workload. Removing them would restart its pods.
+  // Lockstep's restart annotations, left on a workload after `lockstep release`. Removing them would
+  // restart its pods.
   { paths: inTemplates(`/metadata/annotations/${escapePathComponent(CONTROL_PREFIXES.content)}*`) },
   // Set by `kubectl rollout restart`. Reverting it would start another rollout (k9s#3285).
   { paths: inTemplates("/metadata/annotations/kubectl.kubernetes.io~1restartedAt") },
