@@ -14,10 +14,12 @@ async function start(): Promise<number> {
     process.stdout.write(command.text);
     return 0;
   }
-  // The first process of a container ignores a signal for which it has no listener.
+  // As PID 1 in a container, the process ignores SIGTERM unless it has a listener. This one covers
+  // the time until `main` adds its own.
   if (command.name === "run") process.on("SIGTERM", exit);
   const exitCode = (await import("./main.ts")).main(command, version);
-  // `main` listens by now. Removing the last listener would drop a signal that is still queued.
+  // `main` has added its listener by now. Removing ours any earlier would drop a signal that is
+  // still queued.
   process.off("SIGTERM", exit);
   return exitCode;
 }

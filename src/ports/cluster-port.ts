@@ -70,7 +70,7 @@ export interface WatchState {
   readonly reason: string;
   /** For `unreadable`: the API error's code, if there was one. */
   readonly code?: ClusterErrorCode | undefined;
-  /** For `unreadable`: the stack's access policy forbids the watch. */
+  /** For `unreadable`: Lockstep's own limits for the tenant forbid the watch, rather than RBAC. */
   readonly isPolicyDenial?: true;
   readonly objects: ReadonlyMap<ObjectKey, JsonObject>;
   /**
@@ -78,9 +78,7 @@ export interface WatchState {
    * soon as it finishes.
    */
   readonly deletedJobs: ReadonlyMap<ObjectKey, JsonObject>;
-  /**
-   * For each object, the field removals and applies seen in individual writes since the last list.
-   */
+  /** For each object, the fields that individual writes removed or applied since the last list. */
   readonly edits?: ReadonlyMap<ObjectKey, readonly WatchedEdit[]>;
   /** The newest resource version seen in a list, event or bookmark of this selection; empty before the first list. */
   readonly resourceVersion: string;
@@ -187,8 +185,8 @@ export interface ClusterPort {
   ): Promise<KindSearchResult>;
   apply(request: ApplyRequest): Promise<ApplyResult>;
   /**
-   * Creates by POST, so the second of two concurrent creates gets `conflict`. It is for objects
-   * without a manifest.
+   * Creates by POST, so the second of two concurrent creates gets `conflict`. It is for Lockstep's
+   * own objects, which have no manifest in Git.
    */
   create(request: { readonly ref: ObjectRef; readonly body: JsonObject }): Promise<JsonObject>;
   /** A dry-run create by POST, which shows what a newly created object would hold. */

@@ -1,7 +1,10 @@
 import type { JsonObject } from "../core/model/object/json.ts";
 import type { ContentKeys } from "../core/rollout/restart/source-view.ts";
 
-/** Keyed digests. The keys are stored in a Secret in the agent's namespace. */
+/**
+ * Keyed digests of the contents of Secrets and ConfigMaps, which detect changes without revealing
+ * values. The keys are stored in a Secret in the agent's namespace.
+ */
 export interface ContentKeysPort {
   /** The keys in that Secret, or `undefined` if it has no usable key. */
   open(secret: JsonObject): ContentKeys | undefined;

@@ -10,12 +10,15 @@ export interface ExternalQuery {
   readonly secret: JsonObject;
   /** The hosts that may be contacted. */
   readonly allow: readonly ExternalHost[];
-  /** The configured endpoints, in addition to the catalogue's. */
+  /**
+   * The configured version endpoints (how to ask a kind for its version), in addition to the
+   * catalogue's.
+   */
   readonly endpoints?: readonly EndpointEntry[] | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Targets outside the cluster. */
+/** Reads the versions of dependency targets that run outside the cluster. */
 export interface ExternalPort {
   /**
    * Queries one target's version once, with a timeout. Network and HTTP errors are returned as

@@ -21,15 +21,18 @@ export interface LeasePort {
 
 export interface Heartbeat {
   /**
-   * Identifies the set of stacks that the replica runs. Only replicas with the same group share
-   * stacks.
+   * Identifies the set of stacks that the replica is configured with. Stacks are distributed only
+   * among replicas with the same group.
    */
   readonly group: string;
   /** Changes with each heartbeat, which shows that the replica is alive. */
   readonly sequence: number;
   /** The number of stacks whose source the replica can read. */
   readonly readable: number;
-  /** The number of webhooks that it has accepted. */
+  /**
+   * The number of webhooks that the replica has accepted. A change tells the other replicas that a
+   * webhook arrived.
+   */
   readonly webhooks: number;
 }
 
@@ -44,6 +47,10 @@ export type LeaseState = LeaseHolder & {
 type LeaseHolder =
   | {
       readonly kind: "held";
+      /**
+       * The holder must stop writing at this time (epoch milliseconds), unless it has renewed the
+       * Lease.
+       */
       readonly renewBeforeMs: number;
       /**
        * Whether this call acquired the Lease. If so, another process may have written the stack

@@ -4,11 +4,13 @@ import type { Notification } from "../core/report/documents/notification.ts";
 export interface NotificationPort {
   /**
    * Queues the notification. Failures are logged.
-   * @param isObsolete Asked by a port that batches, before it sends.
-   * @returns whether the receiver has accepted it.
+   *
+   * @param isObsolete A port that batches notifications calls this before sending, and skips the
+   * notification if it returns true.
+   * @returns whether the receiver has accepted the notification.
    */
   send(notification: Notification, isObsolete?: () => boolean): Promise<boolean>;
-  /** Sends the notifications that wait for a batch. */
+  /** Sends the current batch now, in a port that batches notifications. */
   hurry?(): void;
   /** Waits briefly for the queue to empty, then drops the rest. */
   close(): Promise<void>;

@@ -4,14 +4,19 @@ import type { PostedStatus } from "./forge-port.ts";
 export interface PreviewForge {
   /** The open pull requests into a branch, without those from forks. */
   listOpen(base: string): Promise<readonly OpenPullRequest[]>;
-  /** Not available at Gitea, which lists the merge base with each pull request. */
+  /**
+   * Finds the merge base and the commits between two commits. It throws for Gitea, where `listOpen`
+   * provides the merge base instead.
+   */
   compare(commits: CommitPair): Promise<CommitComparison>;
   /** The comments that start with `prefix`, oldest first, without those known to have another author. */
   listComments(number: number, prefix: string): Promise<readonly ForgeComment[]>;
   editComment(number: number, comment: ForgeComment): Promise<void>;
   /**
-   * Sets a status where the merge check reads it, unless it is there already.
-   * @returns whether to repeat the call later, because a pipeline without the status may appear.
+   * Sets a commit status where the forge's merge check reads it, unless it is already set.
+   *
+   * @returns whether the caller should repeat the call later. GitLab may start a new pipeline,
+   * which would not have the status.
    */
   ensureStatus(
     pullRequest: OpenPullRequest,
@@ -37,7 +42,10 @@ export interface OpenPullRequest {
   readonly url: string;
   readonly branch: string;
   readonly headCommit: string;
-  /** The merge base as listed. Only Gitea provides it, and may correct it a moment after a push. */
+  /**
+   * The merge base from the list of pull requests. Only Gitea provides it, and it may be outdated
+   * for a moment after a push.
+   */
   readonly mergeBase: string | undefined;
 }
 

@@ -1,6 +1,7 @@
 /**
- * The branch of a pull request. It is one commit on the source branch's tip, rebuilt when the
- * proposal or that tip changes. Every method throws `SourceError`.
+ * The branch of a pull request that Lockstep opens (a proposal). It is one commit on the source
+ * branch's tip, rebuilt when the proposed files or that tip change. Every method throws
+ * `SourceError`.
  */
 export interface ProposalBranchPort {
   /** The tip on the remote, or `undefined` if the branch does not exist. */
@@ -23,8 +24,8 @@ export interface ProposalTip {
 }
 
 /**
- * A file's new text, or `null` to delete it. With `from`, it gets the content and mode that it has
- * in that commit, and is deleted if that has no such file.
+ * A file's new text, or `null` to delete the file. `{ from }` copies the file's content and mode
+ * from that commit, or deletes the file if that commit does not have it.
  */
 export type FileChange = string | null | { readonly from: string };
 

@@ -2,12 +2,12 @@ import type { ForgePort } from "./forge-port.ts";
 import type { ProposalBranchPort } from "./proposal-branch-port.ts";
 
 /**
- * The ports for pull requests that have a branch each, such as reverts and hot-fixes. A configured
- * stack shares them with all stacks below it.
+ * The ports for pull requests that have a branch each, such as reverts and hot-fixes. A top-level
+ * stack shares them with all its descendants.
  */
 export interface PullRequestPorts {
   readonly forge: ForgePort;
-  /** The configured stack's source, which the pull requests target. */
+  /** The top-level stack's source, which the pull requests target. */
   readonly base: { readonly url: string; readonly branch: string };
   readonly labels: readonly string[];
   readonly branchOf: (name: string) => Omit<ProposalBranchPort, "close">;

@@ -31,7 +31,10 @@ export interface RenderContext {
   readonly entries: () => Promise<readonly TreeEntry[]>;
   readonly namespace: string;
   readonly helm: HelmSettings;
-  /** The secret values in the stack's settings. A build treats them as decrypted. */
+  /**
+   * The secret values in the stack's settings. A build protects them like values that it has
+   * decrypted.
+   */
   readonly secrets?: readonly string[] | undefined;
   /** The cluster's version and APIs. `undefined` without a cluster. */
   readonly capabilities: () => Promise<Capabilities | undefined>;
@@ -43,7 +46,10 @@ export interface RenderContext {
 export interface Release {
   /** `.Release.Revision`. Revision 1 is the install, and all others are upgrades. */
   readonly revision: number;
-  /** For `helm.versionCounter`: the one that the release had when it was taken over. */
+  /**
+   * For `helm.versionCounter`: the number at the end of the chart's version (`1.2.3+4`) when
+   * Lockstep took the release over.
+   */
   readonly counter?: number | undefined;
   /** If absent, `lookup` finds nothing. */
   readonly lookups?: LookupPort | undefined;
@@ -51,9 +57,15 @@ export interface Release {
 
 /** Serves Helm's `lookup`. */
 export interface LookupPort {
-  /** Identifies the responses. Renders with the same id may share a cache entry. */
+  /**
+   * Identifies the set of responses that `read` gives. Renders with the same id may share a cache
+   * entry.
+   */
   readonly id: string;
-  /** @throws {RenderError} for a denial. @throws {SourceError} for an outage. */
+  /**
+   * @throws {RenderError} if the lookup is not allowed.
+   * @throws {SourceError} if the cluster cannot be reached.
+   */
   read(request: LookupRequest): Promise<readonly JsonObject[]>;
   /** Whether an object belongs to the release itself. */
   isOwn(object: JsonObject): boolean;

@@ -6,7 +6,7 @@ export interface SourceArgument {
   readonly ref: string | undefined;
   readonly path: string | undefined;
   readonly tokenEnv: string | undefined;
-  /** These two paths are relative to the working directory. */
+  /** `sshKeyFile` and `knownHostsFile` are relative to the working directory. */
   readonly sshKeyFile?: string | undefined;
   readonly knownHostsFile?: string | undefined;
 }
@@ -15,7 +15,10 @@ export interface LocatedSource {
   /** A URL, or the absolute path of a repository or folder. */
   readonly url: string;
   readonly path: string;
-  /** One of `branch`, `tag` and `commit`. Absent for the files of a working tree. */
+  /**
+   * Has exactly one of the keys `branch`, `tag` and `commit`. Absent for the files of a working
+   * tree.
+   */
   readonly ref?: Readonly<Record<string, string>>;
 }
 

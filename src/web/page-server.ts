@@ -42,8 +42,8 @@ export interface PageOptions {
 }
 
 /**
- * Serves the status for people (the routes, kept current by `/events`) and programs (`/status.json`) at `agent.page`,
- * read-only. Throws `ListenError`.
+ * Serves the read-only status at `agent.page`: HTML pages, their live updates at `/events`, and
+ * `/status.json`. Throws `ListenError`.
  */
 export async function startPageServer(
   listen: ListenAddress,

@@ -25,13 +25,13 @@ const ALGORITHMS = new Map([
 ]);
 
 /** A certificate with the encoded fields that Node does not expose. */
-interface Parsed {
+interface ParsedCertificate {
   readonly x509: X509Certificate;
   readonly subject: Buffer;
   readonly extensions: readonly Buffer[];
 }
 
-function parse(pem: string): Parsed {
+function parse(pem: string): ParsedCertificate {
   const x509 = new X509Certificate(pem);
   const fields = childrenOf(childrenOf(x509.raw)[0]).filter(([tag]) => tag !== VERSION);
   const [extensions] = childrenOf(fields.find(([tag]) => tag === EXTENSIONS));
@@ -42,17 +42,17 @@ function hasId(extension: Buffer, id: Buffer): boolean {
   return childrenOf(extension)[0]?.equals(id) === true;
 }
 
-function extensionValue({ extensions }: Parsed, id: Buffer): Buffer | undefined {
+function extensionValue({ extensions }: ParsedCertificate, id: Buffer): Buffer | undefined {
   const value = childrenOf(extensions.find((each) => hasId(each, id))).at(-1);
   return value && contentOf(value);
 }
 
-function subjectKeyId(certificate: Parsed): Buffer | undefined {
+function subjectKeyId(certificate: ParsedCertificate): Buffer | undefined {
   const value = extensionValue(certificate, SUBJECT_KEY_ID);
   return value && contentOf(value);
 }
 
-function authorityKeyId(certificate: Parsed): Buffer | undefined {
+function authorityKeyId(certificate: ParsedCertificate): Buffer | undefined {
   const parts = childrenOf(extensionValue(certificate, AUTHORITY_KEY_ID));
   const value = parts.find(([tag]) => tag === KEY_IDENTIFIER);
   return value && contentOf(value);
@@ -60,7 +60,7 @@ function authorityKeyId(certificate: Parsed): Buffer | undefined {
 
 const SPKI = { type: "spki", format: "der" } as const;
 
-/** @throws if it is not a certificate. */
+/** @throws if `pem` is not a certificate. */
 export function readCertificate(pem: string): Certificate {
   const parsed = parse(pem);
   const { x509 } = parsed;
@@ -78,7 +78,11 @@ export function readCertificate(pem: string): Certificate {
   };
 }
 
-/** @throws if it is not a key. */
+/**
+ * The public half of a PEM private key, as base64 SPKI.
+ *
+ * @throws if `privateKey` is not a key.
+ */
 export function publicKeyOf(privateKey: string): string {
   return createPublicKey(privateKey).export(SPKI).toString("base64");
 }
@@ -94,6 +98,10 @@ export function isIssuedBy(pem: string, issuerPem: string): boolean {
   );
 }
 
+/**
+ * Signs a copy of the `template` certificate with the requested validity, key and issuer. Returns
+ * `undefined` if the type of the issuer's key is not supported.
+ */
 export function issue(request: CertificateRequest): string | undefined {
   const template = parse(request.template);
   const issuer = request.issuer === undefined ? template : parse(request.issuer);
@@ -123,7 +131,7 @@ export function issue(request: CertificateRequest): string | undefined {
   return new X509Certificate(encode(SEQUENCE, content, algorithmId, signature)).toString().trim();
 }
 
-function encodeAuthority(issuer: Parsed): readonly Buffer[] {
+function encodeAuthority(issuer: ParsedCertificate): readonly Buffer[] {
   const id = subjectKeyId(issuer);
   if (id === undefined) return [];
   const value = encode(OCTET_STRING, encode(SEQUENCE, encode(KEY_IDENTIFIER, id)));

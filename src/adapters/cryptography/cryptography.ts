@@ -6,12 +6,18 @@ import { once } from "../../core/model/base/memoize.ts";
 import { isIssuedBy, issue, publicKeyOf, readCertificate } from "./certificates.ts";
 
 /** The number of results that each function remembers. */
-const RESULTS_MAX = 10_000;
+const CACHED_RESULTS_MAX = 10_000;
 
-/** Helm's hashes have cost 10. Each step doubles the time, so a costlier one counts as a mismatch. */
-const COST_MAX = 12;
+/**
+ * The highest bcrypt cost that is computed. Helm's hashes have cost 10, and each step doubles the
+ * time. A hash with a higher cost never matches a password.
+ */
+const BCRYPT_COST_MAX = 12;
 
-/** Each pass asks the same questions again, so all answers are cached. */
+/**
+ * Creates the certificate and bcrypt functions. Results are cached, because each pass calls the
+ * functions with the same arguments.
+ */
 export function createCryptography(): Cryptography {
   const verify = cached(isIssuedBy);
   const matches = cached(matchesHash);
@@ -27,11 +33,15 @@ export function createCryptography(): Cryptography {
 }
 
 async function matchesHash(password: string, hash: string): Promise<boolean> {
-  return getRounds(hash) <= COST_MAX && compare(password, hash).catch(() => false);
+  return getRounds(hash) <= BCRYPT_COST_MAX && compare(password, hash).catch(() => false);
 }
 
+/**
+ * Hashes a password with the salt and cost of `hash`. Returns `hash` itself if that is not
+ * possible.
+ */
 async function hashLike(password: string, hash: string): Promise<string> {
-  return getRounds(hash) > COST_MAX
+  return getRounds(hash) > BCRYPT_COST_MAX
     ? hash
     : hashWithSalt(password, getSalt(hash)).catch(() => hash);
 }
@@ -40,11 +50,12 @@ async function hashLike(password: string, hash: string): Promise<string> {
 function cached<Args extends readonly unknown[], Result>(
   compute: (...args: Args) => Result,
 ): (...args: Args) => Result | undefined {
-  // Most stacks never need it. `max` would allocate room for all entries in advance.
+  // The cache is created on first use, because most stacks never need it. It is limited by
+  // `maxSize`, because `max` would allocate room for all entries in advance.
   const openCache = once(
     () =>
       new LRUCache<string, { readonly value?: Result }>({
-        maxSize: RESULTS_MAX,
+        maxSize: CACHED_RESULTS_MAX,
         sizeCalculation: () => 1,
       }),
   );

@@ -17,7 +17,7 @@ export function contentOf(der: Buffer): Buffer {
   return der.subarray(...boundsOf(der));
 }
 
-/** The values inside a constructed one, each with its tag and length. */
+/** The values inside a constructed value, such as a SEQUENCE. Each includes its tag and length. */
 export function childrenOf(der: Buffer | undefined): readonly Buffer[] {
   const children: Buffer[] = [];
   let rest = der === undefined ? Buffer.alloc(0) : contentOf(der);

@@ -4,7 +4,7 @@ import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/mode
 import type { ContentKeys } from "../../core/rollout/restart/source-view.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
 
-/** The size of a new key. An existing key is accepted from `KEY_BYTES_MIN` up. */
+/** The size of a new key. An existing key may be as short as `KEY_BYTES_MIN`. */
 const KEY_BYTES = 32;
 const KEY_BYTES_MIN = 16;
 /** Only this many of the newest keys are used. */

@@ -49,6 +49,7 @@ const PRIVATE_ADDRESSES = blockListOf([
   "fec0::/10",
 ]);
 
+/** Whether an IP address is in neither the forbidden nor the private ranges. */
 export function isPublicAddress(address: string): boolean {
   return !isForbiddenAddress(address) && !isInList(PRIVATE_ADDRESSES, address);
 }

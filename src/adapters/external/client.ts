@@ -17,7 +17,10 @@ import { readTargetSecret, type TargetAccess } from "./target-secret.ts";
 
 export interface ExternalOptions {
   /**
-   * The API server's URL. A target's name must not resolve to its address. @throws {ClusterError}
+   * Returns the API server's URL. An external target's host name must not resolve to the API
+   * server's address.
+   *
+   * @throws {ClusterError}
    */
   readonly findServer: () => Promise<string>;
   /** Covers DNS, connecting and the response together. */
@@ -107,7 +110,7 @@ async function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): 
 
 const RESPONSE_BYTES_MAX = 64 * 1024;
 
-const ERROR_BY_STATUS: Readonly<Record<number, ExternalErrorCode>> = {
+const ERROR_CODE_BY_STATUS: Readonly<Record<number, ExternalErrorCode>> = {
   401: "unauthorized",
   403: "forbidden",
 };
@@ -157,7 +160,7 @@ async function readVersionResponse(
 
 function errorForStatus(status: number): ExternalErrorCode {
   if (status >= 300 && status < 400) return "redirected";
-  return ERROR_BY_STATUS[status] ?? "other-status";
+  return ERROR_CODE_BY_STATUS[status] ?? "other-status";
 }
 
 const TIMED_OUT = /^(?:ETIMEDOUT|UND_ERR_(?:CONNECT|HEADERS|BODY)_TIMEOUT)$/;

@@ -21,10 +21,13 @@ const SKIPPED_FOLDERS: ReadonlySet<string> = new Set([".git", "node_modules"]);
 /** The texts of the `.gitignore` files above a path, by folder. */
 type IgnoreFiles = ReadonlyMap<string, string>;
 
-/** What has been read of working trees. The stacks of one command share it, so that each file is hashed once. */
+/**
+ * The cached listings and file ids of working trees. The stacks of one command share the cache, so
+ * that each file is hashed once.
+ */
 export class FolderReads {
   readonly listings = new Map<string, Promise<readonly TreeEntry[]>>();
-  /** The file of each entry's id. */
+  /** The location on disk of each file that was listed, by blob id. */
   readonly files = new Map<string, { readonly file: string; readonly isSymlink: boolean }>();
   readonly limit = pLimit(CONCURRENT_READS_MAX);
 }
@@ -106,9 +109,11 @@ export class FolderSource implements SourcePort {
 
   async #list(path: string, ignoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
     const isInside = isWithin(path, this.#stackPath);
-    // Only the listing of a folder above the stack's depends on which stack it is for.
-    const viewpoint = !isInside && isWithin(this.#stackPath, path) ? this.#stackPath : isInside;
-    const key = JSON.stringify([this.#root, path, viewpoint]);
+    // Listings are cached across stacks. The listing of an ancestor of the stack's folder depends
+    // on the stack's path, so that path is part of the cache key. For any other folder, it only
+    // matters whether the folder is inside the stack's.
+    const cacheScope = !isInside && isWithin(this.#stackPath, path) ? this.#stackPath : isInside;
+    const key = JSON.stringify([this.#root, path, cacheScope]);
     const listing = this.#reads.listings.get(key) ?? this.#read(path, ignoreFiles);
     this.#reads.listings.set(key, listing);
     return listing;
@@ -211,15 +216,16 @@ export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
   const path = normalizeFolder(relative(root, resolved).replaceAll(sep, "/"));
   const reads = new FolderReads();
   function open(stackPath: string | undefined): ReturnType<LocalPath["open"]> {
-    // The argument is the stack itself, or else the root that the configured `stackPath` is in.
-    const [top, own] =
+    // The argument is either the stack's own folder or file, or the repository root that contains
+    // the configured `stackPath`.
+    const [sourceRoot, pathInSource] =
       isFile || stackPath === undefined || normalizeFolder(stackPath) === path
         ? [root, path]
         : [resolved, stackPath];
     return {
-      source: new FolderSource(top, own, reads),
-      path: own,
-      openChild: (childPath) => new FolderSource(top, childPath, reads),
+      source: new FolderSource(sourceRoot, pathInSource, reads),
+      path: pathInSource,
+      openChild: (childPath) => new FolderSource(sourceRoot, childPath, reads),
     };
   }
   return { ok: true, value: { isFile, open } };

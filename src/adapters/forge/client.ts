@@ -42,7 +42,7 @@ export interface ForgeRequest {
   readonly body?: Json;
   /** Completes "cannot …" in error messages: `open a pull request`. */
   readonly action: string;
-  /** Set for a read that is repeated. Its response is kept, and revalidated by its ETag. */
+  /** Set for a read that is repeated. Its response is cached, and revalidated by its ETag. */
   readonly isConditional?: boolean;
 }
 
@@ -50,20 +50,24 @@ export interface ForgeRequest {
 export interface ForgeResponse extends ResponseSummary {
   /** `undefined` if the body is not JSON. */
   readonly json: Json | undefined;
-  /** Whether this is the kept response to a conditional request. Its headers may be outdated. */
+  /**
+   * Whether the forge returned 304, so that this is the cached response. Its headers may be
+   * outdated.
+   */
   readonly isUnchanged: boolean;
 }
 
-interface KeptResponse {
+/** A response that is cached for conditional requests. */
+interface CachedResponse {
   readonly headers: ResponseSummary["headers"];
   readonly text: string;
 }
 
-/** A response over the size limit. The caller may ask for less. */
+/** A response exceeded the size limit. The caller may retry with a smaller page. */
 export class ResponseTooLargeError extends ForgeError {}
 
-/** The total length of the responses that are kept for conditional requests. */
-const KEPT_LENGTH_MAX = 16 * 1024 * 1024;
+/** The total length of the responses that are cached for conditional requests. */
+const CACHED_LENGTH_MAX = 16 * 1024 * 1024;
 
 const REDIRECTS_MAX = 3;
 
@@ -77,9 +81,9 @@ const TOKEN = /^[\x21-\x7e]{1,4096}$/;
 export class ForgeClient {
   /** The paths of pages that were too large recently, and are not worth downloading again. */
   readonly oversizedPages = new LRUCache<string, true>({ max: 1_000, ttl: 3_600_000 });
-  readonly #kept = new LRUCache<string, KeptResponse>({
+  readonly #cachedResponses = new LRUCache<string, CachedResponse>({
     max: 2_000,
-    maxSize: KEPT_LENGTH_MAX,
+    maxSize: CACHED_LENGTH_MAX,
     sizeCalculation: ({ text }) => text.length + 1,
   });
   readonly #access: ForgeAccess;
@@ -114,14 +118,14 @@ export class ForgeClient {
 
   /**
    * Returns the response whatever its status. Redirects are followed only within the API. A 304
-   * yields the kept response, and does not count against GitHub's rate limit.
+   * yields the cached response, and does not count against GitHub's rate limit.
    *
    * @see https://docs.github.com/en/rest/using-the-rest-api/best-practices-for-using-the-rest-api#use-conditional-requests-if-appropriate
    */
   async send({ method, path, body, isConditional = false }: ForgeRequest): Promise<ForgeResponse> {
     const { api, limits, headersOf } = this.#access;
-    const kept = isConditional ? this.#kept.get(path) : undefined;
-    const etag = kept?.headers["etag"];
+    const cachedResponse = isConditional ? this.#cachedResponses.get(path) : undefined;
+    const etag = cachedResponse?.headers["etag"];
     try {
       const token = await this.#readToken();
       const response = await this.#client.send({
@@ -144,10 +148,10 @@ export class ForgeClient {
         },
       });
       const received = { headers: response.joinedHeaders(), text: await this.#readText(response) };
-      const isUnchanged = response.status === 304 && kept !== undefined;
-      const { headers, text } = isUnchanged ? kept : received;
+      const isUnchanged = response.status === 304 && cachedResponse !== undefined;
+      const { headers, text } = isUnchanged ? cachedResponse : received;
       if (isConditional && response.status === 200 && headers["etag"] !== undefined) {
-        this.#kept.set(path, received);
+        this.#cachedResponses.set(path, received);
       }
       const json = text.trim() === "" ? null : parseJson(text);
       return {

@@ -11,9 +11,10 @@ const COMMITS_MAX = 100;
 const ACTION = "compare two commits";
 
 /**
- * Compares two commits at GitHub. The first page also has the diffs of `head`, which may be too
- * large. The reverse comparison has the same merge base, and the diffs of `base` instead. A second
- * page has no diffs, but is the last resort, because it is not documented for a single commit.
+ * Compares two commits at GitHub. The first page of the comparison includes the diffs of `head`, so
+ * it may exceed the size limit. The merge base is then taken from the reverse comparison, which has
+ * the diffs of `base` instead. The last resort is the second page, which has no diffs, but which
+ * GitHub does not document for a comparison with a single commit.
  *
  * @see https://docs.github.com/en/rest/commits/commits#compare-two-commits
  */
@@ -25,14 +26,17 @@ export async function compareAtGitHub(
   async function read(range: string): Promise<Json> {
     return await http.request({ method: "GET", path: `${root}/compare/${range}`, action: ACTION });
   }
-  const forward = await read(`${base}...${head}?per_page=${COMMITS_MAX}`).catch(ignoreTooLarge);
+  const forwardComparison = await read(`${base}...${head}?per_page=${COMMITS_MAX}`).catch(
+    ignoreTooLarge,
+  );
   const json =
-    forward ??
+    forwardComparison ??
     (await read(`${head}...${base}?per_page=1`).catch(ignoreTooLarge)) ??
     (await read(`${base}...${head}?per_page=1&page=2`));
-  const commits = listAt(forward, "commits").flatMap((each) => textAt(each, "sha") ?? []);
+  const commits = listAt(forwardComparison, "commits").flatMap((each) => textAt(each, "sha") ?? []);
   const isComplete =
-    forward !== undefined && (numberAt(forward, "total_commits") ?? 0) === commits.length;
+    forwardComparison !== undefined &&
+    (numberAt(forwardComparison, "total_commits") ?? 0) === commits.length;
   return {
     mergeBase: checkMergeBase(textAt(json, "merge_base_commit", "sha"), head),
     commits: isComplete ? commits : undefined,
@@ -40,7 +44,8 @@ export async function compareAtGitHub(
 }
 
 /**
- * Compares two commits at GitLab, without its comparison, which always has the diffs.
+ * Compares two commits at GitLab. It avoids GitLab's compare endpoint, whose response always
+ * includes the diffs.
  *
  * @see https://docs.gitlab.com/api/repositories/#get-merge-base
  * @see https://docs.gitlab.com/api/commits/#list-repository-commits

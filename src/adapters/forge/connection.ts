@@ -65,8 +65,8 @@ export function openForge(
 }
 
 /**
- * Equal for stacks whose previews may share what they read: those with the same repository and
- * branch, and the same credentials for both Git and the forge.
+ * A key under which stacks may share the data that their previews read. Stacks have the same key if
+ * they have the same repository and branch, and the same credentials for both Git and the forge.
  */
 export function previewSharingKey(source: SourceConfig, config: PullRequestConfig): string {
   const { forge, api, repository, tokenFile, tokenEnv, githubApp, caFile } = config;
@@ -124,8 +124,8 @@ function tokenReader(
 }
 
 /**
- * The forge and branch for a stack's pull request, or `undefined` if none is configured. Sends no
- * request.
+ * Opens the forge and the branch for a stack's drift pull request (its proposal). Returns
+ * `undefined` if none is configured. Sends no request.
  *
  * @param options `forgeToken` is the value of the variable that `reports.pullRequest.tokenEnv`
  * names.

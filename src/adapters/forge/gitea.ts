@@ -49,8 +49,8 @@ const LIST_REQUEST = { method: "GET", action: "list pull requests" } as const;
 
 /**
  * Finds the pull request of a branch. Gitea cannot filter a list by head branch. Its lookup by
- * branch pair is cheap but returns an arbitrary match, so it only decides whether to list the
- * closed pull requests.
+ * `base/head` is cheap but returns an arbitrary match, so that lookup is only used to decide
+ * whether the closed pull requests must be listed.
  */
 async function findPullRequest(
   search: SearchContext,
@@ -86,13 +86,13 @@ async function searchList(
   );
 }
 
-/** @param selector A pull request's number, or `base/head`. */
+/** @param numberOrBranches A pull request's number, or `base/head`. */
 async function getPullRequest(
-  selector: string,
+  numberOrBranches: string,
   { http, root, read }: SearchContext,
   head: string,
 ): Promise<PullRequest | undefined> {
-  const request = { ...LIST_REQUEST, path: `${root}/pulls/${selector}` };
+  const request = { ...LIST_REQUEST, path: `${root}/pulls/${numberOrBranches}` };
   const response = await http.send(request);
   if (response.status === 404) return undefined;
   const json = http.jsonOrThrow(response, request);

@@ -24,7 +24,10 @@ interface AppAccess extends Omit<ForgeAccess, "readToken" | "headersOf"> {
   readonly privateKeyFile: string;
 }
 
-/** Installation tokens of a GitHub App. They are requested through our own client, for its proxy, CA and limits. */
+/**
+ * Provides the installation tokens of a GitHub App. They are requested through `ForgeClient`, so
+ * that the configured proxy, CA and limits apply.
+ */
 export class GitHubApp {
   readonly #access: AppAccess;
   #token: Promise<string> | undefined;
@@ -44,7 +47,11 @@ export class GitHubApp {
     return await this.#token;
   }
 
-  /** @throws {SourceError} */
+  /**
+   * Like `readToken`, but with the errors that a Git transport expects.
+   *
+   * @throws {SourceError}
+   */
   async readGitToken(): Promise<string> {
     try {
       return await this.readToken();

@@ -9,9 +9,10 @@ export interface Pipeline {
 }
 
 /**
- * The pipeline that GitLab's merge check reads, or `undefined` if the head commit has none yet.
- * Like `MergeRequest#diff_head_pipeline`, it ignores the pipeline of an earlier commit. A merged
- * results pipeline runs on a merge commit, of which the head commit is a parent.
+ * The pipeline that decides whether GitLab allows the merge, or `undefined` if the head commit has
+ * none yet. Like GitLab's `MergeRequest#diff_head_pipeline`, it ignores the pipeline of an earlier
+ * commit. A "merged results pipeline" runs on a temporary merge commit, and counts if the head
+ * commit is a parent of that commit.
  *
  * @see https://gitlab.com/gitlab-org/gitlab/-/blob/master/app/models/merge_request.rb
  */

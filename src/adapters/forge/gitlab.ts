@@ -212,7 +212,7 @@ async function findStatus(
   }
   // Each pipeline of the commit may have its own status.
   const [newest] = found
-    // GitLab ignores the filter in the query before version 17.9.
+    // Filter again, because GitLab before version 17.9 ignores `pipeline_id` in the query.
     .filter(
       (each) =>
         pipelineId === undefined || (numberAt(each, "pipeline_id") ?? pipelineId) === pipelineId,

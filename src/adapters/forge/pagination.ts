@@ -35,7 +35,8 @@ export async function* readPages(
     const page = offset / size + 1;
     const pagePath = `${path.replaceAll(PAGE_SIZE, String(size))}&page=${page}`;
     const request = { method: "GET", path: pagePath, action, isConditional: true } as const;
-    const response = size === 1 ? await http.send(request) : await sendIfItFits(http, request);
+    const response =
+      size === 1 ? await http.send(request) : await sendUnlessTooLarge(http, request);
     if (response === undefined) {
       size = largestDivisor(size);
       continue;
@@ -44,16 +45,18 @@ export async function* readPages(
     const items = field === undefined ? listAt(json) : listAt(json, field);
     yield items;
     if (items.length === 0 || !hasMore(response, { offset, size, count: items.length })) return;
-    // Gitea, which alone sends this header, lowers the page size to its `MAX_RESPONSE_ITEMS`.
+    // Gitea lowers the page size to its `MAX_RESPONSE_ITEMS` setting, so continue with that size.
+    // Only Gitea sends `x-total-count`.
     if (items.length < size && "x-total-count" in response.headers) fullSize = size = items.length;
     offset = page * size;
     size = fullSize;
+    // Pages are addressed by number, so the page size must divide the offset.
     while (offset % size !== 0) size = largestDivisor(size);
   }
 }
 
 /** Returns `undefined` if the page is too large. */
-async function sendIfItFits(
+async function sendUnlessTooLarge(
   http: ForgeClient,
   request: ForgeRequest,
 ): Promise<ForgeResponse | undefined> {
@@ -75,8 +78,9 @@ function largestDivisor(size: number): number {
 }
 
 /**
- * Whether another page may follow. Most lists link to it, but Gitea's label list only has a total
- * count. A full page keeps its ETag when the list grows beyond it, so its kept headers cannot tell.
+ * Whether another page may follow. Most lists have a `Link` header, but Gitea's label list only has
+ * a total count. A full page keeps its ETag when the list grows beyond it, so its cached headers
+ * may be outdated, and the next page is always requested.
  */
 function hasMore(
   { headers, isUnchanged }: ForgeResponse,

@@ -37,6 +37,7 @@ export class PreviewApi implements PreviewForge {
   readonly #forge: PullRequestConfig["forge"];
   readonly #root: string;
   readonly #statuses: StatusPort;
+  /** The user that our token belongs to, once requested. `id` is unset if the token may not read it. */
   #user: { readonly id: number | undefined } | undefined;
 
   constructor(
@@ -66,8 +67,8 @@ export class PreviewApi implements PreviewForge {
       listedCount += page.length;
       if (listedCount >= PULL_REQUESTS_MAX) break;
     }
-    // Skips pull requests without a branch. With Gitea's AGit flow, anyone who can read the
-    // repository can open one. Pages overlap if the list grows while it is read.
+    // Pages overlap if the list grows while it is read, so drop duplicates. Also skip pull requests
+    // without a branch: with Gitea's AGit flow, anyone who can read the repository can open one.
     return uniqueBy(pulls, ({ number }) => String(number)).filter(
       ({ headCommit, branch }) =>
         COMMIT.test(headCommit) && branch !== "" && !branch.startsWith("refs/"),
@@ -82,7 +83,8 @@ export class PreviewApi implements PreviewForge {
 
   /**
    * GitLab adds a status to the pipeline that matches its commit, ref and `pipeline_id`, and
-   * otherwise creates one. A success must not create one, which would pass the merge check alone.
+   * otherwise creates a pipeline. A success is therefore not posted until a pipeline exists: a new
+   * pipeline with only our status would pass, and allow the merge before CI has run.
    *
    * @see https://docs.gitlab.com/ci/ci_cd_for_external_repos/external_commit_statuses/
    * @see https://gitlab.com/gitlab-org/gitlab/-/blob/master/app/services/ci/create_commit_status_service.rb

@@ -9,28 +9,33 @@ type Options = Parameters<typeof openProposalBranches>[2] & {
   readonly forgeToken: string | undefined;
 };
 
-/** Reads the author of commits and the environment for a configured stack. */
+/** Returns the commit author and the connection options for a top-level stack. */
 type ReadSettings = () => { readonly authorship: Authorship; readonly options: Options };
 
-interface Shared {
+interface SharedPorts {
+  /** The settings that the ports were opened with, as JSON. Changed settings need new ports. */
   readonly settings: string;
   readonly ports: PullRequestPorts;
   userCount: number;
 }
 
-/** Gives a configured stack and all stacks below it one forge client and one clone. */
+/**
+ * Lets a top-level stack and all its descendants share one forge client and one clone for pull
+ * requests.
+ */
 export class PullRequestPool {
-  readonly #byRoot = new Map<string, Shared>();
+  readonly #portsByRootName = new Map<string, SharedPorts>();
 
   /**
-   * The ports of the family of `root`, or `undefined` if it has no forge. Sends no request. Closing
-   * them leaves the pool.
+   * Returns the shared ports of the top-level stack `root`, or `undefined` if it has no forge.
+   * Sends no request. The client and clone are closed when their last user closes the returned
+   * ports.
    */
   join(root: StackConfig, readSettings: ReadSettings): PullRequestPorts | undefined {
     const forge = forgeOf(root);
     if (forge === undefined) return undefined;
     const settings = JSON.stringify([root.source, root.reports, forge]);
-    let shared = this.#byRoot.get(root.name);
+    let shared = this.#portsByRootName.get(root.name);
     if (shared?.settings !== settings) {
       const { authorship, options } = readSettings();
       const api = openForge(forge, { ...options, token: options.forgeToken });
@@ -45,12 +50,12 @@ export class PullRequestPool {
         },
       };
       shared = { settings, ports, userCount: 0 };
-      this.#byRoot.set(root.name, shared);
+      this.#portsByRootName.set(root.name, shared);
     }
-    return this.#use(root.name, shared);
+    return this.#addUser(root.name, shared);
   }
 
-  #use(rootName: string, shared: Shared): PullRequestPorts {
+  #addUser(rootName: string, shared: SharedPorts): PullRequestPorts {
     let isClosed = false;
     shared.userCount += 1;
     return {
@@ -60,7 +65,7 @@ export class PullRequestPool {
         isClosed = true;
         shared.userCount -= 1;
         if (shared.userCount > 0) return;
-        if (this.#byRoot.get(rootName) === shared) this.#byRoot.delete(rootName);
+        if (this.#portsByRootName.get(rootName) === shared) this.#portsByRootName.delete(rootName);
         await shared.ports.close();
       },
     };

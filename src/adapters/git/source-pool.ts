@@ -16,8 +16,8 @@ export interface Repository extends SourcePort {
 type RepositoryOpener = (config: SourceConfig, options: SourceOptions) => Repository;
 
 /**
- * The settings in which stacks must agree to share a clone. They are all but those cleared here, so
- * that a stack never reads with another stack's credentials.
+ * The settings that must be equal for stacks to share a clone. Only settings that do not affect the
+ * clone are cleared, so a stack never reads with another stack's credentials.
  */
 export function sharedSettingsOf(config: SourceConfig): object {
   return {
@@ -53,7 +53,10 @@ export class SourcePool {
     return shared.view(config.path);
   }
 
-  /** Like `open`, but closing it deletes the work folder, unless that has a clone that others use. */
+  /**
+   * Opens the source of a child stack that is being removed. Closing it also deletes the stack's
+   * work folder, unless that folder has a clone that other stacks still use.
+   */
   openForRemoval(config: SourceConfig, options: SourceOptions): SourcePort {
     const source = this.open(config, options);
     const { workDir } = options;
@@ -69,8 +72,9 @@ export class SourcePool {
   }
 
   /**
-   * A stack whose settings have changed gets a subfolder if others still use the clone that it
-   * opened, so that no clone has two writers or two sets of credentials.
+   * Opens a new shared clone. The stack's work folder may still hold the clone from its previous
+   * settings, in use by other stacks. The new clone then goes into a subfolder, so that no clone
+   * has two writers or two sets of credentials.
    */
   #openShared(key: string, config: SourceConfig, options: SourceOptions): SharedRepository {
     let { workDir } = options;

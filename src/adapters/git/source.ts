@@ -11,7 +11,10 @@ import { CommitVerifier } from "./signing/commit-verifier.ts";
 
 export interface SourceOptions extends RepositoryOptions {
   readonly clock: ClockPort;
-  /** The manifests from which the first start creates the repository, if it is the example. */
+  /**
+   * Set only for the example repository: the folder of manifests from which the first start creates
+   * it.
+   */
   readonly seedFolder?: string | undefined;
   /** The allowed hosts and their credentials, if the source is an OCI artifact. */
   readonly remotes?: RemoteSettings | undefined;

@@ -48,7 +48,8 @@ export class ClientClosedError extends Error {
  */
 export class HttpClient {
   readonly #settings: ConnectionSettings;
-  readonly #pinned = new Map<string, readonly PinnedAddress[]>();
+  /** The checked addresses of each origin. Connections use them instead of a second DNS lookup. */
+  readonly #addressesByOrigin = new Map<string, readonly PinnedAddress[]>();
   #dispatcher: Promise<Dispatcher> | undefined;
   #isClosed = false;
 
@@ -83,7 +84,7 @@ export class HttpClient {
     path = url.pathname + url.search,
   ): Promise<HttpResponse> {
     const addresses = await findPinnedAddresses(this.#settings, url);
-    if (addresses !== undefined) this.#pinned.set(url.origin, addresses);
+    if (addresses !== undefined) this.#addressesByOrigin.set(url.origin, addresses);
     const dispatcher = await this.#connect();
     const response = await dispatcher.request({
       origin: url.origin,
@@ -103,11 +104,13 @@ export class HttpClient {
 
   async #connect(): Promise<Dispatcher> {
     if (this.#isClosed) throw new ClientClosedError();
-    this.#dispatcher ??= createDispatcher(this.#settings, this.#pinned).catch((error: unknown) => {
-      // The next request tries again: a missing CA file may have been mounted by then.
-      this.#dispatcher = undefined;
-      throw error;
-    });
+    this.#dispatcher ??= createDispatcher(this.#settings, this.#addressesByOrigin).catch(
+      (error: unknown) => {
+        // The next request tries again: a missing CA file may have been mounted by then.
+        this.#dispatcher = undefined;
+        throw error;
+      },
+    );
     return await this.#dispatcher;
   }
 }

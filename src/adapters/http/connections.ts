@@ -14,15 +14,16 @@ export interface NetworkSettings {
 }
 
 /**
- * Resolves a URL's host and checks its addresses, or throws. The connection then goes to those
- * addresses, unless a proxy makes it. `undefined` leaves the host to the system's resolver.
+ * Resolves a URL's host and checks its addresses. It throws if they are not allowed. A direct
+ * connection then goes only to the returned addresses, while a proxy resolves the host itself. If
+ * the result is `undefined`, the system's resolver is used.
  */
 export type AddressCheck = (
   url: URL,
   route: "direct" | "proxy",
 ) => Promise<readonly PinnedAddress[] | undefined>;
 
-/** PEM texts for one origin: a further authority, and a client certificate with its key. */
+/** PEM texts for one origin: an additional CA certificate, and a client certificate with its key. */
 export interface Certificates {
   readonly origin: string;
   readonly ca: string | undefined;
@@ -83,12 +84,12 @@ export async function createDispatcher(
 ): Promise<Dispatcher> {
   if ("addresses" in settings) return createPinnedDispatcher(settings);
   const { caFile, extraCaFile, certificates, httpsProxy, noProxy, connectTimeoutMs } = settings;
-  const configured = caFile === undefined ? [] : [await readCa(caFile)];
+  const configuredCas = caFile === undefined ? [] : [await readCa(caFile)];
   function tlsOptionsFor({ origin }: URL): { readonly secureContext?: SecureContext } {
     const { ca, cert, key } = certificates?.origin === origin ? certificates : {};
-    const added = ca === undefined ? configured : [...configured, ca];
-    if (added.length === 0 && cert === undefined) return {};
-    const pem = [...added, ...extraCertificates(extraCaFile)].join("\n");
+    const additionalCas = ca === undefined ? configuredCas : [...configuredCas, ca];
+    if (additionalCas.length === 0 && cert === undefined) return {};
+    const pem = [...additionalCas, ...extraCertificates(extraCaFile)].join("\n");
     if (cert === undefined) return { secureContext: secureContextFor(pem) };
     return { secureContext: createSecureContext({ ca: [...rootCertificates, pem], cert, key }) };
   }

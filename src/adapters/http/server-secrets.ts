@@ -13,9 +13,9 @@ const DOCKER_HUB = /^(?:index\.|registry-1\.)?docker\.io(?:\/v[12]\/?$)?/;
 const CERTIFICATE_KEYS = ["ca.crt", "caFile", "tls.crt", "certFile"];
 
 export interface SecretOptions {
-  /** Absent without a cluster. Servers are then asked without credentials. */
+  /** Absent if there is no cluster. Requests are then sent without the Secrets' credentials. */
   readonly readSecret?: SecretReader | undefined;
-  /** Receives values that no output may show. */
+  /** Registers secret values, so that they are masked in all output. */
   readonly maskSecrets?: ((values: readonly string[]) => void) | undefined;
 }
 
@@ -24,15 +24,18 @@ export interface SecretOptions {
  * throw `SourceError`.
  */
 export class ServerSecrets {
-  /** The Secret with the credentials. If it is set, no others may be sent to the server. */
+  /**
+   * The Secret with the credentials (`secretRef`). If it is set, credentials from other settings
+   * must not be sent to the server.
+   */
   readonly login: SecretUse | undefined;
-  readonly #uses: readonly SecretUse[];
+  readonly #secretUses: readonly SecretUse[];
   readonly #options: SecretOptions;
 
   /** @param section The configuration key that holds `refs`. */
   constructor(section: string, url: string, refs: SecretRefs, options: SecretOptions) {
-    this.#uses = usesOf(section, url, refs);
-    this.login = this.#uses.find(({ ref }) => ref === refs.secretRef);
+    this.#secretUses = usesOf(section, url, refs);
+    this.login = this.#secretUses.find(({ ref }) => ref === refs.secretRef);
     this.#options = options;
   }
 
@@ -54,7 +57,7 @@ export class ServerSecrets {
     return `Basic ${encoded}`;
   }
 
-  /** The texts of the files that ssh reads. */
+  /** The private key and the known hosts from `secretRef`, as the contents of ssh's files. */
   async readSshFiles(): Promise<{ identity: string; known_hosts: string } | undefined> {
     const { login } = this;
     const data = login && (await this.#options.readSecret?.(login));
@@ -68,9 +71,9 @@ export class ServerSecrets {
     return { identity: `${identity.trim()}\n`, known_hosts: knownHosts };
   }
 
-  /** Those of `certSecretRef`, or else of `secretRef`. */
+  /** The certificates in the Secret `certSecretRef`, or in `secretRef` if that is not set. */
   async readCertificates(origin: string): Promise<Certificates | undefined> {
-    const use = this.#uses.at(-1);
+    const use = this.#secretUses.at(-1);
     const data = use && (await this.#options.readSecret?.(use));
     if (use === undefined || data === undefined) return undefined;
     const ca = data.get("ca.crt") ?? data.get("caFile");
@@ -98,13 +101,18 @@ function findUserAndPassword(use: SecretUse, data: SecretData): string | undefin
   throw invalidError(use, "needs username and password, bearerToken or .dockerconfigjson");
 }
 
-/** The most specific entry for the registry. The entries of other registries are never used. */
+/**
+ * The `user:password` of the most specific entry that matches the registry. The entries of other
+ * registries are never used.
+ */
 function findDockerLogin(use: SecretUse, text: string): string | undefined {
   const auths = objectAt(parseJson(text), "auths");
   if (auths === undefined) throw invalidError(use, "has no auths in .dockerconfigjson");
   const [name] = Object.keys(auths)
-    .filter((each) => toPrefix(use.url ?? "").startsWith(toPrefix(each)))
-    .toSorted((a, b) => toPrefix(b).length - toPrefix(a).length);
+    .filter((each) =>
+      normalizeRegistryPrefix(use.url ?? "").startsWith(normalizeRegistryPrefix(each)),
+    )
+    .toSorted((a, b) => normalizeRegistryPrefix(b).length - normalizeRegistryPrefix(a).length);
   if (name === undefined) return undefined;
   const [auth, username, password] = ["auth", "username", "password"].map((key) =>
     textAt(auths, name, key),
@@ -114,7 +122,7 @@ function findDockerLogin(use: SecretUse, text: string): string | undefined {
   throw invalidError(use, "has no password for this registry in .dockerconfigjson");
 }
 
-function toPrefix(address: string): string {
+function normalizeRegistryPrefix(address: string): string {
   return address
     .replace(/^\w+:\/\//, "")
     .replace(DOCKER_HUB, "docker.io")

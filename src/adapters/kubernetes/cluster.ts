@@ -59,7 +59,10 @@ interface KubernetesClusterOptions {
   readonly manager: string;
   readonly concurrency: number;
   readonly log: LogPort;
-  /** The number of namespaces that the stacks name. With many, watches are shared from the start. */
+  /**
+   * The number of namespaces that the stacks use. If there are many, informers share cluster-wide
+   * watches from the start.
+   */
   readonly countNamespaces?: (() => number) | undefined;
 }
 
@@ -76,11 +79,11 @@ export class KubernetesCluster implements ClusterPort {
   readonly #kindSearch = new KindSearch();
   readonly #events: EventRecorder;
   readonly #informers: InformerPool;
-  /** The informers of all identities on this connection. */
+  /** The informer pools of the agent and of every user that it impersonates. */
   readonly #pools: Set<InformerPool>;
   readonly #clustersByUser = new Map<string, KubernetesCluster>();
   /**
-   * The last apply result of each kind. Equal parts of the next result reuse its objects, which
+   * The last apply result of each kind. The next result shares its equal parts with this one, which
    * saves memory because callers keep the results.
    */
   readonly #lastApplyResults = new Map<string, JsonObject>();
@@ -98,7 +101,8 @@ export class KubernetesCluster implements ClusterPort {
     this.#informers = new InformerPool({
       client,
       log,
-      // A service account usually has few of the stacks.
+      // The count covers all stacks. An impersonated service account usually runs only a few of
+      // them, so the count does not apply to it.
       countNamespaces: agentCluster === undefined ? options.countNamespaces : undefined,
       findKind: async (selection) => this.#discovery.find(kindQueryOfSelection(selection)),
     });
@@ -258,7 +262,8 @@ export class KubernetesCluster implements ClusterPort {
     const affectsDiscovery = changesDiscovery(watchedKind);
     return this.#informers.watch(selection, (key) => {
       if (affectsDiscovery) this.#invalidateDiscovery();
-      // A call without a key is about the whole watch, not one object.
+      // A call without a key reports a new list or a change of the watch's state. Permissions may
+      // have changed, so read the kind's CRD again if it was forbidden.
       if (key === undefined) this.#kindFacts.retryForbidden(watchedKind);
       onChange(key);
     });

@@ -20,8 +20,8 @@ import { KubernetesLease } from "./lease.ts";
 export interface ConnectOptions {
   readonly credentials: CredentialSource;
   /**
-   * The API server that each kubeconfig first selected. The pins outlive the connection, so that a
-   * configuration reload stays on the same cluster.
+   * Remembers which context and API server each kubeconfig first selected. It outlives the
+   * connection, so that a configuration reload stays on the same cluster.
    */
   readonly pins?: ClusterPins | undefined;
   /** Field manager (`agent.name`). */
@@ -33,7 +33,7 @@ export interface ConnectOptions {
   /** `lockstep/<version>`. */
   readonly userAgent: string;
   readonly concurrency: number;
-  /** The number of namespaces that the stacks name. */
+  /** The number of namespaces that the stacks use. It decides when watches are shared. */
   readonly countNamespaces?: () => number;
   readonly host?: HostProcess;
   readonly log: LogPort;

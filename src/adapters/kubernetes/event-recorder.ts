@@ -80,8 +80,8 @@ export class EventRecorder {
   }
 
   /**
-   * Continues a series from an earlier run. The count comes from a patch's response, because the
-   * agent has no permission to read Events.
+   * Continues a series that an earlier process created. The count is read from the response to a
+   * patch, because the agent has no permission to read Events.
    */
   async #resumeSeries(event: ClusterEvent, path: string): Promise<Series> {
     const response = await this.#patch(path, { lastTimestamp: now() });

@@ -19,9 +19,10 @@ const RENEW_WITHIN_MS = 8_000;
 const SAFETY_MARGIN_MS = 5_000;
 
 /**
- * An annotation with the value `<milliseconds> <holder>`: how long after a renewal the holder may
- * still write. It lets a successor, which sees each renewal a little late, take over within the
- * Lease's duration. It names the holder because older Lockstep versions neither remove nor obey it.
+ * An annotation with the value `<milliseconds> <holder>`, which says how long after a renewal the
+ * holder may still write. Another replica sees each renewal a little late, and can use this shorter
+ * time to still take over within the Lease's duration. The value names the holder because an older
+ * Lockstep version that acquires the Lease leaves the annotation in place without obeying it.
  */
 const RENEW_DEADLINE_ANNOTATION = "lockstep.dev/renew-deadline";
 
@@ -53,8 +54,8 @@ export interface KubernetesLeaseOptions {
 }
 
 /**
- * When we last saw another holder's Lease change, on our own clock. Clocks of different machines
- * are never compared.
+ * When we last saw another holder's Lease change, measured on our own clock. Clocks of different
+ * machines are never compared.
  */
 interface ObservedLease {
   /** The Lease's uid and spec as JSON. */
@@ -71,15 +72,19 @@ interface ObservedLease {
 export class KubernetesLease implements LeasePort {
   readonly replicaId: string;
   readonly #options: KubernetesLeaseOptions;
-  readonly #observed = new Map<string, ObservedLease>();
+  readonly #observedLeases = new Map<string, ObservedLease>();
   /** Each Lease as it was last read or written. */
   readonly #lastLeases = new Map<string, JsonObject>();
   /**
-   * The Leases that were acquired, but that `hold` has not yet returned as acquired. A write may
-   * succeed although its response is lost, and the next call then looks like a renewal.
+   * The names of Leases that we tried to acquire, and for which `hold` has not yet returned
+   * `isAcquired`. The write may succeed although its response is lost, and the next call would
+   * otherwise report a mere renewal.
    */
   readonly #unreportedAcquisitions = new Set<string>();
-  /** The Leases that vanished or went back in time, as after a restore, since `hold` returned. */
+  /**
+   * The names of Leases that vanished or returned to an older version, as after a cluster restore.
+   * The next result of `hold` reports this as `wasReset`.
+   */
   readonly #unreportedResets = new Set<string>();
 
   constructor(options: KubernetesLeaseOptions) {
@@ -173,7 +178,7 @@ export class KubernetesLease implements LeasePort {
     if (isMissingNamespace(response)) return this.#createNamespace(response, name);
     if (response.status === 409 || response.status === 404) return undefined;
     this.#throwOnError(response, name);
-    this.#observed.delete(name);
+    this.#observedLeases.delete(name);
     this.#lastLeases.set(name, response.body);
     const isAcquired = this.#unreportedAcquisitions.delete(name);
     return { kind: "held", renewBeforeMs: startedAtMs + RENEW_WITHIN_MS, isAcquired };
@@ -182,10 +187,10 @@ export class KubernetesLease implements LeasePort {
   #expiryOf(name: string, lease: JsonObject): number {
     const spec = objectAt(lease, "spec");
     const record = JSON.stringify([textAt(lease, "metadata", "uid"), spec]);
-    const previousObservation = this.#observed.get(name);
+    const previousObservation = this.#observedLeases.get(name);
     const atMs =
       previousObservation?.record === record ? previousObservation.atMs : this.#options.clock.now();
-    this.#observed.set(name, { record, atMs });
+    this.#observedLeases.set(name, { record, atMs });
     const [, deadlineMs, holder] =
       /^(\d+) (.+)$/.exec(
         textAt(lease, "metadata", "annotations", RENEW_DEADLINE_ANNOTATION) ?? "",

@@ -7,7 +7,10 @@ import type {
 } from "../../ports/metrics-port.ts";
 
 interface ScrapedMetrics extends MetricsPort, WebhookMetrics, NotificationMetrics {
-  /** Sets where the running stacks come from. The series of any other stack are removed. */
+  /**
+   * Registers the function that returns the running stacks. Each scrape removes the series of all
+   * other stacks.
+   */
   observeStacks(read: () => readonly StackHealth[]): void;
   /** The Prometheus text format. */
   text(): Promise<string>;
@@ -98,7 +101,10 @@ export function createMetrics(): ScrapedMetrics {
   };
 }
 
-/** prom-client samples the event loop every 10 ms, which takes half of an idle agent's CPU time. */
+/**
+ * The interval at which prom-client samples event loop lag. Its default of 10 ms takes half of an
+ * idle agent's CPU time, so a longer one is used.
+ */
 const LOOP_SAMPLE_MS = { default: 10, actual: 100 };
 
 function registerProcessMetrics(registry: Registry): void {
@@ -106,7 +112,8 @@ function registerProcessMetrics(registry: Registry): void {
     register: registry,
     eventLoopMonitoringPrecision: LOOP_SAMPLE_MS.actual,
   });
-  // Each sample includes the interval. Alerts expect the values that the default one gives.
+  // Each lag sample includes the sampling interval. Subtract the difference, so that alerts see the
+  // same values as with the default interval.
   const excessSeconds = (LOOP_SAMPLE_MS.actual - LOOP_SAMPLE_MS.default) / 1000;
   for (const statistic of ["min", "max", "mean", "p50", "p90", "p99"]) {
     const gauge = registry.getSingleMetric(`nodejs_eventloop_lag_${statistic}_seconds`);

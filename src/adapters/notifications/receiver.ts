@@ -35,7 +35,7 @@ interface ReceiverOptions extends NetworkSettings {
   readonly metrics: NotificationMetrics;
 }
 
-interface Queued {
+interface QueuedDelivery {
   readonly delivery: Delivery;
   readonly finish: (isAccepted: boolean) => void;
 }
@@ -51,9 +51,9 @@ export class Receiver implements NotificationPort {
   readonly #config: ReceiverConfig;
   readonly #options: ReceiverOptions;
   readonly #client: HttpClient;
-  readonly #queue: Queued[] = [];
+  readonly #queue: QueuedDelivery[] = [];
   #drainPromise: Promise<void> | undefined;
-  #endPause: (() => void) | undefined;
+  #endRetryWait: (() => void) | undefined;
   #isClosed = false;
 
   constructor(config: ReceiverConfig, options: ReceiverOptions) {
@@ -87,7 +87,7 @@ export class Receiver implements NotificationPort {
       void Promise.resolve(this.#drainPromise).finally(cancel).finally(done);
     });
     this.#isClosed = true;
-    this.#endPause?.();
+    this.#endRetryWait?.();
     await this.#client.close();
     await this.#drainPromise;
   }
@@ -103,14 +103,14 @@ export class Receiver implements NotificationPort {
     const failure = await this.#post(delivery).catch((error: unknown) => this.#toFailure(error));
     const delayMs = RETRY_DELAYS_MS[retries];
     if (failure?.retryAfterMs === undefined || delayMs === undefined) return failure;
-    await this.#pause(Math.max(delayMs, failure.retryAfterMs));
+    await this.#waitBeforeRetry(Math.max(delayMs, failure.retryAfterMs));
     return this.#isClosed ? failure : this.#deliver(delivery, retries + 1);
   }
 
-  async #pause(delayMs: number): Promise<void> {
+  async #waitBeforeRetry(delayMs: number): Promise<void> {
     if (this.#isClosed) return;
     await new Promise<void>((done) => {
-      this.#endPause = done;
+      this.#endRetryWait = done;
       this.#options.clock.after(delayMs, done);
     });
   }
@@ -152,7 +152,7 @@ export class Receiver implements NotificationPort {
   }
 
   #recordOutcome(
-    { delivery: { stack, event }, finish }: Queued,
+    { delivery: { stack, event }, finish }: QueuedDelivery,
     failure: Failure | undefined,
   ): void {
     finish(failure === undefined);
@@ -177,7 +177,10 @@ interface Delivery extends Notification {
   readonly cluster: string;
 }
 
-/** A UUID that follows from the notification, so that it is the same when the next leader sends it. */
+/**
+ * A UUID derived from the notification's content, so that it stays the same if the next leader
+ * sends the notification again.
+ */
 function idOf({ time, event, stack, summary, details }: Notification, cluster: string): string {
   const text = JSON.stringify([cluster, time, event, stack, summary, details]);
   const hex = createHash("sha256").update(text).digest("hex");
@@ -185,8 +188,9 @@ function idOf({ time, event, stack, summary, details }: Notification, cluster: s
 }
 
 /**
- * The body of a Slack message. The details go into a code block that they cannot close, so they
- * cannot carry mentions or markup.
+ * The body of a Slack message. The details go into a code block, with their backticks replaced, so
+ * that they cannot end the block and add mentions or markup.
+ *
  * @see https://api.slack.com/reference/surfaces/formatting#escaping
  */
 function slackBody(delivery: Delivery): string {

@@ -91,11 +91,13 @@ export function openRenderers(
     builder: new Builder(host, sops),
     downloads,
     postRender,
-    // A child's chart is chosen by a committer, so its host must be in `source.allowHosts`.
+    // A top-level stack's chart host is allowed implicitly. A child's chart is chosen by whoever
+    // can commit, so its host must be in `source.allowHosts`.
     downloadsFrom: (repository: string) =>
       openRemotes(
         stack.parent === undefined ? withRepositoryHost(stack.remotes, repository) : stack.remotes,
-        // Earlier inputs may name another repository, which must not get this one's Secret.
+        // An earlier revision may have used another chart repository, which must not get the
+        // current repository's Secret.
         stack.helm.chart?.repository === repository ? stack.helm.chart : undefined,
       ).downloads,
     repositories: new Repositories({ source: stack.source, sourceOptions: options, access, cache }),
@@ -104,9 +106,9 @@ export function openRenderers(
 }
 
 /**
- * Where a stack keeps its charts and files. The children of one configured stack share a folder, but
- * only those with the same credentials, Secrets and allowed hosts, so that none reads what it could
- * not download.
+ * The folder in which a stack caches downloads. The descendants of one top-level stack share a
+ * folder if they have the same credentials, Secrets and allowed hosts. So no stack can read a file
+ * that it could not download itself.
  */
 function downloadFolderOf(
   stack: StackConfig,

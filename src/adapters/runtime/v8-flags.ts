@@ -17,9 +17,9 @@ const MEMORY_FLAGS = [
 
 /** With V8's defaults, its background threads use up to 40% of the CPU time of a first sync. */
 const CPU_FLAGS = [
-  // A young generation this small is not worth waking other threads.
+  // The young generation is so small that collecting it in parallel costs more than it saves.
   "--no-parallel-scavenge",
-  // The time is spread over thousands of functions, so deep inlining costs more than it saves.
+  // CPU time is spread over thousands of functions, so deep inlining costs more than it saves.
   "--max-inlined-bytecode-size-cumulative=100",
 ];
 

@@ -3,12 +3,15 @@ import type { Route } from "../views/route.ts";
 import { openFrameSeries } from "./frames.ts";
 import { DEFAULT_LIMITS, EventHub, type HubLimits } from "./hub.ts";
 
-/** How many hubs without readers stay open, because a page that was just served connects later. */
+/**
+ * How many hubs without readers stay open. A browser connects a moment after it has loaded a page,
+ * and needs the hub that rendered that page.
+ */
 const IDLE_HUBS_MAX = 4;
 
 /**
- * Keeps one event hub for each open page. A browser gets only the updates of its own page, and
- * only open pages are rendered.
+ * Keeps one event hub, which streams page updates to browsers, for each open page. A browser gets
+ * only the updates of its own page, and only open pages are rendered.
  */
 export class EventHubPool {
   readonly #view: LiveView;

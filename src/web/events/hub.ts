@@ -29,7 +29,10 @@ interface HubOptions {
   readonly timing: HubLimits;
 }
 
-/** Sends the frames of one route to its readers as server-sent events, and owns their connections. */
+/**
+ * Sends the frames (successive versions) of one page to its browsers as server-sent events, and
+ * owns their connections.
+ */
 export class EventHub {
   readonly #series: FrameSeries;
   readonly #now: () => number;

@@ -4,11 +4,17 @@ import { elementId } from "../html/elements.ts";
 import { type Content, element, type PageNode } from "../html/node.ts";
 import { renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";
 
-/** The most children that are listed with their state, and by name only. */
+/**
+ * The most children that are listed: as rows with their state if they are not in sync, and by name
+ * if they are.
+ */
 const ROWS_MAX = 50;
 const NAMES_MAX = 200;
 
-/** A parent's direct children, the most urgent first. A list without entries is `undefined`. */
+/**
+ * Renders a parent's direct children as two lists, the most urgent first. An empty list is
+ * `undefined`.
+ */
 export function renderChildren(
   parent: PageStack,
   stacks: readonly PageStack[],
@@ -16,13 +22,13 @@ export function renderChildren(
   const { name } = parent.status;
   const children = stacks.filter(({ status }) => status.parent === name);
   const groups = groupStacks(children);
-  const others = STACK_GROUPS.flatMap((group) => (group === "in-sync" ? [] : groups[group]));
+  const notInSync = STACK_GROUPS.flatMap((group) => (group === "in-sync" ? [] : groups[group]));
   return [
-    renderPart(
-      { id: elementId("children", name), title: "Children not in sync", count: others.length },
-      renderStackRows(others.slice(0, ROWS_MAX)),
+    renderChildList(
+      { id: elementId("children", name), title: "Children not in sync", count: notInSync.length },
+      renderStackRows(notInSync.slice(0, ROWS_MAX)),
     ),
-    renderPart(
+    renderChildList(
       {
         id: elementId("synced-children", name),
         title: "Children in sync",
@@ -33,7 +39,7 @@ export function renderChildren(
   ];
 }
 
-function renderPart(heading: Parameters<typeof renderListing>[0], list: PageNode): Content {
+function renderChildList(heading: Parameters<typeof renderListing>[0], list: PageNode): Content {
   if (heading.count === 0) return undefined;
   const omittedCount = heading.count - list.children.length;
   const hint = `${omittedCount} more; use the search to find one`;

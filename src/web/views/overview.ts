@@ -114,7 +114,10 @@ function renderGroup(group: StackGroup, stacks: readonly PageStack[], wanted: nu
   );
 }
 
-/** The pull requests that Lockstep opened. They wait for a person even if their stack is in sync. */
+/**
+ * The pull requests that Lockstep opened. They are listed because they need a review, even if their
+ * stack is in sync.
+ */
 function renderPullRequests(stacks: readonly PageStack[]): PageNode | undefined {
   // Stacks that are promoted together share a pull request.
   const byUrl = new Map<string, { readonly name: string; readonly text: string }>();

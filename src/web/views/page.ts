@@ -21,9 +21,9 @@ export interface Page {
 }
 
 /**
- * Renders a route. Ages are timestamps here, so the result does not depend on the clock.
+ * Renders a route. Ages are rendered as timestamps, so the result does not depend on the clock.
  *
- * @param memos Keeps the stacks that have not changed from being rendered again.
+ * @param memos Caches the rendering of stacks that have not changed.
  */
 export function renderRoute({ cluster, stacks }: PageDocument, route: Route, memos: Memos): Page {
   const { summary, content, isFound = true } = renderContent(stacks, route, memos);

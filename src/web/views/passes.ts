@@ -46,6 +46,7 @@ function renderPass(pass: PassRecord, context: StackContext): PageNode {
       element("span", {}, timeElement(at), " ago"),
       commitLink(context.stack, revision),
       element("span", {}, `took ${elapsedText(durationMs)}`),
+      // `quietPasses` counts the later passes that wrote nothing and found nothing new.
       quietPasses === 0
         ? undefined
         : element("span", {}, `then ${passCountText(quietPasses)} without changes`),

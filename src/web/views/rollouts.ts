@@ -17,9 +17,12 @@ import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "
 import { commitLink } from "./forge-links.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
-/** The rollouts that are shown at first, unless the last good one is older. */
+/**
+ * How many rollouts are shown expanded. More are shown if that is needed to include the last good
+ * one.
+ */
 const EXPANDED_MIN = 5;
-/** The most versions, and the most held objects, that an entry shows at first. */
+/** The most held objects that an entry lists, and the most version changes that it shows expanded. */
 const LISTED_MAX = 4;
 
 const STYLES: Readonly<
@@ -45,7 +48,8 @@ export function renderRollouts(context: StackContext): PageNode | undefined {
   if (records.length === 0) return undefined;
   const lastGood = findLastGood(records);
   const entries = records.map((record, at) => {
-    // The last good rollouts are kept after a gap.
+    // The history may have gaps, because good rollouts are kept longer than others. An adjacent
+    // record is the next or previous rollout only if its number is consecutive.
     const [next, previous] = [-1, 1].map((step) =>
       records[at + step]?.number === record.number - step ? records[at + step] : undefined,
     );
@@ -100,13 +104,14 @@ function renderFacts({ record, previous }: Entry, stack: PageStack): PageNode {
   const { author, start, trigger } = record;
   const duration = describeDuration(record);
   const comparison = findComparison(record, previous);
-  // The author and the pull request of a commit did not cause a return to it.
-  const isOfCommit = trigger === "commit" || trigger === "found";
-  const pullRequest = isOfCommit ? findPullRequest(record) : undefined;
+  // Show the commit's author and pull request only if the commit caused the rollout, or was `found`
+  // already in sync. They did not cause a rollback or a change of inputs.
+  const isCausedByCommit = trigger === "commit" || trigger === "found";
+  const pullRequest = isCausedByCommit ? findPullRequest(record) : undefined;
   return entryDetails(
     element("span", { class: "tag" }, describeOutcome(record)),
     element("span", {}, timeElement(start), " ago"),
-    isOfCommit && author !== "" ? element("span", {}, `by ${author}`) : undefined,
+    isCausedByCommit && author !== "" ? element("span", {}, `by ${author}`) : undefined,
     duration === "" ? undefined : element("span", {}, `took ${duration}`),
     comparison &&
       link(
@@ -136,7 +141,7 @@ function renderHeld(ids: readonly string[], context: StackContext): Content {
   return element("p", { class: "rollout-held" }, "Held back: ", joinWith(", ", links), more);
 }
 
-/** The id of a child stack among the held objects. */
+/** The prefix that marks a held id as a child stack rather than an object. */
 const STACK_PREFIX = "Stack//";
 
 function renderVersions({ versions }: RolloutRecord, context: StackContext): Content {

@@ -20,7 +20,7 @@ export const GROUP_STYLES: Readonly<
   "in-sync": { icon: "ready", tone: "good" },
 };
 
-/** A list with a row for each stack: its name, its cause and state, and its commit. */
+/** A list with a row for each stack: its name, its state and the reason for it, and its commit. */
 export function renderStackRows(stacks: readonly PageStack[]): PageNode {
   return element(
     "ul",
@@ -56,7 +56,7 @@ function renderRow(stack: PageStack): PageNode {
   );
 }
 
-/** A list of names, for stacks about which there is nothing else to say. */
+/** A compact list of stack names, for stacks that are in sync. */
 export function renderStackNames(stacks: readonly PageStack[]): PageNode {
   return element(
     "ul",

@@ -46,7 +46,10 @@ export function stateLine(stack: PageStack): Content {
   );
 }
 
-/** Renders a stack in full, with its children: those that need attention before its objects, the others after. */
+/**
+ * Renders a stack in full. Children that are not in sync come before its objects, and the other
+ * children after them.
+ */
 export function renderStack(
   stack: PageStack,
   unsyncedChildren: Content,
@@ -87,7 +90,8 @@ function renderObjects(context: StackContext): PageNode | undefined {
       "Lockstep cannot compare the cluster with Git, so the state of the objects is unknown and drift is not reverted. It keeps retrying.",
     );
   }
-  // The errors above explain a stack that failed before its first pass.
+  // If the stack failed before its first pass, the list of errors (`refusals`) already explains why
+  // there are no objects.
   if (context.stack.lastPassAt === "" && objects.length === 0 && refusals.length > 0) {
     return undefined;
   }
@@ -119,7 +123,8 @@ function renderFacts(stack: PageStack): PageNode {
       : fact("Helm revision", String(status.helmRevision)),
     mode === "enforce" ? undefined : fact("Mode", mode, ...modeNote(mode, status)),
     fact("Writes since startup", String(writes)),
-    // A child has no pass until something concerns it.
+    // A child stack runs a pass only when a change affects it, so an old time does not mean that it
+    // is no longer checked.
     fact(
       parent === undefined ? "Last checked" : "Last pass",
       ...(lastPassAt === "" ? ["not yet"] : [timeElement(lastPassAt), " ago"]),

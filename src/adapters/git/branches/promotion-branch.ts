@@ -49,7 +49,8 @@ export function openPromotion(config: SourceConfig, options: RepositoryOptions):
         );
       }
       if (!mayPush()) return false;
-      // The server has all objects, and moves the branch only if it is still at the tip that was compared.
+      // No objects are sent, because the server already has the commit. The server moves the branch
+      // only if it is still at `tip`.
       return (
         (await clone.push({
           branch,

@@ -20,7 +20,8 @@ import { commitTree, stageFiles } from "../store/commit-writer.ts";
 type Options = RepositoryOptions & { readonly clock: ClockPort };
 
 /**
- * Opens the branch of a stack's pull request, with its own clone. Sends no request.
+ * Opens the branch of a stack's drift pull request (its proposal), with its own clone. Sends no
+ * request.
  *
  * @throws {SourceError} `unsupported` for an unsupported URL, and for a local repository, which has
  * no forge.
@@ -32,7 +33,12 @@ export function openProposalBranch(
 ): ProposalBranchPort {
   // `offer` is the folder's name on disk for the pull request's clone.
   const clone = openClone(config, "offer", options);
-  return new RemoteProposalBranch({ ...proposal, clone, clock: options.clock, needsTip: true });
+  return new RemoteProposalBranch({
+    ...proposal,
+    clone,
+    clock: options.clock,
+    mustBeOnSourceTip: true,
+  });
 }
 
 /**
@@ -47,15 +53,16 @@ export function openProposalBranches(
   options: Options,
 ): Pick<PullRequestPorts, "branchOf" | "close"> {
   const clone = openClone(config, "pull-requests", options);
-  // A fetch may replace the clone, which would lose another branch's staged objects.
-  const inTurn = pLimit(1);
+  // The branches use the clone one at a time. A fetch may replace the clone, which would lose the
+  // objects that another branch has written but not yet pushed.
+  const runExclusively = pLimit(1);
   return {
     branchOf(branch) {
       const { clock } = options;
       const port = new RemoteProposalBranch({ ...authorship, branch, clone, clock });
       return {
-        findTip: async () => await inTurn(async () => await port.findTip()),
-        rebuild: async (change) => await inTurn(async () => await port.rebuild(change)),
+        findTip: async () => await runExclusively(async () => await port.findTip()),
+        rebuild: async (change) => await runExclusively(async () => await port.rebuild(change)),
       };
     },
     close: async () => await clone.close(),
@@ -80,7 +87,7 @@ interface ProposalBranchOptions extends Authorship {
   readonly branch: string;
   readonly clock: ClockPort;
   /** Whether the base must be the source branch's tip. */
-  readonly needsTip?: true;
+  readonly mustBeOnSourceTip?: true;
 }
 
 class RemoteProposalBranch implements ProposalBranchPort {
@@ -101,17 +108,18 @@ class RemoteProposalBranch implements ProposalBranchPort {
 
   /**
    * Rewrites the branch as one commit on `base`, if its tip is still `expected`. Returns `lost` if
-   * either branch has moved, `empty` if `base` has the files, and `same` if the branch does.
+   * this branch or the source branch has moved, `empty` if `base` already has the files, and `same`
+   * if this branch already has them.
    */
   async rebuild(change: ProposalChange): Promise<RebuildResult> {
-    const { clone, branch, clock, committer, needsTip, sign } = this.#options;
+    const { clone, branch, clock, committer, mustBeOnSourceTip, sign } = this.#options;
     const { base, files, expected } = change;
-    if ((await clone.findTip()) !== base && needsTip) return { kind: "lost" };
-    const copied = [...files.values()].flatMap((each) =>
+    if ((await clone.findTip()) !== base && mustBeOnSourceTip) return { kind: "lost" };
+    const copySourceCommits = [...files.values()].flatMap((each) =>
       typeof each === "string" ? [] : (each?.from ?? []),
     );
     const staged = await clone.withRepair(async () => {
-      for (const commit of new Set([base, ...copied])) await clone.fetchCommit(commit);
+      for (const commit of new Set([base, ...copySourceCommits])) await clone.fetchCommit(commit);
       return await stageFiles(clone.store, base, files);
     });
     if (staged.isUnchanged) return { kind: "empty" };
@@ -142,7 +150,7 @@ class RemoteProposalBranch implements ProposalBranchPort {
     const bytes = await clone.withRepair(async () => await clone.store.read(commit, "commit"));
     const parsedCommit = parseGitCommit(bytes);
     if (parsedCommit === undefined) return undefined;
-    // Amending our commit or adding another one changes the tip's committer.
+    // If a user amends our commit or adds another one, the tip has a different committer.
     return {
       ...parsedCommit,
       isOurs: parsedCommit.committer === `${committer.name} <${committer.email}>`,

@@ -5,8 +5,8 @@ import { dirname, join } from "node:path";
 import { errorCode } from "../../files/errors.ts";
 
 /**
- * The age at which a lock of Lockstep's counts as abandoned. It is less than the time that the
- * successor of a killed agent waits for the Lease.
+ * The age at which a lock that Lockstep created counts as abandoned. It is shorter than the wait
+ * for a killed agent's Lease, so the next leader is not blocked by that agent's lock.
  */
 const ABANDONED_AFTER_MS = 10_000;
 
@@ -14,10 +14,12 @@ const VALUE_FILE_PREFIX = "tmp_lockstep_";
 const VALUE_FILE_NAME = new RegExp(`^${VALUE_FILE_PREFIX}[0-9a-f-]{36}$`);
 
 /**
- * Git's lock on one ref, `<ref>.lock`, in a form that can be recovered after `kill -9`. The new
- * value is written to a separate file, whose name is the content of the lock. So Lockstep can tell
- * its locks from Git's, and can delete the value of a holder that was only paused. The lock is
- * handled synchronously, so that the stacks of one process cannot interleave.
+ * Git's lock on one ref, `<ref>.lock`, in a form that can be recovered after `kill -9`.
+ *
+ * The ref's new value is written to a separate value file, and the lock file holds that file's
+ * name. This tells Lockstep's locks apart from Git's. Breaking an abandoned lock also deletes its
+ * value file, so a holder that was only paused can no longer move the ref. The lock file is handled
+ * synchronously, so that the stacks of one process cannot interleave.
  *
  * @see https://git-scm.com/docs/api-lockfile
  */
@@ -47,9 +49,11 @@ export class RefLock {
     } catch (error) {
       const code = errorCode(error);
       const syscall = error instanceof Error && "syscall" in error ? error.syscall : undefined;
-      // After ENOENT, git has removed the empty folder between `mkdir` and `open`.
+      // ENOENT means that Git removed the empty folder between `mkdir` and `open`. The caller
+      // retries.
       if (code === "ENOENT" || (code === "EEXIST" && syscall === "open")) return false;
-      // On a full disk, an empty lock would stay and look like Git's.
+      // A failed write, as on a full disk, leaves an empty lock file. It would look like one of
+      // Git's, and so never be removed.
       if (syscall === "write") rmSync(this.#lockPath, { force: true });
       throw error;
     }
@@ -72,12 +76,12 @@ export class RefLock {
   }
 
   #remove(valueFile: string): void {
-    // The value goes first, so that its owner cannot commit without the lock.
+    // Remove the value file first, so that its owner cannot move the ref after losing the lock.
     rmSync(join(this.#gitdir, valueFile), { force: true });
     if (this.#readHolder()?.valueFile === valueFile) rmSync(this.#lockPath, { force: true });
   }
 
-  /** `undefined` unless there is a readable lock of Lockstep's. */
+  /** Reads the lock file. Returns `undefined` if it is missing or unreadable, or if Git created it. */
   #readHolder(): { readonly valueFile: string; readonly sinceMs: number } | undefined {
     try {
       const valueFile = readFileSync(this.#lockPath, "utf8");

@@ -77,9 +77,12 @@ export class RefWatcher {
 
   async #readValue(): Promise<string | undefined> {
     try {
-      // Finding the Git folder takes most of a poll's time, and is not needed while the ref is unchanged.
-      const [known, value] = [this.#watchedGitdir, this.#value];
-      if (known !== "" && value && (await this.#readRef(known)) === value) return value;
+      // Try the Git folder that is already watched. Finding the folder again takes most of a poll's
+      // time, and is not needed while the ref is unchanged.
+      const [watchedGitdir, value] = [this.#watchedGitdir, this.#value];
+      if (watchedGitdir !== "" && value && (await this.#readRef(watchedGitdir)) === value) {
+        return value;
+      }
       const gitdir = await findGitdir(this.#options.folder);
       this.#watchFolders(gitdir);
       return await this.#readRef(gitdir);

@@ -21,7 +21,8 @@ interface LocalRepositoryOptions {
   readonly path: string;
   readonly clock: ClockPort;
   /**
-   * The manifests from which the agent's first start creates this repository, if it is the example.
+   * Set only for the example repository: the folder of manifests from which the agent's first start
+   * creates it.
    */
   readonly seedFolder?: string | undefined;
 }

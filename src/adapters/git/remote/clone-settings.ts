@@ -40,13 +40,15 @@ export function openRemoteClone(
   const { url, ref } = target;
   const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
   const transport = openTransport({ ...source, url }, options, limits, source.url);
-  // All tags and commits share one clone, so that pinning another one leaves no old clone
-  // behind.
-  const key = followsBranch(ref) ? ref.branch : "";
-  // What was fetched with a Secret must not serve a stack that names none, or another one.
+  // Each branch has its own clone. All tags and commits share one, so that switching to another tag
+  // or commit leaves no unused clone behind.
+  const branchKey = followsBranch(ref) ? ref.branch : "";
+  // The Secret references are part of the clone's name, so that a stack cannot read what was
+  // fetched with a Secret that it does not have.
   const { secretRef, certSecretRef } = source;
-  const refs = (secretRef ?? certSecretRef) ? JSON.stringify([secretRef, certSecretRef]) : "";
-  const name = sha256Hex(`${url}\0${key}${refs}`).slice(0, 20);
+  const secretRefsKey =
+    (secretRef ?? certSecretRef) ? JSON.stringify([secretRef, certSecretRef]) : "";
+  const name = sha256Hex(`${url}\0${branchKey}${secretRefsKey}`).slice(0, 20);
   return new RemoteClone({
     url,
     ref,

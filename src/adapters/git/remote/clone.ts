@@ -61,8 +61,8 @@ export class RemoteClone {
   #fetchedDepth = 0;
   #pushCount = 0;
   /**
-   * The last fetched commit. A tag has no tracking ref, so a fetch of a tag sends this commit as
-   * already present.
+   * The last fetched commit. A tag has no tracking ref, so a fetch of a tag tells the server that
+   * we already have this commit.
    */
   #lastTip: string | undefined;
 
@@ -138,7 +138,8 @@ export class RemoteClone {
   }
 
   /**
-   * Fetches more history. Returns false if that was done before, or if the history is too large.
+   * Fetches more history. Returns false if the clone was already deepened, or if the history is too
+   * large.
    */
   async deepen(): Promise<boolean> {
     return await this.#exclusively(async () => {
@@ -245,8 +246,8 @@ export class RemoteClone {
       return await this.#reclone(remoteRef);
     }
     try {
-      // Sets a depth only if the clone has no earlier commit, because the server then sends the
-      // whole snapshot.
+      // A fetch with a depth makes the server send the whole snapshot. So set a depth only if the
+      // clone has no earlier commit for the server to send the differences from.
       const fetchLimits =
         remoteRef.startsWith(HEADS) || this.#lastTip !== undefined
           ? { bytesMax: await this.#historyBytesMax() }
@@ -261,8 +262,9 @@ export class RemoteClone {
   }
 
   /**
-   * The download limit for a fetch of history, a little above the cost of a new clone. Merging a
-   * branch that began before the shallow clone makes the server send all older history.
+   * The download limit for a fetch of history, a little above the size of a new clone. If a commit
+   * merges a branch that began before our shallow history, the server sends all older history, and
+   * a new clone is cheaper.
    */
   async #historyBytesMax(): Promise<number> {
     const { gitdir, limits } = this.#options;
@@ -402,7 +404,8 @@ export class RemoteClone {
       http: advertiseHead(transport.client(requestLimits), branch),
       url: isomorphicGitUrl(url),
       remote: REMOTE,
-      // isomorphic-git sends this ref to the server as already present. It needs the full name.
+      // isomorphic-git tells the server that we already have this ref. It must be a full ref name
+      // or a commit id.
       ref: (followsBranch(ref) ? undefined : this.#lastTip) ?? `refs/remotes/${REMOTE}/${branch}`,
       remoteRef,
       singleBranch: true,

@@ -78,7 +78,7 @@ export class CommitVerifier {
 
 /** @see https://git-scm.com/docs/gitformat-signature#_commit_signatures */
 function splitSignature(bytes: Uint8Array): SignedCommit | undefined {
-  // Latin-1 keeps every byte, whatever the commit's encoding.
+  // Latin-1 preserves every byte, whatever the commit's encoding.
   const text = Buffer.from(bytes).toString("latin1");
   const [headers = ""] = text.split("\n\n", 1);
   const found = /\ngpgsig ([^\n]*(?:\n [^\n]*)*)/.exec(headers);
@@ -180,7 +180,7 @@ function parseTrustedKeys(text: string, path: string): TrustedKeys {
   const packets: Buffer[] = [];
   const withoutPgpBlocks = text.replace(OPENPGP_BLOCK, (block) => {
     packets.push(Buffer.from(block.match(BASE64_LINE)?.join("") ?? "", "base64"));
-    // Keeps the line numbers of what follows.
+    // Replace the block with its line breaks, so that errors in later lines have the right number.
     return block.replace(/[^\n]/g, "");
   });
   const signers = withoutPgpBlocks.split("\n").flatMap((rawLine, index) => {

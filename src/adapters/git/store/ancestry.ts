@@ -31,15 +31,15 @@ async function search(
   walk: { readonly from: string; readonly wanted: string },
   readParents: ReadParents,
 ): Promise<"found" | "not-found" | "incomplete"> {
-  const seen = new Set([walk.from]);
+  const visitedCommits = new Set([walk.from]);
   let isCutOff = false;
   // Iterating a Set also visits the items that are added meanwhile, so it serves as the queue.
-  for (const commit of seen) {
+  for (const commit of visitedCommits) {
     if (commit === walk.wanted) return "found";
-    if (seen.size > COMMITS_MAX) return "incomplete";
+    if (visitedCommits.size > COMMITS_MAX) return "incomplete";
     const parents = await readParents(commit);
     if (parents === undefined) isCutOff = true;
-    for (const parent of parents ?? []) seen.add(parent);
+    for (const parent of parents ?? []) visitedCommits.add(parent);
   }
   return isCutOff ? "incomplete" : "not-found";
 }

@@ -14,7 +14,10 @@ export class CommitReader {
   readonly #store: ObjectStore;
   readonly #trees: TreeReader;
   readonly #blobs: BlobReader;
-  /** Each checkout reads its commit several times, and all children of a stack read the same one. */
+  /**
+   * A short-lived cache: loading a revision reads its commit several times, and all children of a
+   * stack read the same commit.
+   */
   readonly #commits = new LRUCache<string, GitCommit>({ max: 4, ttl: 1_000 });
 
   constructor(store: ObjectStore) {

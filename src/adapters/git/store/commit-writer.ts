@@ -60,8 +60,14 @@ interface ObjectWriter {
 /** A file's text, or an entry that is copied from another tree. `null` deletes the file. */
 type Leaf = string | StoredEntry | null;
 
-/** The changes of a folder by name. A name can be a file before the change and a folder after it. */
-type FileTree = ReadonlyMap<string, { readonly leaf: Leaf | undefined; readonly below: FileTree }>;
+/**
+ * The changes in a folder, by name. `leaf` changes the file of that name, and `children` changes the
+ * contents of the folder of that name. Both are set if a file is replaced by a folder.
+ */
+type ChangeTree = ReadonlyMap<
+  string,
+  { readonly leaf: Leaf | undefined; readonly children: ChangeTree }
+>;
 
 /**
  * Commits the files on top of the parent's tree.
@@ -81,7 +87,7 @@ export async function stageFiles(
 ): Promise<StagedTree> {
   const previousTree = parent === undefined ? undefined : await readRootTree(store, parent);
   const writer: ObjectWriter = { store, newObjectIds: new Set() };
-  const tree = await writeFolder(writer, previousTree, await toFileTree(store, files));
+  const tree = await writeFolder(writer, previousTree, await toChangeTree(store, files));
   return { tree, isUnchanged: tree === previousTree, newObjectIds: writer.newObjectIds };
 }
 
@@ -172,12 +178,12 @@ async function readFileIn(
 async function writeFolder(
   writer: ObjectWriter,
   previousTree: string | undefined,
-  fileTree: FileTree,
+  changeTree: ChangeTree,
 ): Promise<string> {
   const previousEntries =
     previousTree === undefined ? [] : await readEntries(writer.store, previousTree);
   const entries = new Map(previousEntries.map((entry) => [entry.name, entry]));
-  for (const [segment, change] of fileTree) {
+  for (const [segment, change] of changeTree) {
     const name = toStoredName(segment);
     const existing = entries.get(name);
     const entry = await writeEntry(writer, { name, existing, ...change });
@@ -194,10 +200,10 @@ async function writeEntry(
     readonly name: string;
     readonly existing: StoredEntry | undefined;
     readonly leaf: Leaf | undefined;
-    readonly below: FileTree;
+    readonly children: ChangeTree;
   },
 ): Promise<StoredEntry | undefined> {
-  const { name, existing, leaf, below } = entry;
+  const { name, existing, leaf, children } = entry;
   if (typeof leaf === "string") {
     const blob = Buffer.from(leaf, "utf8");
     const oid = await writeBlob({ fs: atomicFs, gitdir: writer.store.gitdir, blob });
@@ -205,15 +211,16 @@ async function writeEntry(
     return { mode: modeOf(existing), name, oid };
   }
   if (leaf) {
-    // The server may have dropped the blob, if its commit is no longer on a branch.
+    // Push a copied blob too. The server may have garbage-collected it if its commit is no longer
+    // on a branch.
     const isNewBlob = leaf.oid !== existing?.oid && leaf.mode !== SUBMODULE_MODE;
     if (isNewBlob) writer.newObjectIds.add(leaf.oid);
     return leaf;
   }
-  if (below.size === 0) return undefined;
-  // A file at the path of our folder is replaced. It remains in the history.
+  if (children.size === 0) return undefined;
+  // If a file exists where the change needs a folder, the folder replaces the file.
   const previousTree = existing !== undefined && isTree(existing) ? existing.oid : undefined;
-  return { mode: TREE_MODE, name, oid: await writeFolder(writer, previousTree, below) };
+  return { mode: TREE_MODE, name, oid: await writeFolder(writer, previousTree, children) };
 }
 
 /** The mode for a rewritten file. It keeps the executable bit. */
@@ -232,7 +239,7 @@ interface PathChange {
   readonly leaf: Leaf;
 }
 
-async function toFileTree(store: ObjectStore, files: Files): Promise<FileTree> {
+async function toChangeTree(store: ObjectStore, files: Files): Promise<ChangeTree> {
   const folders = new Map<string, ReadonlyMap<string, StoredEntry>>();
   /** The entries of a folder in a commit. Each folder is read once. */
   async function list(
@@ -240,8 +247,8 @@ async function toFileTree(store: ObjectStore, files: Files): Promise<FileTree> {
     segments: readonly string[],
   ): Promise<ReadonlyMap<string, StoredEntry>> {
     const key = [commit, ...segments].join("/");
-    const known = folders.get(key);
-    if (known !== undefined) return known;
+    const cachedEntries = folders.get(key);
+    if (cachedEntries !== undefined) return cachedEntries;
     const folder =
       segments.length === 0
         ? { mode: TREE_MODE, name: "", oid: await readRootTree(store, commit) }
@@ -269,14 +276,14 @@ async function toFileTree(store: ObjectStore, files: Files): Promise<FileTree> {
   return groupBySegment(changes);
 }
 
-function groupBySegment(changes: readonly PathChange[]): FileTree {
+function groupBySegment(changes: readonly PathChange[]): ChangeTree {
   return new Map(
     [...groupBy(changes, ({ segments }) => segments[0] ?? "")].map(([first, group]) => {
       const leaf = group.find(({ segments }) => segments.length === 1)?.leaf;
-      const below = group.flatMap((each) =>
+      const children = group.flatMap((each) =>
         each.segments.length === 1 ? [] : [{ ...each, segments: each.segments.slice(1) }],
       );
-      return [first, { leaf, below: groupBySegment(below) }] as const;
+      return [first, { leaf, children: groupBySegment(children) }] as const;
     }),
   );
 }

@@ -26,8 +26,8 @@ const NO_SUCH_FILE = Object.assign(new Error("no such file"), { code: "ENOENT" }
 
 /**
  * A faster file system for object reads. For each object, isomorphic-git calls `readFile` without a
- * path, stats the Git folder, tries a loose file and lists the packs. Done asynchronously and with
- * two new errors, that costs more than the read itself.
+ * path, stats the Git folder, tries a loose file and lists the packs. With asynchronous calls, and
+ * an `Error` created for each of the two failed reads, that costs more than reading the object.
  */
 const lookupFs = {
   promises: {

@@ -7,8 +7,9 @@ interface UnpackedObject {
 }
 
 /**
- * The open packs of a Git folder, and the objects last unpacked from them. Git stores similar files as chains of up to 50
- * deltas. isomorphic-git reuses their bases only while it indexes a pack, and otherwise unpacks the whole chain for each file.
+ * The open packs of a Git folder, and a cache of the objects last unpacked from them. Git stores
+ * similar files as chains of up to 50 deltas. isomorphic-git caches delta bases only while it
+ * indexes a pack, so without this cache it would unpack the whole chain for each file.
  */
 export class PackCache {
   /**

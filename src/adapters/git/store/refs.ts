@@ -54,7 +54,10 @@ export async function findRef(
   );
 }
 
-/** As in Argo CD, a partial version such as `1.2` is a name. Source: `MaxVersion` in its util/versions. */
+/**
+ * Whether a revision is a semver range. As in Argo CD, a partial version such as `1.2` is a branch
+ * or tag name instead. Source: `MaxVersion` in Argo CD's util/versions.
+ */
 function isRange(revision: string): boolean {
   return (
     !/^v?\d+(?:\.\d+){0,2}(?:[-+]\S+)?$/.test(revision) && parseVersionRange(revision) !== undefined

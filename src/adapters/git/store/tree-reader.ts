@@ -111,7 +111,8 @@ export class TreeReader {
     const previous = this.#folders.peek(this.#latestTreeByPath.get(folder.prefix) ?? "") ?? [];
     const entries = stored.map(
       (entry, index) =>
-        // Entries after an added or removed file are found by counting from the end.
+        // An added or removed file shifts the later entries, so also try the same position counted
+        // from the end.
         reuseIfUnchanged(previous[index], entry) ??
         reuseIfUnchanged(previous.at(index - stored.length), entry) ??
         toFolderEntry(entry, folder.prefix),

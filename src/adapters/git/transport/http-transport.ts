@@ -52,7 +52,8 @@ export class HttpTransport implements Transport {
   #isClosed = false;
   /** The repository's URL after a redirect. Later requests go there, as with Git itself. */
   #redirectedUrl: string | undefined;
-  #secrets: readonly string[] = [];
+  /** The credentials that were last sent, which `mask` removes from messages. */
+  #valuesToMask: readonly string[] = [];
 
   constructor(access: HttpAccess) {
     this.#access = access;
@@ -65,7 +66,7 @@ export class HttpTransport implements Transport {
   }
 
   mask(text: string): string {
-    return maskCredentials(text, this.#secrets);
+    return maskCredentials(text, this.#valuesToMask);
   }
 
   async close(): Promise<void> {
@@ -152,13 +153,13 @@ export class HttpTransport implements Transport {
       const authorization = await secrets.readAuthorization();
       if (authorization === undefined) return {};
       const [, value = ""] = authorization.split(" ");
-      this.#secrets = [value, String(Buffer.from(value, "base64")).replace(/^[^:]*:/, "")];
+      this.#valuesToMask = [value, String(Buffer.from(value, "base64")).replace(/^[^:]*:/, "")];
       return { authorization };
     }
     const token = await this.#access.readToken?.();
     if (token === undefined) return {};
     const userAndToken = `${this.#access.username ?? DEFAULT_USERNAME}:${token}`;
-    this.#secrets = [token, userAndToken];
+    this.#valuesToMask = [token, userAndToken];
     return { authorization: `Basic ${Buffer.from(userAndToken, "utf8").toString("base64")}` };
   }
 
@@ -222,7 +223,7 @@ function statusError(status: number, serverText: string, access: HttpAccess): So
       ? `the environment variable ${access.tokenEnv} (source.tokenEnv) is unset or empty`
       : undefined;
   switch (status) {
-    // Status 203 is treated as a sign-in page.
+    // Status 203 is treated like 401, because it is a server's sign-in page and not Git data.
     case 401:
     case 203:
       return isAnonymous(access)

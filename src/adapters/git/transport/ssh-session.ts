@@ -167,7 +167,7 @@ function sshError(url: string, stderr: string): SourceError {
       `${url}: the server's host key is unknown; get it with ssh-keyscan, check its fingerprint and add it to source.knownHostsFile`,
     );
   }
-  // `identity` is the file name of the key's private copy.
+  // `identity` is the temporary copy of the private key in ssh's working folder.
   if (stderr.includes('Load key "identity"')) {
     return new SourceError(
       "unauthorized",

@@ -18,7 +18,7 @@ interface SshAccess {
   readonly keyFile: string | undefined;
   /** The trusted host keys. If unset, ssh uses the user's and the system's known hosts. */
   readonly knownHostsFile: string | undefined;
-  /** If they name a Secret, it has both the key and the host keys. */
+  /** The Secrets that the source references. A `secretRef` replaces `keyFile` and `knownHostsFile`. */
   readonly secrets?: ServerSecrets;
   readonly checkAddresses?: AddressCheck;
   readonly workDir: string;

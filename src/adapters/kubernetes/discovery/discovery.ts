@@ -19,13 +19,14 @@ export interface KindQuery {
   readonly group: string;
   readonly kind: string;
   readonly version?: string | undefined;
+  /** The kind is usually not served, so a miss reloads discovery at most once a minute. */
   readonly isRare?: boolean;
 }
 
 const AGGREGATED_DISCOVERY_ACCEPT =
   "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json";
 
-/** A missing kind reloads discovery at most this often. */
+/** Lookups of a kind that is not in the cache (misses) reload discovery at most this often. */
 const MISS_RETRY_MS = 1_000;
 const RARE_MISS_RETRY_MS = 60_000;
 const MISSES_MAX = 1_000;

@@ -114,7 +114,7 @@ function keyOf(kind: Pick<DiscoveredKind, "group" | "version" | "kind">): string
 
 function readStatusSchema(root: Json | undefined): NonNullable<KindFacts["statusSchema"]> {
   const status = objectAt(root, "properties", "status");
-  // Whether the status may have fields that the schema does not declare.
+  // `isOpen` means that the status may have fields that the schema does not declare.
   const isOpen =
     valueAt(status ?? root, "x-kubernetes-preserve-unknown-fields") === true ||
     valueAt(status, "additionalProperties") !== undefined ||

@@ -122,8 +122,8 @@ function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
     return "conflict";
   }
   if (/may not be more than \d+ bytes/.test(message)) return "too-large";
-  // One immutable field is enough, because the other causes may be its side effects. The dry run
-  // before the object is recreated finds any that are real.
+  // One immutable field makes the whole error `immutable`, because the other causes may be side
+  // effects of it. If they are real, the dry run before the object is recreated reports them.
   return causes.some(({ message: causeMessage }) => isImmutableMessage(causeMessage))
     ? "immutable"
     : "invalid";

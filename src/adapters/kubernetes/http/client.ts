@@ -35,14 +35,14 @@ interface ApiClientOptions {
 }
 
 /** What a client shares with the clients derived from it. */
-interface Session {
+interface SharedConnection {
   readonly counts: { reads: number; writes: number; watches: number };
   readonly closed: AbortController;
   transport?: Transport;
 }
 
 interface DerivedOptions {
-  readonly session: Session;
+  readonly connection: SharedConnection;
   readonly slots?: RequestSlots;
   readonly user?: string;
   readonly retriesWritesLikeReads?: boolean;
@@ -54,8 +54,8 @@ interface DerivedOptions {
  */
 const READ_RETRIES = { triesMax: 11, waitMsMax: 60_000, totalMsMax: 60_000 };
 /**
- * The retry limits for writes. A longer wait could outlast the Lease or the gate that allowed the
- * write, so the caller must plan it again.
+ * The retry limits for writes. During a longer wait, the Lease could expire or the gate that
+ * allowed the write could close. So the write fails, and the caller plans it again.
  */
 const WRITE_RETRIES = { triesMax: 3, waitMsMax: 1_000, totalMsMax: 2_000 };
 const DEFAULT_WAIT_MS = 1_000;
@@ -64,7 +64,7 @@ export const RETRY_AFTER_MS_MAX = 600_000;
 /** Sends raw JSON to the API server as one identity, with retries. Only connection failures become errors. */
 export class ApiClient {
   readonly #options: ApiClientOptions;
-  readonly #session: Session;
+  readonly #connection: SharedConnection;
   readonly #slots: RequestSlots;
   readonly #user: string | undefined;
   readonly #retriesWritesLikeReads: boolean;
@@ -79,27 +79,31 @@ export class ApiClient {
 
   constructor(options: ApiClientOptions, derivedOptions?: DerivedOptions) {
     this.#options = options;
-    this.#session = derivedOptions?.session ?? {
+    this.#connection = derivedOptions?.connection ?? {
       counts: { reads: 0, writes: 0, watches: 0 },
       closed: new AbortController(),
     };
     this.#slots = derivedOptions?.slots ?? new RequestSlots(options.concurrency);
     this.#user = derivedOptions?.user;
     this.#retriesWritesLikeReads = derivedOptions?.retriesWritesLikeReads ?? false;
-    setMaxListeners(0, this.#session.closed.signal);
+    setMaxListeners(0, this.#connection.closed.signal);
   }
 
   /** A client on the same connections that acts as another user. */
   impersonating(user: string): ApiClient {
-    return new ApiClient(this.#options, { session: this.#session, slots: this.#slots, user });
+    return new ApiClient(this.#options, { connection: this.#connection, slots: this.#slots, user });
   }
 
   /**
-   * A client for Lease requests, which never queue behind a sync. Its writes are conditional, so
-   * they are retried as long as reads.
+   * A client for Lease requests. It has its own concurrency limit, so a renewal never queues behind
+   * the requests of a sync. Its writes are guarded by resource version, so they can safely use the
+   * longer retry limits of reads.
    */
   forLeases(): ApiClient {
-    return new ApiClient(this.#options, { session: this.#session, retriesWritesLikeReads: true });
+    return new ApiClient(this.#options, {
+      connection: this.#connection,
+      retriesWritesLikeReads: true,
+    });
   }
 
   /**
@@ -132,7 +136,7 @@ export class ApiClient {
         }
         return response;
       }
-      const { signal } = this.#session.closed;
+      const { signal } = this.#connection.closed;
       await delay(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
       if (signal.aborted) return response;
     }
@@ -147,7 +151,7 @@ export class ApiClient {
     const { path, idleMs, signal } = request;
     const credentials = await this.#options.credentials.get();
     const transport = this.#transportFor(credentials);
-    this.#session.counts.watches += 1;
+    this.#connection.counts.watches += 1;
     const stream = await transport.open(
       this.#encode({ method: "GET", path }, credentials),
       signal,
@@ -159,15 +163,15 @@ export class ApiClient {
     return stream;
   }
 
-  counts(): Readonly<Session["counts"]> {
-    return { ...this.#session.counts };
+  counts(): Readonly<SharedConnection["counts"]> {
+    return { ...this.#connection.counts };
   }
 
   /** Closes this client and those derived from it. */
   async close(): Promise<void> {
-    this.#session.closed.abort();
+    this.#connection.closed.abort();
     this.#options.credentials.close();
-    await this.#session.transport?.destroy();
+    await this.#connection.transport?.destroy();
   }
 
   async #sendAuthorized(request: ApiRequest): Promise<ApiResponse> {
@@ -190,7 +194,7 @@ export class ApiClient {
 
   async #sendOnce(request: ApiRequest, credentials: Credentials): Promise<ApiResponse> {
     const transport = this.#transportFor(credentials);
-    this.#session.counts[isRead(request) ? "reads" : "writes"] += 1;
+    this.#connection.counts[isRead(request) ? "reads" : "writes"] += 1;
     return transport.send(this.#encode(request, credentials), request);
   }
 
@@ -212,14 +216,14 @@ export class ApiClient {
   }
 
   #transportFor(credentials: Credentials): Transport {
-    const { closed, transport } = this.#session;
+    const { closed, transport } = this.#connection;
     if (closed.signal.aborted) {
       throw new ClusterError("unreachable", "the cluster connection is closed");
     }
     if (transport?.isCompatibleWith(credentials) === true) return transport;
-    this.#session.transport = new Transport(credentials);
+    this.#connection.transport = new Transport(credentials);
     void transport?.closeGracefully();
-    return this.#session.transport;
+    return this.#connection.transport;
   }
 }
 

@@ -221,7 +221,7 @@ async function* readChunks(body: AsyncIterable<unknown>, server: string): AsyncI
   }
 }
 
-/** A response whose body is parsed at its first use. That of most dry runs is never used. */
+/** A response whose body is parsed on first use, because the body of most dry runs is never read. */
 class UnparsedResponse implements ApiResponse {
   readonly status: number;
   readonly retryAfterMs: number | undefined;
@@ -239,7 +239,7 @@ class UnparsedResponse implements ApiResponse {
   }
 }
 
-/** Parses a JSON body. Plain text, as from a proxy or the server's own mux, becomes `message`. */
+/** Parses a JSON body. Plain text, as in a proxy's error or "404 page not found", becomes `message`. */
 function parseBody(text: string): JsonObject {
   const value = parseJson(text);
   return isJsonObject(value) ? value : { message: text.trim() };

@@ -12,12 +12,15 @@ export interface BulkReader {
 }
 
 /**
- * From this many reads of one kind and namespace, the names are listed first, which saves the reads
- * of missing objects.
+ * With at least this many objects to read in one kind and namespace, their names are listed first.
+ * Objects that are not in the list need no GET.
  */
 const LIST_THRESHOLD = 20;
 
-/** The same for a namespace that does not exist, where the list is short. */
+/**
+ * Replaces `LIST_THRESHOLD` for a namespace that does not exist, where the list is almost always
+ * empty.
+ */
 const NEW_NAMESPACE_LIST_THRESHOLD = 2;
 
 /** Reads the objects with bounded concurrency. An API error makes only that object `unreadable`. */
@@ -34,7 +37,8 @@ export async function readMany(
   async function findNamesIfUseful(group: readonly ObjectRef[]): Promise<Names> {
     const [sample] = group;
     if (sample === undefined || group.length < NEW_NAMESPACE_LIST_THRESHOLD) return undefined;
-    // The objects are listed even so, because they outlive a namespace whose finalizer was removed.
+    // A missing namespace still needs the list: its objects survive if its finalizer was removed by
+    // hand.
     const isUseful =
       group.length >= LIST_THRESHOLD ||
       (await namespaceReads.get(sample.id.namespace))?.kind === "absent";

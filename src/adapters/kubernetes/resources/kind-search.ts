@@ -24,9 +24,10 @@ interface SearchScope {
 }
 
 /**
- * Finds the kinds that have objects with a label, for many stacks at once, as on a first start.
- * Searches that arrive while one is running wait, and then share one search for the label with any
- * value. That rules out most kinds for all of them.
+ * Finds the kinds that have objects with a label. On a first start, many stacks search at once.
+ * Searches that arrive while another is running wait for it, and then share one search for the
+ * label with any value. Each of them then only has to list the kinds that the shared search did not
+ * find empty.
  */
 export class KindSearch {
   #runningSearch: Promise<unknown> | undefined;

@@ -9,9 +9,9 @@ import {
 import type { Selection } from "../../../ports/cluster-port.ts";
 
 /**
- * Reduces an item to what the cache keeps. Unfiltered watches of pods and `apps` kinds drop what
- * the rollout rules do not read. An object that is selected by name or label, such as a member of a
- * stack, is kept whole.
+ * Reduces an item to what the cache keeps. Unfiltered watches of pods and `apps` kinds drop the
+ * fields that the health and version checks do not read. An object that is selected by name or
+ * label, such as one that a stack applied, is kept whole.
  */
 export function trimForCache(item: JsonObject, selection: Selection): JsonObject {
   const { apiVersion, kind, labelSelector, name } = selection;
@@ -33,8 +33,9 @@ export function trimForCache(item: JsonObject, selection: Selection): JsonObject
 const EMPTY = Object.freeze({});
 
 /**
- * Replaces each part of a freshly parsed object by the equal part of a similar one, so that memory holds it once.
- * Objects of one kind mostly agree in their managedFields, labels and defaults. Modifies `fresh`, never `similar`.
+ * Saves memory by replacing each part of `fresh` with the equal part of `similar`. Objects of one
+ * kind mostly have the same managedFields, labels and defaults. Modifies `fresh`, which must be
+ * newly parsed, and never `similar`.
  */
 export function shareEqualParts(fresh: JsonObject, similar: JsonObject | undefined): JsonObject {
   const shared = share(fresh, similar);
@@ -42,24 +43,24 @@ export function shareEqualParts(fresh: JsonObject, similar: JsonObject | undefin
 }
 
 function share(fresh: unknown, similar: unknown): unknown {
-  // Equal strings may still be two copies.
+  // Return `similar`, because two equal strings may still be separate copies in memory.
   if (fresh === similar) return similar;
-  if (!isContainer(fresh)) return fresh;
+  if (!isMapOrList(fresh)) return fresh;
   const keys = Object.keys(fresh);
   if (keys.length === 0 && !Array.isArray(fresh)) return EMPTY;
   const other =
-    isContainer(similar) && Array.isArray(similar) === Array.isArray(fresh) ? similar : undefined;
+    isMapOrList(similar) && Array.isArray(similar) === Array.isArray(fresh) ? similar : undefined;
   let isEqual = other !== undefined;
   for (const key of keys) {
     const counterpart = other !== undefined && Object.hasOwn(other, key) ? other[key] : undefined;
-    const member = share(fresh[key], counterpart);
-    fresh[key] = member;
-    isEqual &&= member === counterpart;
+    const fieldValue = share(fresh[key], counterpart);
+    fresh[key] = fieldValue;
+    isEqual &&= fieldValue === counterpart;
   }
   return isEqual && Object.keys(other ?? {}).length === keys.length ? other : fresh;
 }
 
-function isContainer(value: unknown): value is Record<string, unknown> {
+function isMapOrList(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null;
 }
 
@@ -85,7 +86,10 @@ const KEPT_POD_STATUS_FIELDS = [
   "startTime",
 ];
 
-/** A pod with only what the rollout rules read: there are many of them, and most of a pod is its spec. */
+/**
+ * Reduces a pod to the fields that the health and version checks read. There are many pods, and
+ * most of each is its spec.
+ */
 export function trimPod(pod: JsonObject): JsonObject {
   const containers = listAt(pod, "spec", "containers").map(trimContainer);
   const initContainers = listAt(pod, "spec", "initContainers").map((each) =>
@@ -118,8 +122,8 @@ function trimContainer(container: Json): JsonObject {
 function pick(value: Json | undefined, keys: readonly string[]): JsonObject {
   if (!isJsonObject(value)) return {};
   const picked = keys.flatMap((key) => {
-    const member = value[key];
-    return member === undefined ? [] : [[key, member] as const];
+    const fieldValue = value[key];
+    return fieldValue === undefined ? [] : [[key, fieldValue] as const];
   });
   return Object.fromEntries(picked);
 }

@@ -13,32 +13,39 @@ interface PoolOptions {
   readonly client: ApiClient;
   readonly findKind: (selection: Selection) => Promise<DiscoveredKind | undefined>;
   readonly log: LogPort;
-  /** The number of namespaces that the stacks name, including those that have not started yet. */
+  /** The number of namespaces that the stacks use, including stacks that have not started yet. */
   readonly countNamespaces?: (() => number) | undefined;
 }
 
-interface Entry {
+interface PooledInformer {
   readonly informer: Informer;
   readonly handlers: Set<{ readonly onChange: WatchHandler }>;
   readonly stop: () => void;
 }
 
-/** The informers that one wider watch could feed. */
+/**
+ * Informers whose selections differ only in one filter (ApplySet, name or namespace). One shared
+ * watch without that filter can serve them all.
+ */
 interface InformerGroup {
   size: number;
   isShareable: boolean;
   watch?: SharedWatch;
+  /** The object that the group cached last. The next one shares its equal parts, to save memory. */
   readonly lastStored: { object?: JsonObject };
 }
 
 /**
- * Up to this many selections use separate watches. A wide watch also carries unneeded events, so it
- * is used only above this number.
+ * A group of up to this many informers uses separate watches, by the filter in which they differ. A
+ * shared watch also receives events that no informer needs, so only larger groups use one.
  */
 const SEPARATE_WATCHES_MAX = { applySet: 4, name: 8, namespace: 16 };
 
-/** Replaces those limits when the stacks have so many namespaces that more selections will follow. */
-const EARLY_WATCHES_MAX = 1;
+/**
+ * Replaces `SEPARATE_WATCHES_MAX` when the stacks use so many namespaces that groups will exceed it
+ * anyway, once all stacks have started.
+ */
+const SEPARATE_WATCHES_MAX_WITH_MANY_NAMESPACES = 1;
 
 /**
  * The informers of one API client. Equal selections share an informer, and similar ones share a
@@ -46,9 +53,9 @@ const EARLY_WATCHES_MAX = 1;
  */
 export class InformerPool {
   readonly #options: PoolOptions;
-  readonly #entries = new Map<string, Entry>();
-  /** Keyed by the kind and the `value` of the partition. */
-  readonly #byPartition = new Index<Informer>();
+  readonly #informersBySelection = new Map<string, PooledInformer>();
+  /** The informers by kind and by the ApplySet, name or namespace that they select. */
+  readonly #informersByPartition = new Index<Informer>();
   readonly #groups = new Map<string, InformerGroup>();
 
   constructor(options: PoolOptions) {
@@ -57,7 +64,7 @@ export class InformerPool {
 
   watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
     const { informer, handlers, stop } =
-      this.#entries.get(keyOf(selection)) ?? this.#start(selection);
+      this.#informersBySelection.get(keyOf(selection)) ?? this.#start(selection);
     const handler = { onChange };
     handlers.add(handler);
     if (informer.state().kind !== "syncing") {
@@ -75,25 +82,24 @@ export class InformerPool {
     };
   }
 
-  /** Tells the informers of an object's ApplySet and name that we have written it. */
+  /** Reports our own write to the informers that select the object by its ApplySet or by its name. */
   recordWrite(kind: string, object: JsonObject): void {
     for (const by of ["applySet", "name"] as const) {
-      for (const informer of this.#byPartition.get(`${kind} ${partitionValueOf(object, by)}`)) {
-        informer.recordWrite(object);
-      }
+      const key = `${kind} ${partitionValueOf(object, by)}`;
+      for (const informer of this.#informersByPartition.get(key)) informer.recordWrite(object);
     }
   }
 
   /** Retries the kinds that were not served. */
   retryUnservedKinds(): void {
-    for (const { informer } of this.#entries.values()) informer.retryIfUnserved();
+    for (const { informer } of this.#informersBySelection.values()) informer.retryIfUnserved();
   }
 
   stop(): void {
-    for (const { stop } of this.#entries.values()) stop();
+    for (const { stop } of this.#informersBySelection.values()) stop();
   }
 
-  #start(selection: Selection): Entry {
+  #start(selection: Selection): PooledInformer {
     const { client, findKind, log } = this.#options;
     const partition = partitionOf(selection);
     const { by, value, wideSelection } = partition;
@@ -101,12 +107,12 @@ export class InformerPool {
     const group = this.#groups.get(groupKey) ?? {
       size: 0,
       lastStored: {},
-      // Secrets that no stack uses should not reach this process.
+      // Never widen a watch to all Secrets: those that no stack uses should not reach this process.
       isShareable: wideSelection.kind !== "Secret" || wideSelection.labelSelector !== "",
     };
     this.#groups.set(groupKey, group);
     group.size += 1;
-    const handlers: Entry["handlers"] = new Set();
+    const handlers: PooledInformer["handlers"] = new Set();
     const informer = new Informer({
       client,
       selection,
@@ -122,19 +128,19 @@ export class InformerPool {
         for (const { onChange } of handlers) notify(onChange, key, log);
       },
     });
-    this.#byPartition.add(`${selection.kind} ${value}`, informer);
+    this.#informersByPartition.add(`${selection.kind} ${value}`, informer);
     const stop = (): void => {
-      this.#byPartition.delete(`${selection.kind} ${value}`, informer);
+      this.#informersByPartition.delete(`${selection.kind} ${value}`, informer);
       handlers.clear();
       informer.stop();
-      this.#entries.delete(keyOf(selection));
+      this.#informersBySelection.delete(keyOf(selection));
       group.size -= 1;
       if (group.size > 0) return;
       group.watch?.stop();
       this.#groups.delete(groupKey);
     };
     const entry = { informer, handlers, stop };
-    this.#entries.set(keyOf(selection), entry);
+    this.#informersBySelection.set(keyOf(selection), entry);
     return entry;
   }
 
@@ -145,7 +151,9 @@ export class InformerPool {
   ): boolean {
     if (by === "namespace" && (value === "" || !kind.isNamespaced)) return false;
     if (size > SEPARATE_WATCHES_MAX[by] || watch?.isStopped === false) return true;
-    if (size <= EARLY_WATCHES_MAX || !isWorthListing(by, wideSelection)) return false;
+    if (size <= SEPARATE_WATCHES_MAX_WITH_MANY_NAMESPACES || !isWorthListing(by, wideSelection)) {
+      return false;
+    }
     return (this.#options.countNamespaces?.() ?? 0) > SEPARATE_WATCHES_MAX.namespace;
   }
 

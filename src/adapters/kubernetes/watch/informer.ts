@@ -44,11 +44,17 @@ interface InformerOptions {
   readonly onChange: WatchHandler;
   readonly log: LogPort;
   readonly times?: WatchTimes;
-  /** A wider watch to use in place of the informer's own, if there is one. */
+  /**
+   * Returns a watch that several informers share, if this informer should use it instead of opening
+   * its own.
+   */
   readonly findSharedWatch?: (kind: DiscoveredKind) => Promise<SharedWatch | undefined>;
-  /** The informer's part of the wider watch. */
+  /** The ApplySet, name or namespace whose events this informer takes from the shared watch. */
   readonly partition?: string;
-  /** The object that was stored last. Informers that share it also share the equal parts of their objects. */
+  /**
+   * Holds the object that was cached last, by any informer with the same holder. The next object
+   * shares its equal parts with it, to save memory.
+   */
   readonly lastStored?: { object?: JsonObject };
 }
 
@@ -62,11 +68,17 @@ export class Informer implements ResourceWatch {
   readonly #edits = new EditHistory();
   #state: WatchState;
   #resourceVersion = "";
-  /** Replaces `#resourceVersion` after a wider watch has opened, which delivers only our own events. */
+  /**
+   * Replaces `#resourceVersion` while a shared watch is used. That watch delivers only the events
+   * of our selection, so it may have reached a newer version than our last event.
+   */
   #readSharedVersion: (() => string) | undefined;
-  /** Whether the next list must come from the server, because any running watch may be dead. */
+  /**
+   * Set by `relist`. The next list must then come from the server and not from a shared watch's
+   * cache, because that watch may be dead.
+   */
   #needsFreshList = false;
-  /** The version of our newest write to the selection since the last list. */
+  /** The resource version of our newest write to the selection since the last list. */
   #writtenVersion = "";
   #stream: WatchStream | undefined;
   /** Aborts the current list, watch or backoff. */
@@ -195,13 +207,14 @@ export class Informer implements ResourceWatch {
   }
 
   #replaceAll(objects: ReadonlyMap<ObjectKey, JsonObject>, resourceVersion: string): void {
-    const isNews = !this.#isUpToDate(objects);
+    const hasChanges = !this.#isUpToDate(objects);
     this.#readSharedVersion = undefined;
     this.#resourceVersion = resourceVersion;
     this.#writtenVersion = "";
     this.#startReconnectTimer();
-    // The watch of a quiet kind may be silent, and so list again and again. That must wake no stack.
-    if (!isNews) return;
+    // The watch of a kind that rarely changes may time out and list again repeatedly. An unchanged
+    // list must not trigger a pass.
+    if (!hasChanges) return;
     this.#objects.clear();
     for (const [key, object] of objects) this.#objects.set(key, object);
     this.#edits.forgetAll();
@@ -210,7 +223,10 @@ export class Informer implements ResourceWatch {
     this.#updateState(this.#state.kind === "unreadable" ? {} : SYNCED);
   }
 
-  /** Whether a list shows only what was known. It is news if it lacks a write of ours that no event showed. */
+  /**
+   * Whether a list matches the cache, so that handlers need not be called. Returns false if no
+   * event has confirmed our latest write yet, even when the objects are equal.
+   */
   #isUpToDate(objects: ReadonlyMap<ObjectKey, JsonObject>): boolean {
     const { kind, resourceVersion } = this.state();
     return (
@@ -332,13 +348,13 @@ export function notify(handler: WatchHandler, key: ObjectKey | undefined, log: L
   }
 }
 
-function isSameVersion(known: JsonObject | undefined, listed: JsonObject): boolean {
+function isSameVersion(cachedObject: JsonObject | undefined, listed: JsonObject): boolean {
   const version = resourceVersionOf(listed);
   return (
-    known !== undefined &&
+    cachedObject !== undefined &&
     version !== "" &&
-    resourceVersionOf(known) === version &&
-    uidOf(known) === uidOf(listed)
+    resourceVersionOf(cachedObject) === version &&
+    uidOf(cachedObject) === uidOf(listed)
   );
 }
 
@@ -349,7 +365,10 @@ function stackOf(error: unknown): string {
 /** Edits are kept for this many objects. The oldest entry is evicted. */
 const EDITED_OBJECTS_MAX = 1_000;
 
-/** The edits that individual writes made to the objects of one uninterrupted watch. */
+/**
+ * Records which fields each write removed or applied, for the objects of one uninterrupted watch. A
+ * later write can erase that evidence from the object itself.
+ */
 class EditHistory {
   readonly #editsByKey = new Map<ObjectKey, readonly WatchedEdit[]>();
 

@@ -3,7 +3,11 @@ import { type JsonObject, textAt } from "../../../core/model/object/json.ts";
 import { labelOf } from "../../../core/model/object/live-object.ts";
 import type { Selection } from "../../../ports/cluster-port.ts";
 
-/** One stack's part of a wider selection that several stacks can share. */
+/**
+ * A selection, split into a wide selection that several stacks can watch together and the one
+ * filter that narrows it again. For pods in `shop`, `wideSelection` is all pods, `by` is
+ * `namespace` and `value` is `shop`.
+ */
 export interface Partition {
   readonly by: "applySet" | "name" | "namespace";
   readonly value: string;
@@ -30,15 +34,15 @@ export function partitionOf(selection: Selection): Partition {
 }
 
 /**
- * Whether one wide list is worthwhile, although it also returns objects that no stack selects. For
- * watches by name, it is only for state ConfigMaps and Namespaces, where stacks usually select most
- * objects.
+ * Whether one list of the wide selection should replace a list per informer, although it also
+ * returns objects that no stack selects. For selections by name, this holds only for ConfigMaps
+ * (the stacks' state) and Namespaces, where the stacks usually select most objects.
  */
 export function isWorthListing(by: Partition["by"], { kind }: Selection): boolean {
   return by !== "name" || kind === "ConfigMap" || kind === "Namespace";
 }
 
-/** The `value` of the partition that an object is in. */
+/** The object's ApplySet, name or namespace, depending on `by`. */
 export function partitionValueOf(object: JsonObject, by: Partition["by"]): string {
   const value =
     by === "applySet" ? labelOf(object, CONTROL_KEYS.partOf) : textAt(object, "metadata", by);

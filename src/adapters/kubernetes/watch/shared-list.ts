@@ -6,30 +6,33 @@ import { shareEqualParts, trimForCache } from "./cached-object.ts";
 import { type Partition, partitionValueOf } from "./partitions.ts";
 
 /**
- * How long the remaining objects are kept after the last `take`. Most belong to stacks that are
- * still starting; the rest are of no use.
+ * How long the objects that no informer has taken are kept after the last `take`. Most belong to
+ * stacks that are still starting, and the rest are never needed.
  */
 const KEEP_MS = 60_000;
 
-/** The objects of a wide list, kept up to date until the informer of their partition takes them. */
+/**
+ * The objects of a list that several informers share, grouped into partitions by ApplySet, name or
+ * namespace. Each partition is kept up to date until its informer takes it as its initial list.
+ */
 export class SharedList {
-  readonly #by: Partition["by"];
-  /** One of the narrow selections, which decides what is kept of an object. */
+  readonly #partitionBy: Partition["by"];
+  /** The selection of one of the informers. It determines which fields of an object are cached. */
   readonly #selection: Selection;
-  /** `undefined` once the objects are dropped. */
+  /** The objects by partition. `undefined` after `drop`. */
   #partitions: Map<string, Map<ObjectKey, JsonObject>> | undefined = new Map();
-  readonly #takenValues = new Set<string>();
+  readonly #takenPartitions = new Set<string>();
   #lastStored: JsonObject | undefined;
   #dropTimer: NodeJS.Timeout | undefined;
 
   constructor(by: Partition["by"], selection: Selection) {
-    this.#by = by;
+    this.#partitionBy = by;
     this.#selection = selection;
   }
 
   set(object: JsonObject): void {
-    const value = partitionValueOf(object, this.#by);
-    if (this.#partitions === undefined || this.#takenValues.has(value)) return;
+    const value = partitionValueOf(object, this.#partitionBy);
+    if (this.#partitions === undefined || this.#takenPartitions.has(value)) return;
     const stored = shareEqualParts(trimForCache(object, this.#selection), this.#lastStored);
     const objects = this.#partitions.get(value) ?? new Map<ObjectKey, JsonObject>();
     this.#partitions.set(value, objects.set(objectKey(idOf(stored)), stored));
@@ -40,12 +43,15 @@ export class SharedList {
     this.#partitions?.get(value)?.delete(key);
   }
 
-  /** Hands out the objects of a partition, once. `undefined` means that the caller must list them. */
+  /**
+   * Removes and returns the objects of a partition. Returns `undefined` if they were already taken
+   * or dropped, and the caller must then list them itself.
+   */
   take(value: string): ReadonlyMap<ObjectKey, JsonObject> | undefined {
-    if (this.#partitions === undefined || this.#takenValues.has(value)) return undefined;
+    if (this.#partitions === undefined || this.#takenPartitions.has(value)) return undefined;
     const objects = this.#partitions.get(value) ?? new Map<ObjectKey, JsonObject>();
     this.#partitions.delete(value);
-    this.#takenValues.add(value);
+    this.#takenPartitions.add(value);
     this.dropLater();
     return objects;
   }
@@ -59,6 +65,6 @@ export class SharedList {
     clearTimeout(this.#dropTimer);
     this.#partitions = undefined;
     this.#lastStored = undefined;
-    this.#takenValues.clear();
+    this.#takenPartitions.clear();
   }
 }

@@ -19,20 +19,24 @@ import {
   type WatchTarget,
 } from "./watch-stream.ts";
 
+/** An informer that receives its events from a `SharedWatch`. */
 export interface Subscriber {
-  /** The `value` of its partition. */
+  /** The ApplySet, name or namespace that the subscriber selects. */
   readonly partition: string;
-  /** The version that it has reached so far. It never goes back to an older one without a fresh list. */
+  /** The resource version that the subscriber has reached. A shared list that is older is not used. */
   readonly version: string;
   /** Lists the subscriber's own selection, and returns the resource version of the list. */
   readonly list: () => Promise<string>;
-  /** Takes its part of the wide list in place of `list`. Absent if it needs a fresh list. */
+  /**
+   * Receives the subscriber's part of the shared list, which saves a call of `list`. Absent if the
+   * subscriber needs a fresh list from the server.
+   */
   readonly take?:
     | ((objects: ReadonlyMap<ObjectKey, JsonObject>, version: string) => void)
     | undefined;
-  /** @param readVersion The version up to which the subscriber has had all its events. */
+  /** @param readVersion Returns the resource version up to which all its events were delivered. */
   readonly onOpen: (readVersion: () => string) => void;
-  /** An event that is not selected is about an object that has left the partition. */
+  /** @param isSelected False if the object has just moved out of the subscriber's partition. */
   readonly onEvent: (event: WatchEvent, isSelected: boolean) => void;
 }
 
@@ -41,39 +45,38 @@ interface Subscription {
   readonly onEnd: () => void;
 }
 
-/**
- * The most events that are buffered while a subscriber lists. Beyond this, it has to start again.
- */
+/** The most events that are buffered while a subscriber lists. Beyond this, it has to list again. */
 const BACKLOG_MAX = 20_000;
 
 /**
- * The most objects in a wide list that is not limited to members. In a larger cluster, most are of
- * no stack, so each informer lists its own.
+ * The most objects in a shared list that is not limited to objects with the ApplySet label. In a
+ * larger list, most objects belong to no stack, so each informer lists its own selection instead.
  */
-const LISTED_MAX = 10_000;
+const SHARED_LIST_OBJECTS_MAX = 10_000;
 
 /**
- * One wide list and watch that feed many informers. Each starts from its part of the list or from a
- * list of its own, and receives the newer events of its partition. The watch ends at the first gap,
- * and its subscribers start again.
+ * One list and watch that serve many informers, each of which selects one partition: an ApplySet, a
+ * name or a namespace. An informer starts from its part of the shared list, or from a list of its
+ * own, and then receives the newer events of its partition. If events may have been missed, the
+ * watch ends and its subscribers start again.
  */
 export class SharedWatch {
   /** Resolves to false if RBAC or the server rules out this watch. Rejects on other errors. */
   readonly opened: Promise<boolean>;
-  readonly #by: Partition["by"];
+  readonly #partitionBy: Partition["by"];
   readonly #subscriptions = new Index<Subscription>();
   readonly #allSubscriptions = new Set<Subscription>();
   /** The ApplySet of each object. Unlike a name or a namespace, it can change. */
-  readonly #applySets = new Map<ObjectKey, string>();
+  readonly #applySetByObject = new Map<ObjectKey, string>();
   readonly #stopController = new AbortController();
-  #list: SharedList | undefined;
+  #sharedList: SharedList | undefined;
   /** The version of the last event that was delivered. */
   #version = "0";
   #error: Error | undefined;
 
-  /** @param sample One of the selections that it feeds. */
+  /** @param sample The selection of any one subscriber. It determines which fields are cached. */
   constructor(target: WatchTarget, by: Partition["by"], sample: Selection) {
-    this.#by = by;
+    this.#partitionBy = by;
     this.opened = new Promise((resolve, reject) => {
       this.#run(target, sample, resolve).then(
         () => this.stop(),
@@ -96,7 +99,7 @@ export class SharedWatch {
 
   stop(): void {
     this.#stopController.abort();
-    this.#list?.drop();
+    this.#sharedList?.drop();
     for (const { onEnd } of this.#allSubscriptions) onEnd();
   }
 
@@ -128,13 +131,13 @@ export class SharedWatch {
     this.#allSubscriptions.add(subscription);
     signal.addEventListener("abort", subscription.onEnd);
     try {
-      const objects = this.#list?.take(subscriber.partition);
-      const hasTaken =
+      const objects = this.#sharedList?.take(subscriber.partition);
+      const usesSharedList =
         objects !== undefined &&
         subscriber.take !== undefined &&
         !isAfter(subscriber.version, watchVersion);
-      if (hasTaken) subscriber.take(objects, watchVersion);
-      const startVersion = hasTaken ? watchVersion : await subscriber.list();
+      if (usesSharedList) subscriber.take(objects, watchVersion);
+      const startVersion = usesSharedList ? watchVersion : await subscriber.list();
       listVersion = startVersion;
       // A fresh list that is older than the watch means that the cluster was rebuilt or restored.
       if (isAfter(watchVersion, startVersion)) this.stop();
@@ -187,13 +190,19 @@ export class SharedWatch {
     }
   }
 
-  /** Lists the wide selection if that is worth it. @returns the version from which to watch. */
+  /**
+   * Fills the shared list, unless it would mostly hold objects that no stack selects.
+   *
+   * @returns the resource version from which to watch.
+   */
   async #start(target: WatchTarget, sample: Selection): Promise<string> {
     const { client, kind, selection } = target;
     const { signal } = this.#stopController;
-    if (this.#by !== "applySet") {
+    if (this.#partitionBy !== "applySet") {
       const { resourceVersion, count } = await probeList(target, signal);
-      if (!isWorthListing(this.#by, selection) || count > LISTED_MAX) return resourceVersion;
+      if (!isWorthListing(this.#partitionBy, selection) || count > SHARED_LIST_OBJECTS_MAX) {
+        return resourceVersion;
+      }
     }
     const { resourceVersion } = await listPages(client, {
       path: resourcePath(kind, selection),
@@ -201,27 +210,27 @@ export class SharedWatch {
       what: describeSelection(selection),
       signal,
       onStart: () => {
-        this.#list = new SharedList(this.#by, sample);
-        this.#applySets.clear();
+        this.#sharedList = new SharedList(this.#partitionBy, sample);
+        this.#applySetByObject.clear();
       },
       transform: (item) => {
         const object = { apiVersion: selection.apiVersion, kind: selection.kind, ...item };
-        this.#move(objectKey(idOf(object)), partitionValueOf(object, this.#by));
-        this.#list?.set(object);
+        this.#recordApplySet(objectKey(idOf(object)), partitionValueOf(object, this.#partitionBy));
+        this.#sharedList?.set(object);
         return STORED_ELSEWHERE;
       },
     });
-    this.#list?.dropLater();
+    this.#sharedList?.dropLater();
     return resourceVersion;
   }
 
   #deliver(event: WatchEvent): void {
     const { type, key, object } = event;
     if (type !== "BOOKMARK") {
-      const value = partitionValueOf(object, this.#by);
-      const previous = this.#move(key, type === "DELETED" ? undefined : value) ?? value;
-      this.#list?.delete(previous, key);
-      if (type !== "DELETED") this.#list?.set(object);
+      const value = partitionValueOf(object, this.#partitionBy);
+      const previous = this.#recordApplySet(key, type === "DELETED" ? undefined : value) ?? value;
+      this.#sharedList?.delete(previous, key);
+      if (type !== "DELETED") this.#sharedList?.set(object);
       if (previous !== value) {
         for (const { onEvent } of this.#subscriptions.get(previous)) onEvent(event, false);
       }
@@ -230,19 +239,23 @@ export class SharedWatch {
     this.#version = event.resourceVersion;
   }
 
-  /** Records an object's ApplySet. @returns the one before. */
-  #move(key: ObjectKey, applySet: string | undefined): string | undefined {
-    if (this.#by !== "applySet") return undefined;
-    const previous = this.#applySets.get(key);
-    if (applySet === undefined) this.#applySets.delete(key);
-    else if (applySet !== previous) this.#applySets.set(key, applySet);
+  /** Records an object's current ApplySet, and returns its previous one. */
+  #recordApplySet(key: ObjectKey, applySet: string | undefined): string | undefined {
+    if (this.#partitionBy !== "applySet") return undefined;
+    const previous = this.#applySetByObject.get(key);
+    if (applySet === undefined) this.#applySetByObject.delete(key);
+    else if (applySet !== previous) this.#applySetByObject.set(key, applySet);
     return previous;
   }
 }
 
+/** The placeholder that `listPages` collects for each item, because `SharedList` keeps the objects. */
 const STORED_ELSEWHERE = {};
 
-/** The version of a list, and its length. The server gives no length for a list with a label selector. */
+/**
+ * Lists one item to learn the current resource version and the number of objects. With a label
+ * selector the server reports no number, and `count` is 1.
+ */
 async function probeList(
   { client, kind, selection }: WatchTarget,
   signal: AbortSignal,

@@ -56,7 +56,8 @@ export interface WatchListener {
 }
 
 /**
- * The events that follow one list, over as many watch requests as can resume each other.
+ * The watch events that follow one list. Each watch request resumes from the last resource version
+ * of the previous one.
  *
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
  */

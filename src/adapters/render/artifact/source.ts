@@ -17,7 +17,10 @@ import { unpackArtifact } from "../build/archive.ts";
 import { DownloadCache } from "../remote/cache.ts";
 import type { Registry } from "../remote/registry.ts";
 
-/** The active revision, and the one that replaces it. Others are unpacked again from the disk. */
+/**
+ * Two revisions stay unpacked in memory: the active one and the one that replaces it. Any other is
+ * unpacked again from the download cache.
+ */
 const UNPACKED_REVISIONS_MAX = 2;
 const KNOWN_BLOBS_MAX = 200_000;
 
@@ -46,7 +49,7 @@ export class ArtifactSource implements SourcePort {
     ignoreFetchAbort: true,
     fetchMethod: async (commit) => withSourceErrors(async () => this.#unpack(commit)),
   });
-  /** A commit that has the blob. */
+  /** For each blob id, a commit that contains the blob. */
   readonly #commitsByBlob = new LRUCache<string, string>({ max: KNOWN_BLOBS_MAX });
 
   constructor(options: Options) {

@@ -16,7 +16,7 @@ const DEPENDENCY_ARCHIVE = /\/charts\/[^/]+\.tgz$/;
 /** How deep archives are unpacked inside other archives. */
 const NESTING_MAX = 8;
 
-/** The files with each archive in a `charts/` folder replaced by its content. */
+/** Replaces each chart archive in a `charts/` folder with the files in it, recursively. */
 export function unpackCharts(
   files: ReadonlyMap<string, Buffer>,
   depth = 0,

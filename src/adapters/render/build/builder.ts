@@ -24,8 +24,8 @@ import { rejectRenderedPointers } from "./lfs.ts";
 
 const CONCURRENT_BUILDS_MAX = 2;
 /**
- * Limits the builds of all stacks together, because their programs share the pod's memory. A build
- * that takes long lets another start, so that it holds only its own stack.
+ * Limits the concurrent builds of all stacks together, because helm and kustomize share the pod's
+ * memory. A slow build gives up its slot, so that it does not delay other stacks.
  */
 const PROCESS_SLOTS = new Slots({ count: 3, slowMs: 5_000, slowMax: 5 }, (...timer) =>
   createSystemClock().after(...timer),
@@ -44,7 +44,10 @@ interface Build {
   /** The program's arguments. Paths are relative to the scratch folder. */
   readonly args: readonly string[];
   readonly inputs: BuildInputs;
-  /** Whether the build renders Helm templates. It then runs twice, to detect generated values. */
+  /**
+   * Whether the build renders Helm templates. It then runs twice, to detect values that differ on
+   * each render, such as random passwords.
+   */
   readonly hasTemplates: boolean;
   /** Whether the inputs are the output of a build that had secrets. */
   readonly holdsSecrets?: boolean;
@@ -66,16 +69,19 @@ export interface Connection {
   readonly env: Variables;
   /** The values of the Secrets that the program has read. */
   readonly secrets: ReadonlySet<string>;
-  /** Whether it has read a Secret that is not part of its own output. */
+  /** Whether the program has read a Secret that does not belong to the chart's own release. */
   readonly hasForeignSecrets: boolean;
-  /** The first error in serving the program. It explains a failure better than the program does. */
+  /**
+   * The first error in answering the program's requests. It is reported instead of the program's
+   * own, less specific error.
+   */
   readonly error: Error | undefined;
   close(): Promise<void>;
 }
 
 /** A build with its files loaded. */
 interface LoadedBuild extends Build {
-  /** The files as they are stored. */
+  /** The files as they are stored in Git, still encrypted. */
   readonly files: Files;
   readonly decrypted: Files;
   readonly connection?: Connection | undefined;
@@ -85,7 +91,7 @@ interface LoadedBuild extends Build {
 export class Builder {
   readonly #host: Host;
   readonly #sops: Pick<Sops, "decrypt">;
-  readonly #versions = new Map<string, string>();
+  readonly #versionByProgram = new Map<string, string>();
   readonly #queue = pLimit(CONCURRENT_BUILDS_MAX);
 
   constructor(host: Host, sops: Pick<Sops, "decrypt">) {
@@ -97,15 +103,15 @@ export class Builder {
     return findProgram(program, this.#host.variables, where);
   }
 
-  /** What `<program> version --short` prints, or nothing if that fails. It is cached. */
+  /** The cached output of `<program> version --short`, or an empty string if the command fails. */
   async readVersion(path: string, where: string): Promise<string> {
-    const known = this.#versions.get(path);
-    if (known !== undefined) return known;
+    const cachedVersion = this.#versionByProgram.get(path);
+    if (cachedVersion !== undefined) return cachedVersion;
     const { timeoutMs } = this.#host;
     const args = ["version", "--short"];
     const result = await runProgram({ path, args, cwd: "/", env: {}, timeoutMs, where });
     const version = result.ok ? String(result.output).trim() : "";
-    this.#versions.set(path, version);
+    this.#versionByProgram.set(path, version);
     return version;
   }
 
@@ -114,14 +120,15 @@ export class Builder {
       const { lfsPointers, ...loaded } = await this.#load(build);
       const { results, connection } = await this.#runConnected({ ...build, ...loaded }, false);
       if (connection?.error !== undefined) throw connection.error;
-      const secrecy = describeSecrets(loaded, connection);
+      const secretFields = describeSecrets(loaded, connection);
       const texts: string[] = [];
       for (const result of results) {
         if (!result.ok) {
-          const isShown =
+          const mayShowMessage =
             build.holdsSecrets !== true &&
-            (!secrecy || (await this.#failsAlike(build, loaded.files, result.stderr)));
-          throw buildError(build, result.stderr, isShown);
+            (!secretFields ||
+              (await this.#failsTheSameWithoutSecrets(build, loaded.files, result.stderr)));
+          throw buildError(build, result.stderr, mayShowMessage);
         }
         texts.push(result.output.toString());
       }
@@ -131,14 +138,14 @@ export class Builder {
         path: build.where,
         text,
         isBuilt: true,
-        hasExternalInputs: secrecy !== undefined || build.hasTemplates,
+        hasExternalInputs: secretFields !== undefined || build.hasTemplates,
         ...(secondText === text ? {} : { secondText }),
         hashInputs: findHashInputs(
           new Map([...loaded.files, ...loaded.decrypted]),
-          secrecy?.areSecretsGenerated === true ? [] : (secrecy?.secrets ?? []),
+          secretFields?.areSecretsGenerated === true ? [] : (secretFields?.secrets ?? []),
           texts,
         ),
-        ...secrecy,
+        ...secretFields,
       };
     });
   }
@@ -152,7 +159,7 @@ export class Builder {
    * Whether the build fails with the same message without its secrets. If not, the message may quote
    * a secret in a form that masking misses: truncated, escaped or encoded.
    */
-  async #failsAlike(build: Build, files: Files, message: string): Promise<boolean> {
+  async #failsTheSameWithoutSecrets(build: Build, files: Files, message: string): Promise<boolean> {
     const args = build.args.map((each) =>
       each.startsWith("--set") ? build.inputs.withoutSecrets(each) : each,
     );
@@ -243,7 +250,11 @@ export class Builder {
   }
 }
 
-/** The secrets that went into a build, or `undefined` if nothing was decrypted or looked up. */
+/**
+ * Describes the secret values that went into a build, or returns `undefined` if there are none.
+ * `openSecrets` are those that also occur unencrypted in the files. `areSecretsGenerated` means
+ * that all come from the release's own Secrets.
+ */
 function describeSecrets(
   loaded: { readonly files: Files; readonly decrypted: Files; readonly secrets: readonly string[] },
   connection: Connection | undefined,
@@ -256,7 +267,7 @@ function describeSecrets(
 }
 
 /** How Helm reports a template's `fail` or `required`, whose message says what the chart needs. */
-const CHART_REFUSAL = /^execution error at \(/;
+const TEMPLATE_FAILURE = /^execution error at \(/;
 
 /** How Helm reports a schema that it could not load, as happens with `UNREACHABLE_PROXY`. */
 const REMOTE_SCHEMA = /specifications of the schema.*\bGet "https?:\/\//s;
@@ -264,9 +275,9 @@ const REMOTE_SCHEMA = /specifications of the schema.*\bGet "https?:\/\//s;
 /** A values schema refers to a URL. A build cannot download it. */
 export class RemoteSchemaError extends RenderError {}
 
-function buildError(build: Build, message: string, isShown: boolean): RenderError {
+function buildError(build: Build, message: string, mayShowMessage: boolean): RenderError {
   const name = basename(build.program);
-  const shownMessage = isShown
+  const shownMessage = mayShowMessage
     ? message.slice(-MESSAGE_LENGTH_MAX)
     : "the message is hidden because it may contain secret values";
   const where = build.locate?.(message) ?? build.where;
@@ -282,7 +293,9 @@ function buildError(build: Build, message: string, isShown: boolean): RenderErro
     where,
     what: `${name} failed: ${shownMessage}`,
     expected:
-      isShown && CHART_REFUSAL.test(message) ? "" : `files that "${name} ${build.args[0]}" accepts`,
+      mayShowMessage && TEMPLATE_FAILURE.test(message)
+        ? ""
+        : `files that "${name} ${build.args[0]}" accepts`,
   });
 }
 

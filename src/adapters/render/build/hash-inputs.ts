@@ -9,8 +9,9 @@ const VALUES = /(?<!\/Chart)\.(?:ya?ml|json)$/;
 const CALLS_HASH = /\b(?:htpasswd|bcrypt)\b/;
 
 /**
- * The strings of a build's values, and of the templates that call a hash function, if its output
- * has a salted hash. One of them is usually the password. Values that override others come first.
+ * Collects the strings that may be the password behind a salted hash (bcrypt) in a chart's output.
+ * They are the chart's values and the literals of templates that call a hash function. Values that
+ * override others come first. Returns `undefined` if both renders are equal or have no such hash.
  *
  * @param secrets The values that were decrypted or looked up.
  */

@@ -33,11 +33,17 @@ export type InputHandling = "copy" | "decrypt" | "decrypt-template" | "unpack";
 export type Files = ReadonlyMap<string, Buffer>;
 
 interface LoadedInputs {
-  /** The contents as stored in Git, or with placeholders for the secrets of the settings. */
+  /**
+   * The contents as stored in Git. In generated files, secret values from the stack's settings are
+   * replaced by placeholders.
+   */
   readonly files: Files;
   readonly decrypted: Files;
   readonly secrets: readonly string[];
-  /** Git LFS pointers among a chart's images and documents, which most templates do not read. By path in the repository. */
+  /**
+   * The Git LFS pointers among a chart's images and documents, by path in the repository. They are
+   * an error only if a template copies them into the output.
+   */
   readonly lfsPointers: Files;
 }
 
@@ -53,20 +59,24 @@ export class BuildInputs {
   readonly #textPaths = new Set<string>();
   readonly #secrets: readonly string[];
 
-  /** @param secrets The secret values that the stack's settings put into texts and arguments. */
+  /**
+   * @param secrets Secret values in the stack's settings, which may occur in generated files and
+   * arguments.
+   */
   constructor(where: string, secrets: readonly string[] = []) {
     this.#where = where;
     this.#secrets = secrets;
   }
 
-  /** A text or argument with placeholders for the secrets of the settings. */
+  /** Replaces the secret values from the stack's settings with placeholders. */
   withoutSecrets(text: string): string {
     const escaped = this.#secrets.map((each) => JSON.stringify(each).slice(1, -1));
     return hideSecrets(text, [...this.#secrets, ...escaped]);
   }
 
   add(path: string, file: TreeFile, handling: InputHandling = "copy"): void {
-    // A chart that is used twice copies its folder again, including a values file that must be decrypted.
+    // A chart that is used twice has its folder added again. That must not turn a values file that
+    // is marked for decryption into a plain copy.
     if (this.#files.get(path)?.handling === "decrypt") return;
     this.#files.set(path, { file, handling });
     if (this.#files.size > FILES_MAX) throw this.#tooLargeError(`${FILES_MAX} files`);
@@ -128,7 +138,7 @@ export class BuildInputs {
           totalBytes += part.length;
           if (totalBytes > MIB_MAX * 2 ** 20) throw this.#tooLargeError(`${MIB_MAX} MiB`);
           const partPath = posix.join(path, name);
-          // A file that was added on its own replaces the archive's.
+          // A file that was added separately overrides the file at the same path in the archive.
           if (partPath === path || !this.#files.has(partPath)) files.set(partPath, part);
         }
         const plaintext = handling.startsWith("decrypt")
@@ -185,7 +195,7 @@ export class BuildInputs {
 
 /**
  * Escapes `{{` in decrypted lines, so that Go templates print them unchanged. Lines that were never
- * encrypted keep their actions.
+ * encrypted keep their template actions.
  */
 function escapeTemplate(encrypted: Buffer, plaintext: Buffer): Buffer {
   const storedLines = new Set(

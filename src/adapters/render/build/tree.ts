@@ -54,7 +54,10 @@ function indexEntries(entries: readonly TreeEntry[]): Index {
 export class Tree {
   /** All renders of a commit share one index. */
   static readonly #indexOf = memoize(indexEntries);
-  /** The files that were found or missed, and the folders that were listed. */
+  /**
+   * The paths that were looked up, whether they exist or not, and the folders that were listed. A
+   * change to any of them can change the render.
+   */
   readonly accessedPaths = new Set<string>();
   readonly #blobs: Blobs;
   readonly #entries: Index["entries"];

@@ -24,7 +24,7 @@ interface Options {
   readonly args: readonly string[];
   readonly capabilities: Capabilities;
   readonly lookups: LookupPort;
-  /** Whether a value is written in the chart or its values files, and so is no secret. */
+  /** Whether a value occurs in the chart or its values files, and so need not be masked. */
   readonly isInChart: (value: string) => boolean;
   readonly hidesSecrets: boolean;
 }
@@ -41,7 +41,10 @@ export class HelmApiServer implements Connection {
   error: Error | undefined;
   readonly #options: Options;
   readonly #kindsByVersion: ReadonlyMap<string, readonly string[]>;
-  /** Keeps out other local processes. Helm sends no token over plain HTTP, so it is in the path. */
+  /**
+   * A random path prefix that keeps out other local processes. It replaces a token, which Helm does
+   * not send over plain HTTP.
+   */
   readonly #prefix = `/${randomUUID()}`;
   readonly #server = createServer(({ method, url = "" }, response) => {
     const [path = ""] = url.split("?");
@@ -156,8 +159,8 @@ function describeGroups(apiVersions: readonly string[]): JsonObject {
 }
 
 /**
- * Each kind is served as a namespaced resource of the same name, so that a request's path repeats
- * the arguments of `lookup`.
+ * Serves each kind as a namespaced resource that is named after the kind. The path of Helm's
+ * request then contains exactly the kind, namespace and name that were passed to `lookup`.
  */
 function describeResources(groupVersion: string, kinds: readonly string[]): JsonObject {
   const resources = kinds.map((kind) => ({ kind, name: kind.toLowerCase(), namespaced: true }));

@@ -45,7 +45,7 @@ export async function addChart(collector: Collector, location: ChartLocation): P
   return chart.value;
 }
 
-/** @returns what it has added from the repository. */
+/** Adds a chart and its dependencies. Returns the files and folders that came from the repository. */
 async function addWithDependencies(
   collector: Collector,
   location: ChartLocation,
@@ -58,21 +58,22 @@ async function addWithDependencies(
   function isIgnored({ buildPath, isFolder }: Entry): boolean {
     return rules(buildPath.slice(location.buildPath.length + 1), isFolder);
   }
-  const own = await addFolder(collector, { ...location, ancestors: [] }, isIgnored);
+  const ownEntries = await addFolder(collector, { ...location, ancestors: [] }, isIgnored);
   const local = await addDependencies(collector, { ...location, ancestors }, chart);
-  // Helm packs a `file://` dependency, which hides its files from these rules. Here it stays a folder,
-  // so Helm must not apply them again. Otherwise the file is kept, because templates can read it.
+  // `helm dependency build` would pack a `file://` dependency, which hides its files from the top
+  // chart's .helmignore. Here the dependency stays a folder, so if a rule matches one of its files,
+  // Helm gets an empty .helmignore. Otherwise the original is kept, because templates can read it.
   const ignorePath = posix.join(location.buildPath, ".helmignore");
-  const isTop = location.ancestors === undefined;
+  const isTopChart = location.ancestors === undefined;
   if (
-    isTop &&
+    isTopChart &&
     inputs.repositoryPathOf(ignorePath) !== undefined &&
     ignoreFile !== undefined &&
     local.some(isIgnored)
   ) {
     inputs.add(ignorePath, { ...ignoreFile, read: async () => Buffer.alloc(0) });
   }
-  return [...own, ...local];
+  return [...ownEntries, ...local];
 }
 
 /** @returns the files and folders of the `file://` dependencies. */
@@ -94,10 +95,10 @@ async function addDependencies(
       continue;
     }
     const local = await findLocalChart(tree, folder, dependency, localCharts);
-    const namesakes = localCharts.filter((each) => each.name === name);
-    if (namesakes.some((each) => each.folder === local.folder)) continue;
+    const sameNameCharts = localCharts.filter((each) => each.name === name);
+    if (sameNameCharts.some((each) => each.folder === local.folder)) continue;
     localCharts.push(local);
-    const buildPath = namesakes.length === 0 ? path : `${path}@${namesakes.length}`;
+    const buildPath = sameNameCharts.length === 0 ? path : `${path}@${sameNameCharts.length}`;
     const location = { folder: local.folder, buildPath, ancestors };
     entries.push(
       [{ buildPath, isFolder: true }],
@@ -141,7 +142,7 @@ async function addFolder(
 
 /**
  * Decrypts only a chart's templates and its values.yaml. A chart often also holds the encrypted
- * values of other environments, whose keys we lack.
+ * values of other environments, whose keys this agent does not have.
  */
 function handlingOf(
   name: string,

@@ -16,7 +16,7 @@ interface ChartVersion {
   readonly version: string;
 }
 
-/** Its `version` is the one in the lock file, or else the range. */
+/** A chart's dependency. `version` is the version in the lock file, or else the same as `range`. */
 interface Dependency extends ChartVersion {
   readonly repository: string;
   readonly range: string;
@@ -37,10 +37,11 @@ export async function readChartFile(tree: Tree, folder: string, name: string): P
 }
 
 /**
- * The dependencies that are not in `charts/` yet.
+ * The dependencies that are not vendored in `charts/` yet.
  *
- * @throws {RenderError} if a copy there does not fit its dependency. `helm template` would drop the
- * alias without a word, and the objects under that name would be pruned.
+ * @throws {RenderError} if a vendored chart's version does not satisfy its dependency. `helm
+ * template` would silently ignore the dependency's alias, and the objects that are named after the
+ * alias would be pruned.
  */
 export async function listMissingDependencies(
   tree: Tree,
@@ -59,7 +60,7 @@ export async function listMissingDependencies(
     const copies = vendoredCharts.filter((each) => each.name === name);
     // Without a repository, Helm itself reports that the chart is missing.
     if (copies.length === 0) return repository !== "";
-    if (copies.some(({ version }) => fitsCopy(version, dependency))) return false;
+    if (copies.some(({ version }) => satisfiesDependency(version, dependency))) return false;
     const what = `the copy of ${name} in charts/ does not have version ${range}`;
     throw new RenderError({ where, what, expected: "an up-to-date copy, or none" });
   });
@@ -87,16 +88,19 @@ export async function findLocalChart(
     const expected = `a dependency whose name and version match ${file.path}`;
     throw new RenderError({ where, what, expected });
   }
-  const twin = siblings.find((each) => each.name === name && each.version === version);
-  if (twin !== undefined && twin.folder !== folder) {
-    const what = `${twin.folder} and ${folder} both have ${name} ${version}`;
+  const duplicateChart = siblings.find((each) => each.name === name && each.version === version);
+  if (duplicateChart !== undefined && duplicateChart.folder !== folder) {
+    const what = `${duplicateChart.folder} and ${folder} both have ${name} ${version}`;
     throw new RenderError({ where, what, expected: "another name or version for one of them" });
   }
   return { name, version, folder, file };
 }
 
-/** Without an alias, Helm also renders a prerelease of a version in the range correctly. */
-function fitsCopy(version: string, { range, hasAlias }: Dependency): boolean {
+/**
+ * Whether a vendored chart's version satisfies a dependency. Without an alias, Helm also renders a
+ * prerelease of a version in the range correctly, so that is accepted too.
+ */
+function satisfiesDependency(version: string, { range, hasAlias }: Dependency): boolean {
   const candidates = hasAlias ? [version] : [version, version.replace(/-.*/, "")];
   return candidates.some((each) => isInRange(each, range) !== false);
 }

@@ -3,7 +3,10 @@ import type { Builder } from "../build/builder.ts";
 import { BuildInputs } from "../build/inputs.ts";
 import { HELM } from "./program.ts";
 
-/** Renders a chart that Lockstep has written itself. Helm gets no cluster, network or environment. */
+/**
+ * Renders a chart that Lockstep generated to evaluate Go templates. Helm gets no cluster, network
+ * or environment.
+ */
 export async function renderGeneratedChart(
   builder: Builder,
   files: ReadonlyMap<string, string>,

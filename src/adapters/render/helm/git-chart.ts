@@ -18,7 +18,7 @@ const where = PUBLISHED_CHART_FOLDER;
 /** The stack's keys must not decrypt the files of another repository. */
 const NO_DECRYPTION = { decrypt: async () => undefined };
 
-/** The version with the commit that its revision names now. */
+/** Resolves a chart's Git revision to `<revision>@<commit>`, unless it already names a commit. */
 export async function resolveGitVersion(
   { repository, version }: PublishedChart,
   repositories: Repositories,
@@ -28,7 +28,10 @@ export async function resolveGitVersion(
   return `${version}@${await repositories.follow(revision, where, async (each) => each.findTip())}`;
 }
 
-/** Packs a chart from a folder of another Git repository, with its dependencies. Its version must be resolved. */
+/**
+ * Packs a chart from a folder of another Git repository, with its dependencies. `version` must come
+ * from `resolveGitVersion`.
+ */
 export function packGitChart(
   { repository, name, version }: PublishedChart,
   {

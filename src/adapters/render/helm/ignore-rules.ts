@@ -44,7 +44,8 @@ function compileGlob(glob: string): RegExp | undefined {
     (part, escaped?: string, negation?: string, members?: string) => {
       if (members !== undefined) return `[${negation}${members.replace(/\\.|[^-]/gsu, literal)}]`;
       if (escaped !== undefined) return literal(part);
-      // A lone bracket or backslash is an error in Go, and stays one.
+      // An unmatched bracket or backslash is an error in Go. It becomes "(", so that the regular
+      // expression is invalid too.
       return { "*": "[^/]*", "?": "[^/]", "[": "(", "\\": "(" }[part] ?? literal(part);
     },
   );

@@ -8,7 +8,10 @@ export const HELM: Program = { names: ["helm"], installUrl: "https://helm.sh/doc
 /** The Kubernetes minor version that charts are rendered for when there is no cluster. */
 const ASSUMED_MINOR = 34;
 
-/** The capabilities that a chart sees. Argo CD drops a suffix of the version, such as `+k3s1`. */
+/**
+ * Applies the stack's `kubeVersion` and `apiVersions` overrides to the cluster's capabilities. With
+ * `templateOnly`, a version suffix such as `+k3s1` is dropped, as in Argo CD.
+ */
 export function withOverrides(capabilities: Capabilities, settings: HelmOptions): Capabilities {
   const { kubeVersion = capabilities.kubeVersion, apiVersions = capabilities.apiVersions } =
     settings;

@@ -22,12 +22,14 @@ import { packGitChart, resolveGitVersion } from "./git-chart.ts";
 import { isInRange } from "./version-range.ts";
 import { chartFileOf, withVersionSuffix } from "./version-suffix.ts";
 
-/** Opens downloads that may use this repository's host, besides those of `source.allowHosts`. */
+/** Returns a downloader that may use this repository's host, in addition to `source.allowHosts`. */
 type DownloadsFrom = (repository: string) => Downloads;
 
 /**
- * Allows the host of a published chart, which the administrator wrote. Only that chart's downloads
- * get these settings, so that a commit cannot use the host or its credentials.
+ * Adds the host of a published chart to the allowed hosts. A published chart is one that
+ * `helm.chart` names in a Helm repository, OCI registry or other Git repository. The administrator
+ * configured that host, but only for this chart, so the result must not be used for downloads that
+ * a commit names.
  */
 export function withRepositoryHost(remotes: RemoteSettings, repository: string): RemoteSettings {
   const host = checkExternalHost(repository.split("/")[2] ?? "");
@@ -60,7 +62,8 @@ export async function resolveVersion(
     if (!(error instanceof RenderError) || !chart.repository.startsWith("oci:")) throw error;
     const prefixed = await findPrefixedTag(chart, downloads);
     if (prefixed !== undefined) return prefixed;
-    // A name such as `1.2` or `20260101` is a tag if no version is in that range.
+    // A name such as `1.2` or `20260101` is also a valid range. No version matched it, so try it as
+    // a tag.
     if (!/^v?\d[\d.]*(?:-|$)/.test(chart.version)) throw error;
     return await resolveTag();
   }
@@ -72,7 +75,8 @@ async function findPrefixedTag(
   downloads: Downloads,
 ): Promise<string | undefined> {
   const tags = await downloads.listTags(chart, PUBLISHED_CHART_FOLDER).catch((error: unknown) => {
-    // Helm has just sent the same request, and its error is reported.
+    // Ignore the error: Helm has just failed on the same request, and the caller reports that
+    // failure.
     if (!(error instanceof RenderError)) throw error;
     return [];
   });

@@ -15,7 +15,7 @@ import type { Downloads } from "../remote/downloads.ts";
 const SCHEMAS_MAX = 100;
 
 /** The address that Helm gives a chart's own schema. */
-const OWN_URL = "file:///values.schema.json";
+const CHART_SCHEMA_URL = "file:///values.schema.json";
 
 /** Helm's validator has the meta-schemas built in. */
 const REMOTE_URL = /^https?:\/\/(?!json-schema\.org\/)/;
@@ -55,7 +55,7 @@ export async function embedRemoteSchemas(files: Files, source: Source): Promise<
     const embedded = await downloadReferenced(schema, source);
     if (embedded.size === 0) return bytes;
     const definitions = { ...objectAt(schema, "definitions"), ...Object.fromEntries(embedded) };
-    return Buffer.from(JSON.stringify({ ...withBase(schema), definitions }));
+    return Buffer.from(JSON.stringify({ ...withRefInAllOf(schema), definitions }));
   });
 }
 
@@ -65,7 +65,7 @@ async function downloadReferenced(
 ): Promise<ReadonlyMap<string, JsonObject>> {
   const links: Links = { referenced: new Set(), defined: new Set() };
   const embedded = new Map<string, JsonObject>();
-  collectLinks(root, OWN_URL, links);
+  collectLinks(root, CHART_SCHEMA_URL, links);
   for (const url of links.referenced) {
     if (links.defined.has(url)) continue;
     const schema = parseJson(String(await downloads.schema(url, where).read()));
@@ -74,9 +74,12 @@ async function downloadReferenced(
       const expected = `at most ${SCHEMAS_MAX} JSON schemas, or helm.skipSchemaValidation: true`;
       throw new RenderError({ where, what, expected });
     }
-    const identified = withBase({ ...moveTo(url, schema), [idKeyOf(schema)]: url });
-    collectLinks(identified, url, links);
-    embedded.set(`lockstep-${embedded.size}`, identified);
+    const schemaWithId = withRefInAllOf({
+      ...rebaseReferences(url, schema),
+      [idKeyOf(schema)]: url,
+    });
+    collectLinks(schemaWithId, url, links);
+    embedded.set(`lockstep-${embedded.size}`, schemaWithId);
   }
   return embedded;
 }
@@ -92,8 +95,11 @@ function collectLinks(schema: JsonObject, parentBase: string, links: Links): voi
   });
 }
 
-/** Prepares a schema for the id `url`. Its references keep the targets that its own id gives them. */
-function moveTo(url: string, root: JsonObject): JsonObject {
+/**
+ * Rewrites a schema's references, so that they keep their targets when the schema's id is replaced
+ * by `url`.
+ */
+function rebaseReferences(url: string, root: JsonObject): JsonObject {
   const base = baseOf(root, url);
   function visit(schema: JsonObject): JsonObject {
     const reference = textAt(schema, "$ref");
@@ -106,12 +112,17 @@ function moveTo(url: string, root: JsonObject): JsonObject {
   return base === url ? root : visit(root);
 }
 
-/** Before draft 2019, a `$ref` hides the id and the definitions beside it. */
-function withBase(schema: JsonObject): JsonObject {
+/**
+ * Moves a top-level `$ref` into `allOf`. Before JSON Schema draft 2019, a `$ref` makes validators
+ * ignore the id and definitions beside it.
+ */
+function withRefInAllOf(schema: JsonObject): JsonObject {
   const { $ref, ...siblings } = schema;
   if ($ref === undefined || !/draft-0/.test(textAt(schema, "$schema") ?? "")) return schema;
-  const kept = Object.entries(siblings).filter(([key]) => /^(?:\$|id$|definitions$)/.test(key));
-  return { ...Object.fromEntries(kept), allOf: [{ $ref }] };
+  const keptKeywords = Object.entries(siblings).filter(([key]) =>
+    /^(?:\$|id$|definitions$)/.test(key),
+  );
+  return { ...Object.fromEntries(keptKeywords), allOf: [{ $ref }] };
 }
 
 function mapSubschemas(schema: JsonObject, change: (each: JsonObject) => JsonObject): JsonObject {

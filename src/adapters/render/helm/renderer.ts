@@ -77,13 +77,13 @@ async function prepare(
     context.helm,
   );
   const clusterCapabilities = await context.capabilities();
-  const available =
+  const baseCapabilities =
     clusterCapabilities ??
     assumeCapabilities(
       context.assumedApiVersions,
       textAt(typeof chart === "function" ? await chart() : chart, "kubeVersion"),
     );
-  const capabilities = withOverrides(available, context.helm);
+  const capabilities = withOverrides(baseCapabilities, context.helm);
   const args = argumentsOf(context, chartBuildPath, values.args);
   /**
    * The repository path of a template. Helm's name for it starts with the chart's name, not with
@@ -120,8 +120,8 @@ async function prepare(
   return {
     key: sha256Hex(JSON.stringify([chartKey, capabilities.kubeVersion, capabilities.apiVersions])),
     chartKey,
-    // Omit Chart.yaml: two Helm releases may share it through a symlink, and neither is part of the
-    // other.
+    // A chart in `reads` is not rendered on its own. Omit Chart.yaml, because two Helm releases may
+    // share it through a symlink, and both must be rendered.
     reads: new Set([...inputs.repositoryPaths()].filter((path) => path !== chartFile)),
     accessedPaths: context.helm.versionSuffix === "commit" ? new Set(["."]) : tree.accessedPaths,
     run: async (release = { revision: 1 }) => render(build, release, context.helm, tools),
@@ -145,7 +145,10 @@ function argumentsOf(
   ];
 }
 
-/** The settings that change the output without being arguments. Empty if unset, so that stored keys stay valid. */
+/**
+ * The settings that change the output without being arguments of `helm`, for the chart's key. Empty
+ * if none is set, so that keys stored by earlier Lockstep releases stay valid.
+ */
 function describeOtherSettings(settings: HelmSettings): readonly string[] {
   const { postRenderers, postRenderStrategy, crds, templateOnly, versionCounter } = settings;
   const text = JSON.stringify({
@@ -167,14 +170,20 @@ async function render(
   if (settings.versionCounter === true) addVersionCounter(build, release.counter ?? 1, settings);
   const crdPolicy = settings.crds?.[release.revision > 1 ? "upgrade" : "install"];
   const args = build.args.filter((each) => each !== "--include-crds" || crdPolicy !== "skip");
-  // Helm takes its APIs from the server that answers lookups, so it cannot have both.
+  // When Helm is connected to a server for `lookup`, it also takes the API versions from there. So
+  // overriding `apiVersions` disables lookups.
   const lookups = settings.apiVersions === undefined ? release.lookups : undefined;
-  const seen = settings.templateOnly === true ? { revision: 1 } : { ...release, lookups };
-  // A published chart's schemas may be on its own server, which may need its Secrets.
+  const releaseForTemplates =
+    settings.templateOnly === true ? { revision: 1 } : { ...release, lookups };
+  // A chart from a Helm repository may refer to schemas on that server, which may need the chart's
+  // credentials.
   const { repository } = settings.chart ?? {};
   const hasServer = repository !== undefined && gitUrlOf(repository) === undefined;
   const downloads = hasServer ? tools.downloadsFrom(repository) : tools.downloads;
-  const files = await new TemplateRun({ ...build, args }, seen, { ...tools, downloads }).render();
+  const files = await new TemplateRun({ ...build, args }, releaseForTemplates, {
+    ...tools,
+    downloads,
+  }).render();
   const crdRules = {
     ...(crdPolicy && { crdPolicy }),
     ...(settings.crds?.skipOtherKinds === true && { skipsOtherKinds: true }),

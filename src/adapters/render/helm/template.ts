@@ -14,13 +14,17 @@ import { HELM } from "./program.ts";
 import { embedRemoteSchemas } from "./remote-schemas.ts";
 
 /**
- * The template that sets `.Release.Revision`, which `helm template` has no flag for. All charts of
- * a render share the `.Release` map, and Helm executes the deepest path first (`sortTemplates`).
- * `helm upgrade --dry-run` has the revision, but does not print CRDs.
+ * The path of a generated template that sets `.Release.Revision`, for which `helm template` has no
+ * flag. All charts of a render share the `.Release` map, and Helm executes the deepest path first
+ * (`sortTemplates`), so this template runs before all others. `helm upgrade --dry-run` would set
+ * the revision, but does not print CRDs.
  */
 const REVISION_TEMPLATE = `templates/${"z/".repeat(32)}lockstep-revision.yaml`;
 
-/** The words by which a template, or a value that is passed to `tpl`, reads the cluster. */
+/**
+ * A chart reads the cluster only if one of these words occurs in a template, or in a value that is
+ * passed to `tpl`.
+ */
 const CLUSTER_WORDS = ["lookup", "APIVersions"];
 
 /** The first minor version of Helm 3 that has `--dry-run=server`. */
@@ -56,7 +60,10 @@ export class TemplateRun {
   readonly #tools: TemplateTools;
   /** The files of the chart and its dependencies, if any of them reads the cluster. */
   #files: Files | undefined;
-  /** Set once Helm has asked for a schema by URL. Until then, none is downloaded. */
+  /**
+   * Set once Helm has failed to load a values schema by URL. Schemas are downloaded only after
+   * that.
+   */
   #hasRemoteSchemas = false;
 
   constructor(chart: ChartBuild, release: Release, tools: TemplateTools) {
@@ -121,7 +128,7 @@ export class TemplateRun {
       connect: async (files, hidesSecrets) =>
         this.#connect(files, { kubeVersion, apiVersions }, hidesSecrets),
     });
-    // Published charts often have duplicate keys, mostly in labels, and Helm accepts them.
+    // Third-party charts often render duplicate keys, mostly in labels, and Helm accepts them.
     return splitByTemplate({ ...output, allowsRepeatedKeys: true }, pathOf).map((file) => ({
       ...file,
       isEncrypted: inputs.wasDecrypted(file.path),

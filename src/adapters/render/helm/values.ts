@@ -12,7 +12,7 @@ const CHART_PREFIX = "chart:";
 
 interface Context {
   readonly tree: Tree;
-  /** It already has the chart. */
+  /** The build's inputs, to which the chart has already been added. */
   readonly inputs: BuildInputs;
   /** The folder of the repository that paths are relative to. */
   readonly folder: string;
@@ -27,8 +27,8 @@ interface Values {
 }
 
 /**
- * Adds the values to the inputs. Their files are numbered, because Helm splits `--values` and
- * `--set-file` at commas.
+ * Adds the values to the inputs. The files get numbers as names, because Helm would split a name
+ * with a comma in `--values` and `--set-file`.
  */
 export async function addValues(context: Context, settings: HelmSettings): Promise<Values> {
   const { inputs, buildPath } = context;
@@ -79,7 +79,10 @@ async function findFile(
   return tree.getFile(base, path, where);
 }
 
-/** A missing optional file is empty, because the archive is downloaded only when the build runs. */
+/**
+ * A file inside a chart archive. A missing optional file is read as empty instead of being left
+ * out, because the archive is not downloaded until the build runs.
+ */
 function fileInArchive(
   archive: TreeFile,
   path: string,
@@ -96,8 +99,9 @@ function fileInArchive(
 }
 
 /**
- * The `values.yaml` that Flux makes of a chart's `valuesFiles`. Passing them with `--values` would
- * differ: `null` removes a default, but stays in place of another file's value.
+ * Merges `valuesFiles` into one `values.yaml` that replaces the chart's, as Flux does. Passing them
+ * with `--values` would differ: there `null` removes a default, while in this merge it overwrites
+ * the earlier value and stays in the result.
  *
  * Source: internal/helm/chart in github.com/fluxcd/source-controller.
  */
@@ -123,11 +127,14 @@ async function readValues(file: TreeFile): Promise<JsonObject> {
   throw new RenderError({ where: file.path, what, expected: "an unencrypted YAML mapping" });
 }
 
-function merge(base: JsonObject, top: JsonObject): JsonObject {
+function merge(base: JsonObject, override: JsonObject): JsonObject {
   const merged = new Map(Object.entries(base));
-  for (const [key, value] of Object.entries(top)) {
-    const below = merged.get(key);
-    merged.set(key, isJsonObject(value) && isJsonObject(below) ? merge(below, value) : value);
+  for (const [key, value] of Object.entries(override)) {
+    const baseValue = merged.get(key);
+    merged.set(
+      key,
+      isJsonObject(value) && isJsonObject(baseValue) ? merge(baseValue, value) : value,
+    );
   }
   return Object.fromEntries(merged);
 }

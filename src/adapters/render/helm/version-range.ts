@@ -5,8 +5,9 @@ const CONDITION = /(!=|[<>]=?|=[<>]?|~>?|\^)?\s*(v?[\dxX*][\w.*+-]*)/g;
 const NPM_OPERATORS: Readonly<Record<string, string>> = { "=>": ">=", "=<": "<=", "!=": "" };
 
 /**
- * Whether a version is in a range, as Helm sees it, or `undefined` if the range is invalid. Unlike
- * npm, Helm has commas and `!=`, and any prerelease in an alternative admits all prereleases to it.
+ * Whether a version is in a range by Helm's rules, or `undefined` if the range is invalid. Unlike
+ * npm, Helm accepts commas and `!=`. Also, if one `||` alternative names any prerelease, that
+ * alternative can match every prerelease.
  */
 export function isInRange(version: string, range: string): boolean | undefined {
   const parsed = semver.coerce(version, { includePrerelease: true, loose: true });

@@ -11,7 +11,10 @@ import type { Tree, TreeFile } from "../build/tree.ts";
 const SUFFIX_LENGTH = 12;
 const VERSION = /^v?(\d+)(?:\.(\d+))?(?:\.(\d+))?(-[^+]+)?(?:\+(\w+)?.*)?$/;
 
-/** Applies `helm.versionSuffix` to a chart in the stack's source, whose only hash is the commit. */
+/**
+ * Applies `helm.versionSuffix` to a chart in the stack's own source. Such a chart has no digest, so
+ * the suffix is always the commit.
+ */
 export async function addVersionSuffix(
   { tree, inputs }: { readonly tree: Tree; readonly inputs: BuildInputs },
   buildPath: string,
@@ -35,7 +38,8 @@ export function withVersionSuffix(file: TreeFile, hash: string): TreeFile {
 }
 
 /**
- * Applies `helm.versionCounter`, after any `helm.versionSuffix`. It replaces an earlier counter.
+ * Applies `helm.versionCounter`: puts the counter into the build metadata of the chart's version
+ * (`1.2.3+4`), after any `helm.versionSuffix`. An earlier counter is replaced.
  *
  * Source: `VersionMetadata` in helmchart_controller.go of github.com/fluxcd/source-controller.
  */
@@ -54,7 +58,7 @@ export function addVersionCounter(
   );
 }
 
-/** The Chart.yaml in a published chart. */
+/** The Chart.yaml inside a chart archive. */
 export function chartFileOf(archive: TreeFile): TreeFile {
   return {
     path: posix.join(PUBLISHED_CHART_FOLDER, "Chart.yaml"),
@@ -64,7 +68,11 @@ export function chartFileOf(archive: TreeFile): TreeFile {
   };
 }
 
-/** @param metadataOf Receives the first part of the present build metadata. */
+/**
+ * Replaces the build metadata (the part after `+`) of the version in a Chart.yaml.
+ *
+ * @param metadataOf Receives the first part of the current metadata, and returns the new metadata.
+ */
 function withBuildMetadata(file: TreeFile, metadataOf: (first: string) => string): TreeFile {
   async function read(): Promise<Buffer> {
     const document = parseDocument(String(await file.read()), {

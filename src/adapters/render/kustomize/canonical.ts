@@ -13,8 +13,8 @@ import {
 import { readMappingDocuments } from "../build/document.ts";
 
 /**
- * Starts a string that was an unquoted number, boolean or date. It is written unquoted again, so
- * kustomize decides its type.
+ * The prefix that marks a string as an unquoted number, boolean or date in the original. Such a
+ * string is written unquoted again, so that kustomize decides its type.
  */
 const UNQUOTED_MARK = "\0";
 const MAY_BE_TYPED = /^(?:[-+]?\.?\d[\w.+-]*|[-+]?\.(?:inf|nan)|y|n|yes|no|on|off|true|false)$/i;
@@ -22,7 +22,7 @@ const STRING_TAG = "tag:yaml.org,2002:str";
 const BINARY_TAG = "tag:yaml.org,2002:binary";
 /** The slash, and the characters that Go's YAML parser rejects or reads as line breaks. */
 const ESCAPED = /[/\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
-/** Longer than a file name can be. */
+/** Inline configurations are padded to this length, which no file name can have. */
 const INLINE_LENGTH_MIN = 256;
 
 /** The mappings of a file, with aliases and merge keys resolved. Read their strings with `textOf`. */
@@ -32,6 +32,7 @@ export function readCanonical(path: string, text: string): readonly JsonObject[]
     .filter(isJsonObject);
 }
 
+/** A string from `readCanonical` without its `UNQUOTED_MARK`. */
 export function textOf(value: string): string {
   const rest = value.slice(UNQUOTED_MARK.length);
   return value.startsWith(UNQUOTED_MARK) && MAY_BE_TYPED.test(rest) ? rest : value;

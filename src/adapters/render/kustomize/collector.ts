@@ -36,7 +36,7 @@ const PLUGIN_FIELDS = ["generators", "transformers", "validators"];
 /** A folder of the stack's repository or of a remote base. */
 interface Folder {
   readonly tree: Tree;
-  /** The folder of the build that holds the tree's root. */
+  /** The folder in the build where the root of `tree` is placed. */
   readonly mount: string;
   readonly path: string;
 }
@@ -61,21 +61,25 @@ export interface Remotes {
 interface Collected {
   readonly hasCharts: boolean;
   readonly hasRemotes: boolean;
-  /** The files of the repository that are part of the build, and not only copied into it. */
+  /**
+   * The repository's files that the build uses in place. Files that are copied in from outside a
+   * kustomization's folder are left out.
+   */
   readonly reads: ReadonlySet<string>;
 }
 
 /**
- * Follows a kustomization to everything that it reads. A remote entry, or a file outside the
- * kustomization's folder, is replaced by a copy inside it. kustomize can then keep its restriction to
- * that folder, so a path that is missed here fails the build and reads nothing else.
+ * Collects every file that a kustomization reads. A remote entry, or a file outside the
+ * kustomization's folder, is replaced by a copy inside that folder. kustomize can then run with
+ * `LoadRestrictionsRootOnly`, so a path that this class misses fails the build instead of reading a
+ * file of the host.
  */
 export class Collector {
   readonly #inputs: BuildInputs;
   readonly #remotes: Remotes;
-  readonly #visited = new Set<string>();
+  readonly #visitedFolders = new Set<string>();
   /** The rewritten kustomizations and plugin configurations, by their path in the build. */
-  readonly #texts = new Map<string, string>();
+  readonly #rewrittenTexts = new Map<string, string>();
   readonly #copiedPaths = new Set<string>();
   #hasCharts = false;
   #hasRemotes = false;
@@ -90,21 +94,23 @@ export class Collector {
     this.#remotes = remotes;
   }
 
-  async collect(root: Folder, where: string, given?: StackOverlay): Promise<Collected> {
-    const overlay = given && (await withoutMissingComponents(given, root.tree, root.path));
+  async collect(root: Folder, where: string, configuredOverlay?: StackOverlay): Promise<Collected> {
+    const overlay =
+      configuredOverlay &&
+      (await withoutMissingComponents(configuredOverlay, root.tree, root.path));
     const written =
       overlay?.resources === undefined
         ? await readKustomization(root, where)
         : { path: where, text: "", value: await generateKustomization(overlay, root.tree, where) };
     const value = overlay ? withSettings(written.value, overlay) : written.value;
-    this.#visited.add(visitKey(root, undefined));
+    this.#visitedFolders.add(visitKey(root, undefined));
     await this.#addKustomization(root, { ...written, value }, undefined);
     if (this.#hasCharts && this.#pluginModifierPath !== undefined) {
       const what = "a folder of plugin configurations cannot modify them in a build that uses Helm";
       throw new RenderError({ where: this.#pluginModifierPath, what, expected: "only resources" });
     }
-    // These come last, so that no other entry puts the unchecked original in their place.
-    for (const [path, rewritten] of this.#texts) this.#inputs.addText(path, rewritten);
+    // Add the rewritten files last, so that their unchecked originals cannot overwrite them.
+    for (const [path, rewritten] of this.#rewrittenTexts) this.#inputs.addText(path, rewritten);
     const reads = [...this.#inputs.repositoryPaths()].filter(
       (path) => !this.#copiedPaths.has(path),
     );
@@ -117,9 +123,9 @@ export class Collector {
    */
   async #addFolder(folder: Folder, where: string, pluginOwner: Folder | undefined): Promise<void> {
     const key = visitKey(folder, pluginOwner);
-    if (this.#visited.has(key)) return;
-    this.#visited.add(key);
-    if (this.#visited.size > FOLDERS_MAX) {
+    if (this.#visitedFolders.has(key)) return;
+    this.#visitedFolders.add(key);
+    if (this.#visitedFolders.size > FOLDERS_MAX) {
       const what = `the build includes more than ${FOLDERS_MAX} folders`;
       throw new RenderError({ where, what, expected: "several smaller builds" });
     }
@@ -136,28 +142,37 @@ export class Collector {
       ["apiVersion", "kind", "resources"].includes(key),
     );
     if (pluginOwner !== undefined && !hasOnlyResources) this.#pluginModifierPath = path;
-    let local: Json = value;
+    let rewrittenValue: Json = value;
     for (const field of [...RESOURCE_FIELDS, ...PLUGIN_FIELDS]) {
       const owner = PLUGIN_FIELDS.includes(field) ? folder : pluginOwner;
-      local = await replaceStrings(local, [field], async (entry) =>
+      rewrittenValue = await replaceStrings(rewrittenValue, [field], async (entry) =>
         isRemote(entry)
           ? this.#addRemote(referrer, entry, owner)
           : this.#addLocal(referrer, entry, owner),
       );
     }
-    local = await this.#addFiles(referrer, local, KUSTOMIZATION_FIELDS);
+    rewrittenValue = await this.#addFiles(referrer, rewrittenValue, KUSTOMIZATION_FIELDS);
     rejectField(referrer, value, "helmChartInflationGenerator");
     for (const chart of valuesAt(value, "helmCharts")) {
       await this.#addChart(referrer, chart, singleValue(referrer, value, "helmGlobals") ?? null);
     }
-    local = await this.#addChartFiles(referrer, local, ["helmCharts.", "helmGlobals."]);
+    rewrittenValue = await this.#addChartFiles(referrer, rewrittenValue, [
+      "helmCharts.",
+      "helmGlobals.",
+    ]);
     const name = folder.tree
       .namesIn(folder.path)
       .find((each) => KUSTOMIZATION_NAMES.includes(each));
-    this.#texts.set(buildPathOf(folder, name ?? posix.basename(path)), writeCanonical([local]));
+    this.#rewrittenTexts.set(
+      buildPathOf(folder, name ?? posix.basename(path)),
+      writeCanonical([rewrittenValue]),
+    );
   }
 
-  /** Adds a resource, component or plugin, and returns the entry for the build. */
+  /**
+   * Adds a resource, component or plugin, and returns the entry to write into the rewritten
+   * kustomization.
+   */
   async #addLocal(
     referrer: Referrer,
     entry: string,
@@ -182,7 +197,7 @@ export class Collector {
     const plugins = await this.#addPlugins(owner, file.path, decodeText(bytes).text);
     // Decryption changes a plugin's fields after we have checked them.
     if (bytes.includes("ENC[AES256_GCM,")) this.#pluginModifierPath = file.path;
-    else this.#texts.set(buildPath, writeCanonical(plugins));
+    else this.#rewrittenTexts.set(buildPath, writeCanonical(plugins));
   }
 
   /**
@@ -212,26 +227,31 @@ export class Collector {
     return posix.relative(buildPathOf(referrer.folder), buildPathOf(folder));
   }
 
-  /** Adds what plugin configurations read, and returns them with their entries for the build. */
+  /**
+   * Adds the files that plugin configurations read, and returns the configurations with rewritten
+   * paths.
+   */
   async #addPlugins(folder: Folder, path: string, text: string): Promise<readonly Json[]> {
     const referrer = { folder, locate: (entry: string) => locateText(path, text, entry) };
     return this.#addPluginList(referrer, readCanonical(path, text));
   }
 
   async #addPluginList(referrer: Referrer, plugins: readonly Json[]): Promise<readonly Json[]> {
-    const locals: Json[] = [];
+    const rewrittenPlugins: Json[] = [];
     for (const plugin of plugins) {
-      let local = await this.#addFiles(referrer, plugin, BUILT_IN_PLUGIN_FIELDS);
+      let rewrittenValue = await this.#addFiles(referrer, plugin, BUILT_IN_PLUGIN_FIELDS);
       if (stringsAt(plugin, "kind").includes("HelmChartInflationGenerator")) {
         await this.#addChart(referrer, plugin, plugin);
-        local = await this.#addChartFiles(referrer, local, ["", ""]);
+        rewrittenValue = await this.#addChartFiles(referrer, rewrittenValue, ["", ""]);
       }
       const items = await this.#addPluginList(referrer, valuesAt(plugin, "items"));
-      locals.push(
-        items.length > 0 && isJsonObject(local) ? withField(local, "items", items) : local,
+      rewrittenPlugins.push(
+        items.length > 0 && isJsonObject(rewrittenValue)
+          ? withField(rewrittenValue, "items", items)
+          : rewrittenValue,
       );
     }
-    return locals;
+    return rewrittenPlugins;
   }
 
   async #addChart(referrer: Referrer, chart: Json, globals: Json): Promise<void> {
@@ -279,28 +299,35 @@ export class Collector {
     );
   }
 
-  /** Adds the values files of charts. The prefixes lead to a chart's fields and to `chartHome`. */
+  /**
+   * Adds the values files of charts. The last argument has the path prefixes of a chart's fields
+   * and of `chartHome`, which differ between a kustomization and a plugin configuration.
+   */
   async #addChartFiles(
     referrer: Referrer,
     value: Json,
     [chart, globals]: readonly [string, string],
   ): Promise<Json> {
     const files = [`${chart}valuesFile`, `${chart}additionalValuesFiles`];
-    const local = await this.#addFiles(referrer, value, { files, keyedFiles: [] });
-    return replaceStrings(local, [`${globals}chartHome`], async (home) => localChartHome(home));
+    const rewrittenValue = await this.#addFiles(referrer, value, { files, keyedFiles: [] });
+    return replaceStrings(rewrittenValue, [`${globals}chartHome`], async (home) =>
+      localChartHome(home),
+    );
   }
 
   async #addFiles(referrer: Referrer, value: Json, fields: FileFields): Promise<Json> {
-    const local = await replaceStrings(value, fields.keyedFiles, async (entry) => {
+    const rewrittenValue = await replaceStrings(value, fields.keyedFiles, async (entry) => {
       const pathStart = entry.indexOf("=") + 1;
       return entry.slice(0, pathStart) + (await this.#addFile(referrer, entry.slice(pathStart)));
     });
-    return replaceStrings(local, fields.files, async (entry) => this.#addFile(referrer, entry));
+    return replaceStrings(rewrittenValue, fields.files, async (entry) =>
+      this.#addFile(referrer, entry),
+    );
   }
 
   /**
-   * Adds a file if it exists, and returns the entry for the build. A missing file may be part of a
-   * downloaded chart, and otherwise kustomize reports it.
+   * Adds a file if it exists, and returns the entry to write into the rewritten kustomization. A
+   * missing file may be part of a downloaded chart, and otherwise kustomize reports it.
    */
   async #addFile({ folder, locate }: Referrer, entry: string): Promise<string> {
     if (isInline(entry)) return entry;
@@ -319,11 +346,12 @@ export class Collector {
     { path, file, links }: ResolvedPath,
   ): { readonly localEntry: string; readonly buildPath: string } {
     const { mount } = folder;
-    // A kustomization that is read as data is copied too, because the build has it rewritten.
+    // A kustomization file that is used as data, as by a generator, is copied too, because the file
+    // at its own path is replaced by the rewritten version.
     const isInPlace =
       isWithin(path, folder.path) && !KUSTOMIZATION_NAMES.includes(posix.basename(path));
     if (file !== undefined && !isInPlace) {
-      // The name stays, because a generator takes its key from it.
+      // The copy keeps the file name, because a generator uses that name as the data key.
       const localEntry = posix.join(copyFolderOf(entry), posix.basename(entry));
       const buildPath = buildPathOf(folder, localEntry);
       this.#inputs.add(buildPath, file, "decrypt");

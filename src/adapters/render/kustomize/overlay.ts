@@ -55,25 +55,30 @@ export function withSettings(
 ): JsonObject {
   const { namespace, namePrefix, nameSuffix, commonAnnotations } = settings;
   const { labels = [], replicas = [] } = settings;
-  const isEdit = conventions === "argocd";
+  const usesKustomizeEdit = conventions === "argocd";
   const components = [...listOf(kustomization, "components"), ...settings.components];
   const patches = settings.patches.map(({ patch, target, options }) =>
-    toEntry({ patch, target: target && toEntry(target), options: options && toEntry(options) }),
+    withoutUndefined({
+      patch,
+      target: target && withoutUndefined(target),
+      options: options && withoutUndefined(options),
+    }),
   );
-  // kustomize applies `commonLabels` after `labels`, so only there can a label replace another.
+  // kustomize applies `commonLabels` after `labels`. So selector labels go into `commonLabels`,
+  // where they can override the kustomization's own.
   const selectorLabels = labels.filter((each) => each.includeSelectors).map(({ pairs }) => pairs);
   const otherLabels = labels
     .filter((each) => !each.includeSelectors)
-    .map((each) => toEntry({ ...each }));
-  const fields = toEntry({
+    .map((each) => withoutUndefined({ ...each }));
+  const fields = withoutUndefined({
     namespace,
     namePrefix,
     nameSuffix,
-    components: isEdit ? [...new Set(components)] : components,
+    components: usesKustomizeEdit ? [...new Set(components)] : components,
     patches: [...listOf(kustomization, "patches"), ...patches],
     images: settings.images
-      .map(toEntry)
-      .reduce(isEdit ? withReplacedImage : withImage, listOf(kustomization, "images")),
+      .map(withoutUndefined)
+      .reduce(usesKustomizeEdit ? withReplacedImage : withImage, listOf(kustomization, "images")),
     replicas: [...listOf(kustomization, "replicas"), ...replicas],
     labels: [...listOf(kustomization, "labels"), ...otherLabels],
     commonLabels: mergeMaps(kustomization, "commonLabels", selectorLabels),
@@ -85,13 +90,13 @@ export function withSettings(
   );
 }
 
-function toEntry(fields: Readonly<Record<string, Json | undefined>>): JsonObject {
+function withoutUndefined(fields: Readonly<Record<string, Json | undefined>>): JsonObject {
   return Object.fromEntries(
     Object.entries(fields).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
   );
 }
 
-/** `undefined` if nothing is added. */
+/** Merges `added` over the kustomization's map in `field`. Returns `undefined` if nothing is added. */
 function mergeMaps(
   kustomization: JsonObject,
   field: string,
@@ -108,7 +113,10 @@ function listOf(kustomization: JsonObject, field: string): readonly Json[] {
   return valuesAt(kustomization, field).filter((each) => each !== null);
 }
 
-/** Merges an image into the entry of the same name. A tag or digest replaces both of the entry's. */
+/**
+ * Merges an image into the entry of the same name. A new tag or digest clears both the entry's tag
+ * and its digest.
+ */
 function withImage(images: readonly Json[], image: JsonObject): readonly Json[] {
   const index = images.findIndex((each) => nameOf(each) === nameOf(image));
   const entry = images[index];

@@ -16,7 +16,10 @@ const WHERE = "helm.postRenderers";
 const SEPARATOR = /^---\n/m;
 const HOOK = "helm.sh/hook";
 
-/** The annotation by which kustomize names the file of an object, with its key if it is the only one. */
+/**
+ * Matches the origin annotation, in which kustomize names the file that an object came from. If it
+ * is the only annotation, the match includes the `annotations:` line.
+ */
 const ORIGIN =
   /^(?: {2}annotations:\n(?= {4}config\.kubernetes\.io\/origin: .*\n.*\n(?! {4})))? {4}config\.kubernetes\.io\/origin: \|\n {6}path: (?:\.\.\/0\/)?helm-template-(\d+)\.yaml\n/m;
 
@@ -68,15 +71,19 @@ async function renderTexts(texts: readonly string[], run: Run): Promise<readonly
     each.split(SEPARATOR).map((text) => ({ file, text })),
   );
   const results: (readonly Document[])[] = [];
-  for (const [stream, members] of groupBy(documents, ({ text }) => streamOf(text, run.settings))) {
-    results.push(stream === "none" ? members : await runKustomize(members, run));
+  const documentsByRun = groupBy(documents, ({ text }) => kustomizeRunOf(text, run.settings));
+  for (const [runName, runDocuments] of documentsByRun) {
+    results.push(runName === "none" ? runDocuments : await runKustomize(runDocuments, run));
   }
   const joined = joinByFile(results.flat());
   return texts.map((_, file) => joined.get(file) ?? "");
 }
 
-/** The run of kustomize that a document belongs to. Text without an object would fail it. */
-function streamOf(text: string, settings: HelmOptions): "main" | "hooks" | "none" {
+/**
+ * Which kustomize run a document goes into: `main`, a separate one for `hooks`, or `none`. Text
+ * without an object is left out, because it would fail the run.
+ */
+function kustomizeRunOf(text: string, settings: HelmOptions): "main" | "hooks" | "none" {
   const { postRenderStrategy: strategy = "combined" } = settings;
   if (!/\bkind["']?\s*:/.test(text)) return "none";
   if (strategy === "combined" || !text.includes(HOOK)) return "main";
@@ -125,7 +132,10 @@ async function runKustomize(
     });
 }
 
-/** Objects keep their order, which pairs a Job that has a random name with its second render. */
+/**
+ * Builds the kustomization of one post-renderer. Objects must keep their order, because a Job with
+ * a random name is matched to its second render by position.
+ */
 function kustomizationOf(
   { patches = [], images = [] }: PostRenderer,
   resources: readonly string[],

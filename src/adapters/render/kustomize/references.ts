@@ -53,7 +53,7 @@ export async function replaceStrings(
   return result;
 }
 
-/** Sets a field, in place of its spellings in another case. */
+/** Sets a field, and removes the keys that differ from its name only in case. */
 export function withField(object: JsonObject, field: string, value: Json): JsonObject {
   const others = Object.entries(object).filter(([key]) => foldCase(key) !== foldCase(field));
   return { ...Object.fromEntries(others), [field]: value };

@@ -23,7 +23,10 @@ const DNS_TIMEOUT_MS = 10_000;
 
 export type HostResolver = (host: string) => Promise<readonly PinnedAddress[]>;
 
-/** The server of a published chart or an artifact, with the settings that apply to it alone. */
+/**
+ * The server of a stack's `helm.chart` or OCI artifact, with the settings that apply only to that
+ * server.
+ */
 interface Server {
   readonly host: string;
   readonly secrets: ServerSecrets;
@@ -77,10 +80,11 @@ export class RemoteAccess {
   }
 
   /**
-   * Whether the host is listed, matches a wildcard, or belongs to a public service that led to it.
-   * Unless it is listed, `checkAddresses` must pass too.
+   * Whether downloads from the URL's host are allowed. The host must be in `allowHosts` by name or
+   * wildcard, or be a download host of a known public service (`DOWNLOAD_SERVICES`) that is
+   * allowed. Unless the host is listed by name, `checkAddresses` must pass too.
    *
-   * @param via The allowed URLs whose redirects and links led here.
+   * @param via The allowed URLs whose redirects and links led to `url`.
    */
   allows(url: URL, via: readonly URL[] = []): boolean {
     if (this.#isListed(url)) return true;
@@ -94,9 +98,10 @@ export class RemoteAccess {
   }
 
   /**
-   * The addresses to connect to, or `undefined` for a host that is listed by name and so may have any.
+   * Resolves the host and returns the addresses to connect to. Returns `undefined` for a host that
+   * is listed by name, which may have any address.
    *
-   * @throws {SourceError} `forbidden` if one of them is not public.
+   * @throws {SourceError} `forbidden` if an address is not public.
    */
   async checkAddresses(
     url: URL,
@@ -124,7 +129,7 @@ export class RemoteAccess {
     throw new RenderError({ where, what: `downloads from ${url.host} are not allowed`, expected });
   }
 
-  /** The Secrets for a URL. Another host or port has none. */
+  /** The Secrets for a URL, if its host and port are those of the chart's or artifact's server. */
   secretsFor(url: URL): ServerSecrets | undefined {
     return this.#server?.host === url.host ? this.#server.secrets : undefined;
   }
@@ -140,8 +145,8 @@ export class RemoteAccess {
   }
 
   /**
-   * Uses plain HTTP for an `insecure` registry. Like Docker, it also does for one on this machine,
-   * unless a CA is configured for it.
+   * The registry's URL with the right scheme. Plain HTTP is used for an `insecure` registry and, as
+   * in Docker, for a registry on loopback that has no CA configured.
    */
   registryUrl(httpsUrl: URL): URL {
     const protocol = this.#server?.host === httpsUrl.host ? this.#server.protocol : undefined;

@@ -10,7 +10,10 @@ const CHECKSUM_LENGTH = 64;
 /** The running read or download of each entry, by path. Stacks that share a folder wait for it. */
 const pendingByPath = new Map<string, Promise<unknown>>();
 
-/** Pinned downloads on disk. An entry starts with its checksum, so a damaged one is downloaded again. */
+/**
+ * A disk cache for downloads whose content is fixed by a version or digest. Each file starts with
+ * its checksum, so a damaged one is downloaded again.
+ */
 export class DownloadCache {
   readonly #folder: string;
 
@@ -20,7 +23,8 @@ export class DownloadCache {
 
   async get(key: string, download: () => Promise<Buffer>): Promise<Buffer> {
     const path = join(this.#folder, sha256Hex(key));
-    // If that one fails, each caller downloads by itself, and so gets an error about its own file.
+    // Wait for a download of the same entry that is in progress. If it fails, each caller downloads
+    // again, so that its error names its own file and line.
     const pending = pendingByPath.get(path);
     if (pending !== undefined) await Promise.allSettled([pending]);
     const result = this.#readOrDownload(path, download);

@@ -3,8 +3,9 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 
 /**
- * The only host that Helm is told about. Go bypasses its proxy for loopback addresses, so Helm must
- * never see an address that a server chose. This name is reserved, and only the proxy answers for it.
+ * The only host name that Helm is given. It is reserved, so only our proxy can answer for it. Helm
+ * must never see an address that a server chose, because Go bypasses the proxy for loopback
+ * addresses.
  */
 export const PROXIED_HOST = "repository.invalid";
 
@@ -27,9 +28,9 @@ export type Relay = (request: ProxyRequest) => Promise<ProxyResponse>;
 
 /**
  * Runs `use` with the URL of an HTTP proxy on loopback. The URL holds a password, because the relay
- * adds credentials that other local users must not borrow.
+ * adds credentials that other local users must not use.
  *
- * @throws the relay's first error, which says more than what Helm makes of it.
+ * @throws the relay's first error, which is more specific than the error that Helm reports.
  */
 export async function withProxy<Result>(
   relay: Relay,

@@ -14,7 +14,10 @@ import {
 import { checkDigest, filterIndex, type IndexEntry } from "./index-filter.ts";
 import { RegistryRelay } from "./registry-relay.ts";
 
-/** Helm gets longer than one download, so that a server that hangs is named in the error. */
+/**
+ * Helm's time limit is this multiple of a download's. The download then times out first, and its
+ * error names the server that hangs.
+ */
 const TIMEOUT_FACTOR = 2;
 const TIMEOUT_MS_MIN = 10_000;
 const MESSAGE_LENGTH_MAX = 500;
@@ -28,7 +31,7 @@ export interface RemoteChart extends Download {
 
 /**
  * Runs `helm pull` behind a proxy on loopback. Helm chooses the version and speaks the registry
- * protocol. It has no credentials, and every request that leaves the machine is the downloader's.
+ * protocol. It has no credentials, and `Downloader` sends every request that leaves the machine.
  */
 export class ChartPuller {
   readonly #helm: Program;
@@ -54,9 +57,12 @@ export class ChartPuller {
     throw downloadError(chart, `${chart.name} ${chart.version} is not a chart archive`);
   }
 
-  /** The version that Helm asks for. The chart is not downloaded, because registries ration that. */
+  /**
+   * The version that Helm would pull. The chart is not downloaded, because registries rate-limit
+   * pulls.
+   */
   async resolve(chart: RemoteChart): Promise<string> {
-    if (chart.isRegistry !== true) return (await this.#choose(chart)).entry.version;
+    if (chart.isRegistry !== true) return (await this.#chooseIndexEntry(chart)).entry.version;
     let tag: string | undefined;
     try {
       await this.#pullFromRegistry(chart, (requested) => {
@@ -71,7 +77,7 @@ export class ChartPuller {
 
   async #pullFromIndex(chart: RemoteChart): Promise<Buffer> {
     const { where } = chart;
-    const { entry, via } = await this.#choose(chart);
+    const { entry, via } = await this.#chooseIndexEntry(chart);
     const [, registry, name = "", tag = ""] =
       /^oci:(\/\/.+\/)(\w[^/]*):([^/:]+)$/.exec(entry.link) ?? [];
     if (registry !== undefined) {
@@ -86,8 +92,11 @@ export class ChartPuller {
     return archive;
   }
 
-  /** The entry of the index that Helm asks for, and the URLs that led to it. */
-  async #choose(chart: RemoteChart): Promise<{ entry: IndexEntry; via: readonly URL[] }> {
+  /**
+   * Lets Helm choose an entry of the repository's index. The proxy answers Helm's download with the
+   * requested path, which identifies the entry. Also returns the URLs that led to the index.
+   */
+  async #chooseIndexEntry(chart: RemoteChart): Promise<{ entry: IndexEntry; via: readonly URL[] }> {
     const { name, version, where } = chart;
     const download = { url: new URL("index.yaml", chart.url), where };
     const response = await this.#http.get(download);
@@ -122,7 +131,8 @@ export class ChartPuller {
     });
     if (result.ok) return result.file;
     throw (
-      relay.refusal ?? downloadError(download, result.message.replaceAll(PROXIED_HOST, url.host))
+      relay.authenticationError ??
+      downloadError(download, result.message.replaceAll(PROXIED_HOST, url.host))
     );
   }
 

@@ -24,12 +24,18 @@ export interface Download {
   readonly via?: readonly URL[];
   readonly method?: "GET" | "HEAD";
   readonly accept?: string | undefined;
-  /** A registry gets credentials only after it has refused a request: some reject them otherwise. */
+  /**
+   * Whether the server is an OCI registry. Credentials are then sent only after an anonymous
+   * request was denied, because some registries reject credentials that they did not ask for.
+   */
   readonly isRegistry?: boolean;
   /** A registry's token. It replaces the configured credentials, for one origin only. */
   readonly token?: { readonly origin: string; readonly authorization: string } | undefined;
-  /** Set for a token service: the registry that named it, whose Secret it gets. */
-  readonly challenger?: URL | undefined;
+  /**
+   * Set for a request to a token service: the URL of the registry that asked for the token. The
+   * request is sent with that registry's Secret.
+   */
+  readonly tokenRequestedBy?: URL | undefined;
   readonly signal?: AbortSignal;
 }
 
@@ -39,7 +45,7 @@ export interface DownloadResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: Buffer;
-  /** Names the server's Secret, if it has one. */
+  /** A description of the server's credentials Secret, for error messages. */
   readonly login?: string | undefined;
 }
 
@@ -64,8 +70,9 @@ export class Downloader {
     let { url, via = [] } = download;
     for (let hops = 0; hops <= REDIRECTS_MAX; hops += 1) {
       this.#access.check(url, download.where, via);
-      const challenger = url.origin === download.url.origin ? download.challenger : undefined;
-      const response = await this.#sendAuthorized({ ...download, url, via, challenger });
+      const tokenRequestedBy =
+        url.origin === download.url.origin ? download.tokenRequestedBy : undefined;
+      const response = await this.#sendAuthorized({ ...download, url, via, tokenRequestedBy });
       const { location } = response.headers;
       if (Math.floor(response.status / 100) !== 3 || typeof location !== "string") return response;
       via = [...via, url];
@@ -86,8 +93,8 @@ export class Downloader {
   }
 
   async #authorization(download: Download): Promise<string | undefined> {
-    const { url, where, challenger = url } = download;
-    const secrets = this.#access.secretsFor(challenger);
+    const { url, where, tokenRequestedBy = url } = download;
+    const secrets = this.#access.secretsFor(tokenRequestedBy);
     const authorization =
       secrets?.login === undefined
         ? await this.#configuredAuthorization(url)
@@ -106,13 +113,13 @@ export class Downloader {
   }
 
   /**
-   * Sends one request without following redirects. Each has its own client and timeout, because the
-   * CA file depends on the host.
+   * Sends one request without following redirects. Each request has its own client and timeout,
+   * because the CA file depends on the host.
    */
   async #send(download: Download, authorization: string | undefined): Promise<DownloadResponse> {
     const { url, via = [], where, accept, method = "GET" } = download;
     const caFile = this.#access.caFileFor(url);
-    const secrets = this.#access.secretsFor(download.challenger ?? url);
+    const secrets = this.#access.secretsFor(download.tokenRequestedBy ?? url);
     const certificates = await withSecretErrors(where, secrets?.readCertificates(url.origin));
     const client = new HttpClient({
       ...this.#network,

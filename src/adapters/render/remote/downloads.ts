@@ -21,7 +21,10 @@ interface ChartReference {
   readonly version: string;
 }
 
-/** Pinned charts and files. Each is downloaded when a build first reads it. */
+/**
+ * Provides charts and files at fixed versions. Each is downloaded and cached when a build first
+ * reads it.
+ */
 export class Downloads {
   readonly #access: RemoteAccess;
   readonly #http: Downloader;
@@ -86,7 +89,10 @@ export class Downloads {
     return { ...this.#cached(url.href, async () => this.#http.read({ url, where })), path };
   }
 
-  /** A JSON schema. It changes no output, so it need not be pinned. */
+  /**
+   * A JSON schema. Its URL need not contain a version, because a schema does not change the
+   * rendered output.
+   */
   schema(address: string, where: string): TreeFile {
     const url = this.#allowedUrl(address, where);
     return this.#cached(url.href, async () => this.#http.read({ url, where }));

@@ -13,7 +13,7 @@ export interface IndexEntry {
 interface FilteredIndex {
   /** The index for Helm. */
   readonly text: string;
-  /** What each of its links stands for, by path. */
+  /** The original entry behind each link in `text`, by the link's path. */
   readonly entries: ReadonlyMap<string, IndexEntry>;
 }
 

@@ -22,15 +22,21 @@ const PASSED_HEADERS = ["content-type", "docker-content-digest"];
  * and links to a token service or a next page are replaced with links to the proxy.
  */
 export class RegistryRelay {
-  /** The error to report if Helm gives up: the registry's latest response demanded another token. */
-  refusal: RenderError | undefined;
+  /**
+   * Set if the registry's latest response was a 401 that asks for a token. It is the error to
+   * report if Helm then gives up.
+   */
+  authenticationError: RenderError | undefined;
   readonly #http: Downloader;
   readonly #registry: Download;
-  /** What each link that Helm was given stands for, by its path. */
+  /** The real download behind each proxy link that Helm was given, by the link's path. */
   readonly #links = new Map<string, Download>();
-  /** The origin that asked for each token. After a redirect, it is not the registry's. */
+  /**
+   * The origin that asked for each token, by `Authorization` value. After a redirect, it differs
+   * from the registry's origin.
+   */
   readonly #tokenOrigins = new Map<string, string>();
-  #challenger = "";
+  #lastChallengeOrigin = "";
   #requestCount = 0;
   #sizeBytes = 0;
 
@@ -45,11 +51,11 @@ export class RegistryRelay {
     this.#count(response);
     const challenge = bearerChallengeOf(response);
     if (challenge !== undefined && download.isRegistry === true) {
-      this.refusal = statusError(response, download.where);
+      this.authenticationError = statusError(response, download.where);
       const headers = { "www-authenticate": this.#rewriteChallenge(challenge, response) };
       return { status: 401, headers };
     }
-    this.refusal = undefined;
+    this.authenticationError = undefined;
     const body = bodyOf(response, download.where);
     if (request.url.pathname.includes("/manifests/") && hasForeignLayers(body)) {
       throw downloadError(download, "the manifest points to layers outside the registry");
@@ -65,7 +71,7 @@ export class RegistryRelay {
     const base = link ?? { ...this.#registry, isRegistry: true };
     const download = { ...base, url: target, accept, signal };
     if (authorization === undefined) return download;
-    const origin = this.#tokenOrigins.get(authorization) ?? this.#challenger;
+    const origin = this.#tokenOrigins.get(authorization) ?? this.#lastChallengeOrigin;
     this.#tokenOrigins.set(authorization, origin);
     return { ...download, token: { origin, authorization } };
   }
@@ -82,9 +88,9 @@ export class RegistryRelay {
   }
 
   #rewriteChallenge(challenge: string, response: DownloadResponse): string {
-    this.#challenger = response.url.origin;
+    this.#lastChallengeOrigin = response.url.origin;
     const fields = parseChallenge(challenge);
-    const kind = { isRegistry: false, challenger: response.url };
+    const kind = { isRegistry: false, tokenRequestedBy: response.url };
     fields.set("realm", this.#addLink(fields.get("realm") ?? "", response, kind));
     const parameters = ["realm", "service", "scope"]
       .filter((key) => fields.has(key))
@@ -108,7 +114,7 @@ export class RegistryRelay {
   #addLink(
     link: string,
     from: DownloadResponse,
-    kind: Pick<Download, "isRegistry" | "challenger">,
+    kind: Pick<Download, "isRegistry" | "tokenRequestedBy">,
   ): string {
     const { where } = this.#registry;
     const path = `/links/${this.#links.size}`;

@@ -25,8 +25,8 @@ const manifestSchema = z.object({
 type Layer = z.output<typeof manifestSchema>["layers"][number];
 
 /**
- * Reads one repository of an OCI registry by digest, which `helm pull` cannot do for other content
- * than charts, or for tags that are not versions. Content is checked against its digest.
+ * Reads one repository of an OCI registry directly. `helm pull` cannot fetch content other than
+ * charts, or tags that are not versions. Content is checked against its digest.
  *
  * @see https://github.com/opencontainers/distribution-spec/blob/main/spec.md
  */
@@ -56,7 +56,7 @@ export class Registry {
     throw downloadError(this.#repository, `more than ${TAG_PAGES_MAX} pages of tags`);
   }
 
-  /** The digest that a tag points to. It asks with HEAD first, because registries ration GET. */
+  /** The digest that a tag points to. It tries HEAD first, because registries rate-limit GET. */
   async resolve(tag: string): Promise<string> {
     // A tag cannot contain "+", so Helm stores it as "_".
     const url = this.#urlOf(`manifests/${tag.replaceAll("+", "_")}`);
@@ -107,7 +107,7 @@ export class Registry {
     const service = fields.get("service");
     if (service !== undefined) url.searchParams.set("service", service);
     url.searchParams.set("scope", `repository:${repository.pathname.slice(1)}:pull`);
-    const download = { url, where, via: [...from.via, from.url], challenger: from.url };
+    const download = { url, where, via: [...from.via, from.url], tokenRequestedBy: from.url };
     const json = parseJson(String(await this.#http.read(download)));
     const token = textAt(json, "token") ?? textAt(json, "access_token") ?? "";
     if (!/^[!-~]+$/.test(token)) throw downloadError(download, "the response has no token");

@@ -66,7 +66,10 @@ export class Repositories {
     }
   }
 
-  /** Runs `use` on a repository whose tip is a revision that may move, as in `source.revision`. */
+  /**
+   * Runs `use` on a repository at a revision that may move, such as a branch or a semver range. The
+   * source's `findTip` resolves the revision again on each call.
+   */
   async follow<Result>(
     { url, ref }: Revision,
     where: string,

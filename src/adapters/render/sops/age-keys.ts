@@ -3,7 +3,7 @@ import type { SecretRef } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SecretOptions } from "../../http/server-secrets.ts";
 
-/** Only plain identities: for a plugin's, sops would run a program. */
+/** Matches plain age identities only. For a plugin identity, sops would run the plugin's program. */
 const IDENTITY = /^AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]+$/;
 
 /**

@@ -50,7 +50,8 @@ function replaceInDocuments(
       document.getIn(fieldPath),
     );
     if (!identity.includes(undefined) && identity.some(isEncrypted)) {
-      // The object's identity is encrypted, so a Secret named after the file represents it.
+      // The object's apiVersion, kind or name is encrypted, so a Secret named after the file stands
+      // in for it.
       const file = path
         .toLowerCase()
         .replaceAll(/[^a-z0-9]+/g, "-")

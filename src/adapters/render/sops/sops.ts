@@ -22,7 +22,11 @@ const CONCURRENT_RUNS_MAX = 4;
 const PASSED_VARIABLE =
   /^(?:(?:SOPS|AWS|AZURE|GOOGLE|VAULT|SSL_CERT)_\w+|GNUPGHOME|HOME|XDG_CONFIG_HOME|PATH|(?:HTTPS?|NO)_PROXY)$/i;
 
-/** A proxy that does not exist. With it, a file cannot make sops use the agent's cloud identity. */
+/**
+ * Variables that cut sops off from the network, so that a file cannot make it use the agent's cloud
+ * identity. They are used with `hasOnlySecret`, where a child stack may use only the keys in its
+ * own Secret.
+ */
 const UNREACHABLE_SERVICES = {
   HTTP_PROXY: "http://proxy.invalid",
   HTTPS_PROXY: "http://proxy.invalid",
@@ -30,7 +34,10 @@ const UNREACHABLE_SERVICES = {
 };
 
 interface SopsOptions extends SecretOptions {
-  /** If set, a stack without decryption settings gets placeholders, and each such file is reported. */
+  /**
+   * If set, a stack without decryption settings gets placeholders instead of an error, and this is
+   * called for each encrypted file.
+   */
   readonly onMissingKey?: ((path: string) => void) | undefined;
 }
 
@@ -79,7 +86,10 @@ export class Sops {
     return decrypted;
   }
 
-  /** @returns `undefined` if the file needs the Secret, and there is no cluster to read it from. */
+  /**
+   * @returns `undefined` if the file needs the keys in `decryption.secretRef`, and there is no
+   * cluster to read that Secret from.
+   */
   async #decrypt(
     where: string,
     encrypted: Buffer,
@@ -94,7 +104,7 @@ export class Sops {
       const [result] = await Promise.allSettled([this.#run(where, encrypted, format)]);
       if (result.status === "fulfilled") return result.value;
     }
-    // The configured keys do not suffice, so the Secret's error is the one to report.
+    // No other key could decrypt the file. If reading the Secret failed, throw that error now.
     await keys;
     return undefined;
   }
